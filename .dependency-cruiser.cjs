@@ -233,7 +233,18 @@ module.exports = {
       comment: 'nodes and clients must not load the TLA+ compiler: reach proof/ through import(...)',
       severity: 'error',
       from: { path: '^systems/', pathNot: '^systems/[^/]+/proof/' },
-      to: { path: '^(systems/[^/]+/proof|src/tla)/', dynamic: false },
+      to: { path: '^(systems/[^/]+/proof|src/tla)/', pathNot: '/proof/monitor[.]ts$', dynamic: false },
+    },
+    {
+      name: 'monitors-load-no-compiler',
+      comment: 'every node loads its monitor, so a monitor takes only types from the proofs and the TLA+ compiler',
+      severity: 'error',
+      from: { path: '^systems/[^/]+/proof/(monitor|compiled)[.]ts$' },
+      to: {
+        path: '^(systems/[^/]+/proof|src/tla)/',
+        pathNot: '/proof/compiled[.]ts$',
+        dependencyTypesNot: ['type-only'],
+      },
     },
     {
       name: 'only-tools-use-the-harness',

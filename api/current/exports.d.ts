@@ -98,6 +98,7 @@ interface Action<S, M, W = unknown, Fields = unknown> {
   witnesses(state: S, packet: Packet<M> | undefined, nowMs: number): readonly W[];
   act(state: S, packet: Packet<M>, nowMs: number, witness: W): Next<S, M>;
 }
+type Action$ironkeel = (...args: unknown[]) => string | undefined;
 interface ActionCoverage {
   readonly action: string;
   readonly generated: number;
@@ -157,6 +158,7 @@ interface AdmitHost {
   readonly packet: Packet<Message$ironkv<"member">>;
 }
 type AdmittedMessage = Message<"open" | "request" | "close" | "change" | "join" | "upgrade">;
+type AdoptionCause = keyof typeof adoptionCauses;
 type After = (delayMs: number, callback: () => void) => () => void;
 type Agreed = Readonly<Record<string, string>>;
 type Alone<T extends HostTypes> = Omit<T, "host" | "action"> & {
@@ -191,6 +193,7 @@ interface AnyApplication extends Application<unknown> {
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  readonly storedCopies?: StoredCopies;
   restoredService?(state: unknown): E.Either<string, unknown>;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
     number,
@@ -560,6 +563,7 @@ interface BulkStore<M = unknown> {
 interface BulkWorkload {
   readonly retainBytesMax: number | undefined;
   readonly isGrouped?: boolean;
+  readonly cutOff?: ((hosts: readonly EndPoint[]) => void) | undefined;
   drive<M>(store: BulkStore<M>): Progress;
 }
 interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
@@ -1157,6 +1161,7 @@ interface Cluster<S, M extends Tagged, G> {
   readonly hosts: ReadonlyMap<EndPoint, S>;
   readonly sent: SentPackets<M>;
   readonly history: G;
+  readonly time?: ClusterTime | undefined;
 }
 declare class Cluster$host<P extends ServiceParameters = ServiceParameters> {
   readonly me: EndPoint;
@@ -1206,6 +1211,7 @@ interface ClusterDescription {
 interface ClusterInvariant<S, M extends Tagged, G> {
   readonly name: string;
   readonly source: string;
+  readonly isTimed?: boolean | undefined;
   readonly check: (cluster: Cluster<S, M, G>) => Check;
   readonly checkChange: (cluster: Cluster<S, M, G>, change: Change<S, M>) => Check;
 }
@@ -1217,10 +1223,13 @@ interface ClusterJournals {
 }
 declare class ClusterJudge<T extends SystemTypes> {
   #private;
+  readonly isTimed: boolean;
   constructor(model: ModelOf<T>, protocol: ProtocolHost<T["constants"], T["state"], T["message"], T["step"]>, constants: T["constants"], hosts: readonly EndPoint[], encode: (message: T["message"]) => Uint8Array, sent?: SentPackets<T["message"]>);
   get cluster(): Cluster<T["state"], T["message"], T["history"]>;
   get spec(): T["spec"];
   get specSteps(): number;
+  setTime(time: ClusterTime): void;
+  checkTimed(): Check;
   environmentSends(packet: Packet<T["message"]>): Check;
   returns(host: EndPoint, state: T["state"]): void;
   observe(t: Transition<T>): Check;
@@ -1248,6 +1257,10 @@ interface ClusterStatus {
   readonly problems?: readonly string[];
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly text?: string;
+}
+interface ClusterTime {
+  readonly realMs: number;
+  readonly clockOf: (node: EndPoint) => number;
 }
 interface Code {
   readonly name: Name;
@@ -1329,15 +1342,30 @@ interface ComparedState {
 declare class Comparison {
   #private;
   readonly untold: StateDigest[];
-  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"]);
+  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"], copies?: StoredCopies);
   replied(reply: Uint8Array): void;
-  executed(state: ComparedState): void;
+  executed(state: ComparedState, before?: unknown): void;
   heartbeat(): void;
-  installed(time: number): void;
-  told(replica: EndPoint, { opn, digest }: StateDigest): void;
+  installed(time: number, recoveredOpn?: number): void;
+  told(replica: EndPoint, report: StateDigest): void;
 }
 type CompiledLabel = (attempt: Attempt<never, never>) => string | undefined;
 type CompiledLabels = Readonly<Record<string, Readonly<Record<string, CompiledLabel>>>>;
+interface CompiledModule {
+  readonly name: string;
+  readonly version: string;
+  readonly digest: string;
+  readonly keys: readonly string[];
+  readonly create: (node: unknown, constants: object, tools: {
+    readonly same: typeof same$ironkeel;
+    readonly set: (elements: readonly unknown[]) => Table;
+  }) => {
+    readonly variables: Record<string, unknown>;
+    readonly hear: Readonly<Record<string, readonly Action$ironkeel[]>>;
+    readonly say: Readonly<Record<string, readonly Action$ironkeel[]>>;
+    readonly take: Readonly<Record<string, Action$ironkeel>>;
+  };
+}
 type CompiledSpec = (runtime: SpecRuntime) => CompiledLabels;
 type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
 type Components = readonly Component<ServiceRoles, ServiceReplica>[];
@@ -1497,6 +1525,14 @@ interface Control {
   readonly tickAtMs: number;
   readonly ageAtMs: number;
   readonly executedAtHeartbeat: number;
+}
+interface CopiedBatches {
+  readonly since: number;
+  readonly until: number | null;
+}
+interface CopiedRecord {
+  recall(): CopiedBatches | undefined;
+  remember(copied: CopiedBatches | undefined): void;
 }
 interface Copy<A> {
   readonly machine: A;
@@ -1886,12 +1922,14 @@ interface EmbeddedOptions {
   readonly inMemory?: boolean;
   readonly forget?: boolean;
   readonly join?: boolean;
+  readonly autoJoin?: boolean;
   readonly keyFile?: string;
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
   readonly switchWithMajority?: boolean;
   readonly repair?: boolean;
+  readonly monitor?: "stop" | "warn" | "off";
   readonly maxMemory?: number;
   readonly metrics?: number | string;
   readonly traceDir?: string;
@@ -1943,6 +1981,8 @@ interface EngineSnapshots<S> {
   readonly needed?: (members: number) => number;
   readonly clockOf: (state: S) => LogClock;
   readonly withClock: (state: S, clock: LogClock) => S;
+  readonly withLog?: (initial: S, state: S) => S;
+  readonly afterFirstEntry?: (state: S) => S;
 }
 interface EngineTools extends Pick<BenchTool, "judge"> {
   readonly label: string;
@@ -2030,6 +2070,7 @@ interface ExecutedState {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: SessionsRecord;
+  readonly isOwn?: boolean;
 }
 interface ExecutedStep<T extends SystemTypes> {
   readonly scheduled: ScheduledStep;
@@ -2086,7 +2127,7 @@ declare class Executor {
   onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message<"request">): boolean;
   decide(ballot: Ballot | null, batch: Uint8Array): void;
   execute(executedByAll: number, isSettled?: boolean): readonly Request$shared[] | undefined;
-  install({ opn, app, sessions }: ExecutedState): void;
+  install({ opn, app, sessions, isOwn }: ExecutedState): void;
 }
 interface Executor$protocol {
   readonly opsComplete: number;
@@ -2457,7 +2498,7 @@ interface GatewaySession<A, O> {
 declare class GatewaySessions<M, A, O> {
   #private;
   constructor(transport: Transport<M>, place: GatewayPlace<M> | Pick<GatewayPlace<M>, "timeoutMs">, words: GatewayWords<M, A, O>);
-  session(): GatewaySession<A, O>;
+  session(coreOf?: GatewayWords<M, A, O>["core"]): GatewaySession<A, O>;
   close(): Promise<void>;
 }
 interface GatewayWords<M, A, O> extends Naming<M> {
@@ -2624,6 +2665,10 @@ declare class GroupRouter<T> {
   #private;
   constructor(groups: GroupMembers, effects: GroupRouterEffects<T>, probeMs?: number);
   get wakeAtMs(): number;
+  get contacts(): {
+    readonly groups: GroupMembers;
+    readonly keys: ReadonlyMap<EndPoint, string>;
+  };
   groupOf(member: EndPoint): EndPoint | undefined;
   send(target: EndPoint, message: T, nowMs: number): void;
   sourceOf(source: EndPoint): EndPoint;
@@ -2892,10 +2937,12 @@ interface HostFront {
   install(index: number, image: Image): boolean;
   firstEntry?(): Uint8Array;
   mayStream?(): boolean;
+  mayRepeat?(): boolean;
 }
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
   #private;
+  lastCheck: ((record: StepRecord<T["action"]>, taken: readonly Transition<T>[]) => Check) | undefined;
   constructor(refinement: HostRefinement<T>, constants: T["constants"], me: EndPoint, thoroughness?: Thoroughness, service?: ServiceCheck<T>, sharesValues?: boolean);
   resume(state: T["state"]): void;
   get state(): T["state"];
@@ -3224,6 +3271,10 @@ interface InspectedRecord {
 interface Instance {
   readonly module: Name;
   readonly substitutions: readonly Field[];
+}
+interface Instant {
+  readonly realMs: number;
+  readonly clocksMs: Readonly<Record<string, number>>;
 }
 type Instruction = InstructionBody & {
   readonly span: Span;
@@ -3795,6 +3846,9 @@ type KvMessage = {
   readonly quotaBytes?: number;
 };
 type KvOperation = KvCommand | KvVersionCommand;
+interface KvQuota extends Quota {
+  readonly ttlBytes?: number;
+}
 type KvRefusal = "MALFORMED" | "REPLY_TOO_LARGE";
 type KvReply = Outcome | {
   readonly tag: "all";
@@ -3821,7 +3875,7 @@ interface KvState {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched$replication;
-  readonly quota?: Quota;
+  readonly quota?: KvQuota;
 }
 type KvStep = StepOf<typeof ironkvProtocol>;
 declare class KvStoreClient {
@@ -4096,6 +4150,14 @@ type LinkTypes<P> = P extends ActionProtocol<infer C, infer S, infer M, infer St
   readonly message: M;
   readonly step: Step;
 } : never;
+interface Linked<T extends HostTypes> {
+  readonly constants: T["constants"];
+  readonly state: T["state"];
+  readonly variables: Readonly<Record<string, unknown>>;
+  carry(channel: string, value: unknown): void;
+  take(action: string, ...args: unknown[]): void;
+  set(elements: readonly unknown[]): Table;
+}
 interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
   readonly start: (constants: Constants$tla, init?: object) => ModuleRun;
 }
@@ -4691,7 +4753,7 @@ type Message$wormlog2<T extends WormMessage["tag"]> = Extract<WormMessage, {
 }>;
 type Message$wormtx = TypeOf<typeof txSchema>;
 type MessageDecoder = (bytes: Uint8Array) => E.Either<string, unknown>;
-type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]["types"]>["message"];
+type MessageIn<S, T extends Table$ironkeel<S>> = NonNullable<T[keyof T]["types"]>["message"];
 type MessageOf<Calls extends ServiceCalls> = {
   [K in keyof Calls & string]: Merged<{
     tag: K;
@@ -4811,12 +4873,32 @@ interface Monitor<S, C, R> {
   called(state: MonitorState<S, C>, key: string, call: C): MonitorState<S, C>;
   returned(state: MonitorState<S, C>, key: string, result: R): MonitorState<S, C>;
 }
+interface MonitorLink<T extends HostTypes> {
+  readonly protocol: object;
+  readonly module: CompiledModule;
+  readonly node: (me: EndPoint, life: number) => unknown;
+  readonly lifeIn?: (state: T["state"]) => number;
+  readonly constants: (linked: Linked<T>) => object;
+  readonly packet: (packet: Packet<T["message"]>, linked: Linked<T>) => void;
+  readonly observe?: (transition: Transition<T>, linked: Linked<T>) => void;
+  readonly waitsForDisk?: (state: T["state"], target: EndPoint, message: () => T["message"]) => boolean;
+  readonly needs?: (channel: string, value: unknown, transition: Transition<T>) => boolean;
+  readonly tidy?: (transition: Transition<T>, linked: Linked<T>) => void;
+  readonly adopt: (state: T["state"]) => Readonly<Record<string, unknown>>;
+}
+type MonitorMode = "stop" | "warn" | "off";
 interface MonitorState<S = unknown, C = unknown> {
   readonly open: PersistentMap<string, C>;
   readonly parts: PersistentMap<number | string, Part<S, C>>;
   readonly ranges: readonly CallEvent<C>[];
   readonly broken: Readonly<Record<string, string>> | null;
   readonly isUndecided?: true;
+}
+interface MonitorStatus {
+  readonly mode: MonitorMode;
+  readonly since?: StepPosition | undefined;
+  readonly adopted?: AdoptionCause | undefined;
+  readonly refusals: number;
 }
 interface Move {
   readonly administrator: EndPoint;
@@ -5032,12 +5114,14 @@ interface NodeDefinition<T extends HostTypes> {
   readonly acceptsByteViews?: (constants: T["constants"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
   readonly answersFirst?: AnswersFirst<T["message"]>;
+  readonly monitor?: MonitorLink<NoInfer<T>>;
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
 }
 interface NodeEvents {
   readonly onRefused: (refused: RefusedStep$ironkeel) => void;
   readonly onBirth: (taken: TakenPart) => void;
   readonly onReturning: () => void;
+  readonly onAutoJoin?: () => void;
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   readonly onStorageSetAside?: (setAside: SetAside) => void;
   readonly onStorageRolledBack?: (finding: string) => void;
@@ -5062,6 +5146,9 @@ interface NodeEvents {
   readonly onRecovered?: (isRestart: boolean) => void;
   readonly onHostThrew?: (message: string) => void;
   readonly onNoRestore?: () => void;
+  readonly onMonitored?: (status: MonitorStatus) => void;
+  readonly onMonitorWarning?: (refused: RefusedStep$ironkeel, earlierStart?: number) => void;
+  readonly onRefusalOverridden?: () => void;
 }
 interface NodeGroup<N> {
   readonly name: string;
@@ -5215,6 +5302,7 @@ interface ObservedNode {
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
   readonly service?: ServiceStatus | undefined;
+  readonly monitor?: MonitorStatus | undefined;
 }
 interface ObservedStep<M> {
   readonly host: EndPoint;
@@ -5344,6 +5432,7 @@ interface OrderedDraft<V> {
 declare class OrderedMap<V> extends MapValue<string, V> {
   protected constructor();
   protected settled(): OrderedMap<V>;
+  protected get storedForm(): unknown;
   static empty<V>(): OrderedMap<V>;
   static of<V>(entries: Iterable<readonly [
     string,
@@ -5389,6 +5478,8 @@ declare class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     Uint8Array
   ], undefined>;
   weigh(lo: string, hi: string | null): Weight;
+  usedBytesIn(lo: string, hi: string | null): number;
+  keyBeyond(lo: string, bytes: number): string | undefined;
   copy(): OrderedTable;
   keys(): Generator<string, undefined>;
   values(): Generator<Uint8Array, undefined>;
@@ -5533,7 +5624,7 @@ interface Part$ironkeel<T> {
   readonly hi: number;
   readonly lo: number;
 }
-type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode" | "sendsEveryVote">;
+type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode" | "sendsEveryVote" | "monitor">;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -5760,7 +5851,7 @@ interface Peer$wormpaxos {
   readonly heardAtMs: number;
   readonly suspected: boolean;
 }
-type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links">;
+type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links" | "durability">;
 type PeerMessage = {
   readonly tag: "preVote";
   readonly term: number;
@@ -5918,6 +6009,7 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   get(key: K): V | undefined;
   protected static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined;
   protected static haveSameWrites<K extends MapKey, V>(a: PersistentMap<K, V>, b: PersistentMap<K, V>, equal: (a: V, b: V) => boolean): boolean;
+  protected static adoptTrie<K extends MapKey, V>(own: PersistentMap<K, V>, other: PersistentMap<K, V>): void;
   has(key: K): boolean;
   set(key: K, value: V): PersistentMap<K, V>;
   put(key: K, value: V): PersistentMap<K, V>;
@@ -5954,7 +6046,7 @@ declare class PhasedStepIo<M, W> implements StepIo<M, W> {
   #private;
   readonly me: EndPoint;
   readonly links?: Links | undefined;
-  readonly durability?: (() => () => boolean) | undefined;
+  readonly durability?: StepIo<M, W>["durability"];
   constructor(parts: StepIoParts<M>);
   begin(step: number): StepIo<M, W>;
   finish(): StepRecord<W>;
@@ -6130,6 +6222,7 @@ interface PromisedVote {
 }
 interface Promises<S> {
   readonly invariants?: Predicates<ReadonlyMap<EndPoint, S>>;
+  readonly timedInvariants?: TimedPredicates<ReadonlyMap<EndPoint, S>>;
   readonly eventually?: Predicates<ReadonlyMap<EndPoint, S>>;
   readonly liveUnder?: Networks;
   readonly safeUnder?: Networks;
@@ -6291,6 +6384,7 @@ interface Quota {
   readonly usedBytes: number;
 }
 interface QuotaAccess<A> {
+  readonly isShared?: boolean;
   isSupported?(state: A): boolean;
   of(state: A): Quota | undefined;
   set(state: A, limitBytes: number): A;
@@ -6643,6 +6737,7 @@ interface Relay {
 }
 interface ReleaseGate {
   readonly full: boolean;
+  readonly holdCount?: number;
   hold(leave: () => void, bytes?: number): void;
   onRoom(callback: () => void): void;
 }
@@ -6670,6 +6765,10 @@ declare class Repeats {
   answered(host: number, outcome: Outcome$ironkv | undefined, nowMs: number, waitMs: number): void;
   admits(host: number, together: readonly Pending[], repeater: Repeater, nowMs: number, waitMs: number): boolean;
   forget(pending: Pending): void;
+}
+declare class Repetition {
+  #private;
+  isSettled(contents: readonly unknown[], nowMs: number, durability: ((syncMsMax: number) => () => boolean) | undefined): boolean;
 }
 interface ReplaceRequest {
   readonly tag: "replace";
@@ -6767,6 +6866,12 @@ declare class ReplicaHost$raft implements Host<RaftMessage, ActionRecord>, Servi
   constructor(configuration: RaftConfiguration, me: EndPoint);
   next(io: Io$raft): void;
   wakeAtMs(): number;
+}
+interface ReplicaSnapshots<S> {
+  readonly executedPath: readonly string[];
+  readonly dataPaths: readonly (readonly string[])[];
+  readonly withoutData: (initial: S, state: S) => S;
+  readonly afterFirstEntry?: (state: S) => S;
 }
 interface ReplicaState {
   readonly position: number;
@@ -7389,6 +7494,7 @@ declare const S: {
 interface Saved {
   readonly facts: SnapshotFacts;
   readonly bytes: number;
+  readonly warning?: string;
 }
 interface SavedVersions {
   readonly workloadVersion?: number | undefined;
@@ -7413,6 +7519,7 @@ interface ScheduledStep {
   readonly timeMs: number;
   readonly receives: readonly Received[];
   readonly life?: number;
+  readonly instant?: Instant;
 }
 declare class Scheduler {
   #private;
@@ -7570,11 +7677,13 @@ interface SequencerState {
 interface ServeOptions extends NodeEvents {
   readonly me: EndPoint;
   readonly check: CheckLevel;
+  readonly monitor?: MonitorMode | undefined;
   readonly names?: Pick<NameOptions, "resolve" | "onEvent">;
   readonly dgram?: typeof dgram;
   readonly understudy?: boolean;
   readonly dataDir?: string | undefined;
   readonly join?: boolean;
+  readonly autoJoin?: boolean;
   readonly journal?: string | undefined;
   readonly objection: () => string | undefined | Promise<string | undefined>;
   readonly onExcluded: (refusal: Refusal$ironkeel2, mayJoin: boolean) => void;
@@ -7613,6 +7722,7 @@ interface ServedNode {
   }>>;
 }
 declare class Server {
+  #private;
   term: number;
   votedFor: ServerId | null;
   role: "follower" | "preCandidate" | "candidate" | "leader";
@@ -7641,6 +7751,7 @@ declare class Server {
   reportedCommit: number;
   now: number;
   io: PeerIo | undefined;
+  sentMs: number;
   links?: PeerIo["links"];
   readonly me: EndPoint;
   readonly parameters: CoreParameters;
@@ -7878,6 +7989,10 @@ type ServiceMessage = {
   readonly tag: "stateDigest";
   readonly opn: number;
   readonly digest: number;
+  readonly copied?: {
+    readonly since: number;
+    readonly until: number | null;
+  };
 } | {
   readonly tag: "join";
   readonly configuration: number;
@@ -8204,6 +8319,7 @@ interface ShardOrder {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
   readonly recipient: EndPoint;
+  readonly owner?: EndPoint;
 }
 interface ShardOrder$ironkv {
   readonly seqno: number;
@@ -8248,6 +8364,7 @@ interface ShortSimulation<T extends SystemTypes> {
   readonly liveUnder: readonly NetworkSemantics[];
   readonly clocks?: ClockBound;
   readonly progress?: (constants: T["constants"], healed: Healed<T["state"]>) => Progress;
+  readonly progressNeedsNoClients?: boolean;
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   readonly triggers?: readonly Trigger[];
   readonly exceptions?: CheckExceptions;
@@ -8264,6 +8381,7 @@ interface ShownExecution {
   readonly window: ShownWindow | undefined;
   readonly found: FoundInSchedule | undefined;
   readonly recordedOnly?: true;
+  readonly runtimeInputName?: (message: Tagged) => string | undefined;
   readonly decode: (bytes: Uint8Array) => Tagged | undefined;
 }
 interface ShownOperation {
@@ -8378,6 +8496,7 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly withoutRight?: (packet: Packet<T["message"]>, constants: T["constants"]) => boolean;
   readonly scheduledClients?: (constants: T["constants"]) => ScheduledClients<T["message"]>;
   readonly askedService?: ((constants: T["constants"]) => SimulatedService<T["message"]>) | undefined;
+  readonly eventually?: ((constants: T["constants"], healed: Healed<T["state"]>) => Progress) | undefined;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   readonly conduct?: Conduct<T> | undefined;
@@ -8477,6 +8596,7 @@ interface SnapshotParts<S> {
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
   readonly bumpRevision?: (state: S, count: number) => S | undefined;
   readonly fromPeer?: (initial: S, ofPeer: S) => S;
+  readonly replicas?: ReplicaSnapshots<S>;
   readonly portable?: PortableSnapshots<S>;
 }
 interface SnapshotPosition {
@@ -8551,11 +8671,12 @@ interface StateAtom<S> {
 declare class StateDiffers extends StopNode {
   readonly name = "StateDiffers";
   readonly opn: number;
-  constructor(opn: number, alike: number, different: number);
+  constructor(opn: number, alike: number, different: number, native?: EndPoint);
 }
 interface StateDigest {
   readonly opn: number;
   readonly digest: number;
+  readonly copied?: CopiedBatches;
 }
 type StateDigest$ironrsm = Omit<Message$ironrsm<"stateDigest">, "tag">;
 interface StateImage<S> {
@@ -8614,6 +8735,8 @@ interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultS
   readonly datagramBytesMax?: number;
   readonly withoutInvariants?: readonly string[];
   readonly provedModules?: boolean;
+  readonly monitored?: boolean;
+  readonly autoJoin?: boolean;
   readonly withoutChecks?: readonly OptionalCheck[];
 }
 interface Step {
@@ -8658,7 +8781,7 @@ interface StepInvariant<S> {
 interface StepIo<M, W> {
   readonly me: EndPoint;
   readonly links?: Links | undefined;
-  readonly durability?: (() => () => boolean) | undefined;
+  readonly durability?: ((syncMsMax?: number) => () => boolean) | undefined;
   receiveAll(countMax: number): readonly Packet<M>[];
   receive(): Packet<M> | undefined;
   clock(): number;
@@ -8673,6 +8796,7 @@ interface StepIoParts<M> {
   readonly inbox: Pick<Inbox<M>, "shift" | "putBack">;
   readonly links?: Links | undefined;
   readonly durableStep?: (() => number) | undefined;
+  readonly recentSyncMs?: (() => number) | undefined;
   readonly codec: Codec<M>;
   readonly nowMs: () => number;
   readonly ghost: boolean;
@@ -8681,6 +8805,10 @@ type StepJudge<W> = (record: StepRecord<W>) => E.Either<Violation, unknown>;
 type StepOf<P> = P extends {
   readonly step: (state: never, step: infer Step) => unknown;
 } ? Step : never;
+interface StepPosition {
+  readonly start: number;
+  readonly step: number;
+}
 interface StepProperty<S, A> {
   readonly kind: "alwaysStep";
   readonly name: string;
@@ -8700,7 +8828,7 @@ declare class StepScope<M, A> {
   now: number;
   answeredBytes: number;
   links?: Links | undefined;
-  durability?: (() => () => boolean) | undefined;
+  durability?: ((syncMsMax?: number) => () => boolean) | undefined;
   constructor(cluster: Cluster$host);
   begin(io: StepIo<M, A>, now: number): void;
   sendToAll(message: M): void;
@@ -8816,6 +8944,9 @@ type StoreVersions = {
   readonly tag: "versions";
   readonly versions: readonly number[] | null;
 } | StoreFailure;
+interface StoredCopies extends CopiedRecord {
+  executesIn(state: unknown): boolean;
+}
 interface StoredMessages {
   readonly name: string;
   readonly decode?: MessageDecoder;
@@ -8901,7 +9032,7 @@ interface Swept {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched$replication;
-  readonly quota?: Quota;
+  readonly quota?: KvQuota;
 }
 interface Switchover<S, M> {
   readonly message: (version: number) => M;
@@ -8929,6 +9060,10 @@ interface System extends SystemShape, StoredMessages {
   readonly askArguments?: AskArguments;
   tools?(): Promise<SystemTools>;
   readonly proofs?: () => Promise<readonly ProvedModule[]>;
+  readonly monitoredModule?: {
+    readonly name: string;
+    readonly version: string;
+  };
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
   readonly capabilities?: Capabilities;
@@ -8968,6 +9103,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly constantsFor: ConstantsFor<T["constants"]>;
   readonly agreed: NonNullable<NodeDefinition<T>["agreed"]>;
   readonly service: NodeDefinition<T>["service"];
+  readonly monitor?: MonitorLink<T> | undefined;
   readonly userCode?: NodeDefinition<T>["userCode"];
   readonly returning?: NodeDefinition<T>["returning"];
   readonly members?: Hosted<T>["members"];
@@ -9059,7 +9195,17 @@ interface SystemTypes extends HostTypes {
   readonly spec: unknown;
   readonly specStep: unknown;
 }
-type Table<S> = Readonly<Record<string, Action<S, Tagged$ironkeel>>>;
+declare class Table {
+  #private;
+  constructor(keys: readonly string[], elements?: readonly unknown[]);
+  get size(): number;
+  has(element: unknown): boolean;
+  some(test: Test, field?: string, value?: () => unknown): boolean;
+  select(test: Test, field?: string, value?: () => unknown): readonly unknown[];
+  change(dropped: readonly unknown[], added: readonly unknown[]): void;
+  toJSON(): readonly unknown[];
+}
+type Table$ironkeel<S> = Readonly<Record<string, Action<S, Tagged$ironkeel>>>;
 type TableCall = Keyed$ironkeel & ({
   readonly op: "get" | "length" | "ttl" | "delete";
   readonly args: readonly [
@@ -9170,6 +9316,7 @@ interface TermRecord {
   readonly last: number;
   readonly voters: readonly ServerId[];
 }
+type Test = (element: unknown) => boolean;
 interface TextCut {
   readonly key: string;
   readonly below: number;
@@ -9206,6 +9353,7 @@ interface TimedPort<A, O> {
   onWake(callback: () => void): void;
   close(): Promise<void>;
 }
+type TimedPredicates<A> = Readonly<Record<string, (subject: A, time: ClusterTime) => boolean | Evidence>>;
 interface Timeout {
   readonly tag: "Timeout";
   readonly message: string;
@@ -10095,6 +10243,12 @@ declare const addressOf: (e: EndPoint) => string;
 declare const addressOf$protocol: (s: ServiceReplica, index: number) => EndPoint;
 declare const addressOf$wormspace: (segment: number, offset: number) => number;
 declare const admit: (s: ServiceReplica, source: EndPoint, m: AdmittedMessage) => Admission;
+declare const adoptionCauses: {
+  readonly unmonitored: "its data was written without a monitor";
+  readonly restored: "its cluster was restored from a snapshot";
+  readonly changed: "its data was written under another module or protocol";
+  readonly refused: "the monitor refused an earlier step";
+};
 declare const afterOthers = -1;
 declare const allCommandsMax = 65536;
 declare const allFaultNames: readonly [
@@ -10217,6 +10371,11 @@ declare const body: t.TypeC<{
           transmission: t.NumberC;
         }>>;
       }>;
+      healed: t.TypeC<{
+        after: t.Type<number, number, unknown>;
+        running: t.ArrayC<t.StringC>;
+        forMs: t.NumberC;
+      }>;
       changes: t.BooleanC;
       handOvers: t.BooleanC;
       settledSends: t.BooleanC;
@@ -10280,6 +10439,12 @@ declare const body: t.TypeC<{
       }[];
     } & {
       life?: number;
+      instant?: {
+        realMs: number;
+        clocksMs: {
+          [x: string]: number;
+        };
+      };
     })[], unknown, unknown>,
     t.NullC
   ]>;
@@ -10636,6 +10801,10 @@ declare const facts: t$ironkeel2.IntersectionC<[
   t$ironkeel2.PartialC<{
     administrators: t$ironkeel2.ReadonlyArrayC<t$ironkeel2.StringC>;
     protocolVersion: t$ironkeel2.NumberC;
+    dataIn: t$ironkeel2.TypeC<{
+      file: t$ironkeel2.StringC;
+      digest: t$ironkeel2.StringC;
+    }>;
   }>
 ]>;
 declare const failed: (error: ClientError) => Outcome$ironrsm;
@@ -10819,7 +10988,7 @@ declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, sendsEveryVote, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, sendsEveryVote, acceptsByteViews, health, answersFirst, monitor, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
@@ -11499,6 +11668,10 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration<ParametersIn<{
   readonly tag: "stateDigest";
   readonly opn: number;
   readonly digest: number;
+  readonly copied?: {
+    readonly since: number;
+    readonly until: number | null;
+  };
 } | {
   readonly tag: "join";
   readonly configuration: number;
@@ -11628,6 +11801,10 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration<ParametersIn<{
   readonly witness: {
     readonly opn: number;
     readonly digest: number;
+    readonly copied?: {
+      readonly since: number;
+      readonly until: number | null;
+    };
   };
 }) | ({
   readonly tag: "checkProgress";
@@ -11802,9 +11979,10 @@ declare const kv: {
   applyMany: typeof applyMany;
   piece: typeof piece;
   join: typeof join;
-  upgraded: (state: KvState) => KvState;
+  upgraded: (state: KvState, protocolVersion?: number) => KvState;
   expiry: Expiry<Swept>;
   quota: {
+    isShared: true;
     of: ({ quota }: KvState) => Quota | undefined;
     set: (state: KvState, limitBytes: number) => KvState;
   };
@@ -13781,7 +13959,7 @@ declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint
 }, witness?: number) => Effect<S>;
 declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
-declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T & Table<S>) => ActionProtocol<C, S, M, StepsIn<T, M>>;
+declare const protocolOf: <C, S, T extends Table$ironkeel<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T & Table$ironkeel<S>) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const protocolVersion: number;
 declare const proveTla: (path: string, options: TlaProofOptions) => Promise<TlaProofResult>;
 declare const provedModule: <T extends HostTypes>(file: string | URL, { link, ...claims }: ProvedModuleOptions<T>) => SystemProof<T>;
@@ -13859,6 +14037,7 @@ declare const registers: AtomicObject<"register", Register, Call$wormspace, {
 declare const reliable: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, { resendMs, windowMax, nodes }?: ReliableOptions<T["constants"]>) => TypedSystem<ReliableTypes<T>>;
 declare const renewMsDefault = 60000;
 declare const repeating: NetworkSemantics;
+declare const repetitionVersion = 6;
 declare const replicasMax = 256;
 declare const replicated: <T extends ActionTypes & SystemTypes, H = unknown>(system: TypedSystem<T>, given?: ReplicatedOptions<T, H>) => ReplicatedSystem<T>;
 declare const replyCodec: Codec<KvReply>;
@@ -13938,6 +14117,7 @@ declare const rulesOf: <C, S, M extends Tagged, Step extends Tagged>(parts: Rule
 declare const runCommand: (argv: readonly string[], planted?: typeof runPlanted) => Promise<number>;
 declare const runPlanted: (name: string, args: readonly string[]) => Promise<number>;
 declare const same: (a: Data, b: Data) => boolean;
+declare const same$ironkeel: (a: unknown, b: unknown) => boolean;
 declare const scenarioSuite: (system: {
   readonly name: string;
   scenario(text: string): Promise<string>;
@@ -14727,6 +14907,7 @@ declare const textOfKey: (key: Uint8Array) => string;
 declare const textOfSession: ({ number, nonce }: Session) => string;
 declare const tickPeriodMs = 1000;
 declare const tickSilenceMsMax: number;
+declare const timedInvariant: <S, M extends Tagged, G>(name: string, source: string, predicate: (cluster: Cluster<S, M, G>, time: ClusterTime) => Evidence) => ClusterInvariant<S, M, G>;
 declare const timedOut: (timeoutMs: number, sent: boolean) => Timeout;
 declare const timeoutProblem: (timeoutMs: number) => string | undefined;
 declare const tlaRefinement: <S, M extends Tagged, G, V extends object>(path: string, options: TlaRefinementOptions<S, M, G, V>) => ServiceRefinement<S, M, G, V, TlaStep<V>>;
@@ -15130,7 +15311,7 @@ declare const txSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | 
   readonly decided: number;
   readonly remembered: number;
 }>;
-declare const uncheckedProtocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
+declare const uncheckedProtocolOf: <C, S, T extends Table$ironkeel<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const union: <Members extends readonly [
   Schema<unknown>,
   ...Schema<unknown>[]
@@ -18774,6 +18955,7 @@ declare namespace entry_ironkeel {
   export { ClusterJudge };
   export type { ClusterModel };
   export type { ClusterNode };
+  export type { ClusterTime };
   export type { Codec };
   export type { Component };
   export type { Conduct };
@@ -18909,6 +19091,7 @@ declare namespace entry_ironkeel {
   export type { Limit };
   export type { Linearizability };
   export type { Linearization };
+  export type { Linked };
   export type { LocalDoor };
   export type { LockCall };
   export type { LockState };
@@ -18939,6 +19122,7 @@ declare namespace entry_ironkeel {
   export type { Models };
   export { ModuleFault };
   export type { Monitor };
+  export type { MonitorLink };
   export type { MonitorState };
   export type { Multiset };
   export type { NameEvent };
@@ -19368,6 +19552,7 @@ declare namespace entry_ironkeel {
   export { tableModelOf };
   export { tagsOf };
   export { temporal };
+  export { timedInvariant };
   export { timedOut };
   export { timeoutProblem };
   export { toItf };
@@ -20096,6 +20281,7 @@ declare namespace entry_ironkeel_refinement {
   export { ClusterJudge };
   export type { ClusterModel };
   export type { ClusterNode };
+  export type { ClusterTime };
   export type { Component };
   export type { ConstantsFor };
   export type { Difference };
@@ -20114,9 +20300,11 @@ declare namespace entry_ironkeel_refinement {
   export type { IoEvent };
   export type { Judged };
   export type { KnownMembers };
+  export type { Linked };
   export type { Members };
   export type { ModelOf };
   export type { Monitor };
+  export type { MonitorLink };
   export type { MonitorState };
   export type { NodeDefinition };
   export type { NodeGroup };
@@ -20218,6 +20406,7 @@ declare namespace entry_ironkeel_refinement {
   export { successor };
   export { table };
   export { temporal };
+  export { timedInvariant };
   export { toItf };
   export { toPlain };
   export { traceBytesMax };
@@ -20307,6 +20496,7 @@ declare namespace entry_ironkeel_replication_host {
   export type { Leadership };
   export { Members$host as Members };
   export { PositionQueue };
+  export { Repetition };
   export type { ServiceAction };
   export { ServiceHost };
   export type { ServiceRoles };
@@ -20324,6 +20514,7 @@ declare namespace entry_ironkeel_replication_host {
   export { keyOf };
   export { ownBytes };
   export { processActions };
+  export { repetitionVersion };
   export { rsmLoading };
 }
 export { entry_ironkeel_replication_host as "ironkeel/replication/host" };

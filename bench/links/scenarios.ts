@@ -42,6 +42,17 @@ const latency: Scenario = async ({ leader, connect }) => {
   };
 };
 
+/** The same on nodes that have served 3,000 requests. `latency` measures requests 3 to 20 of new processes. */
+const warmLatency: Scenario = async ({ leader, connect }) => {
+  const [client, value] = [await connect(leader), randomBytes(100)];
+  await medianMs(2000, () => client.put('k', value));
+  await medianMs(1000, () => expectStored(client, 'k', value));
+  return {
+    'write ms': await medianMs(199, () => client.put('k', value)),
+    'read ms': await medianMs(199, () => expectStored(client, 'k', value)),
+  };
+};
+
 /** 100 writes a second through a follower. */
 const steady: Scenario = async ({ follower, connect, write }) => {
   const load = write(await connect(follower), 100, 100);
@@ -117,6 +128,7 @@ const sharing: Scenario = async ({ cluster, leader, follower, connect }) => {
 /** By name. */
 export const rows: Readonly<Record<string, Row>> = {
   zones: { link: { rttMs: 2 }, scenario: latency },
+  'zones-warm': { link: { rttMs: 2 }, scenario: warmLatency },
   regions: { link: { rttMs: 70 }, scenario: latency },
   reordering: { link: { rttMs: 2, reorderPercent: 2 }, scenario: steady },
   loss: { link: { rttMs: 30, lossPercent: 1 }, scenario: steady },

@@ -1,5 +1,5 @@
 /** How the costs of one durable node grow with its keys, beside Redis. */
-import { entryBytes } from '../../src/key-value/quota.js';
+import { packedBytes } from '../../src/replication/shared/applications/kv-quota.js';
 import { type LargeStore, measureLargeStore } from './large-store.js';
 import { ironkeelServer, type RespServer, redisServer, using } from './resp-servers.js';
 import { markdownTable, rounded } from './table.js';
@@ -26,8 +26,10 @@ export const measureSize = async (keys: number): Promise<Size> => {
 };
 
 /** The smallest container whose quota holds these keys (docs/guides/deploy.md, "Size the memory"). */
-const containerMiB = (keys: number): number =>
-  10 * Math.ceil((keys * entryBytes('k'.repeat(16), new Uint8Array(128))) / 2 ** 20) + 100;
+const containerMiB = (keys: number): number => {
+  const total = Math.ceil((keys * packedBytes('k'.repeat(16), new Uint8Array(128))) / 2 ** 20);
+  return Math.ceil(Math.max(5.2 * total, 4 * total + 224));
+};
 
 /** One row for each size. */
 export const growthTable = (sizes: readonly Size[]): string =>

@@ -11,11 +11,11 @@ export const releases = {
   '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
   '0.3.0': '517e31a1fb648155b97fe1ea0bb37a23b144d74f',
   '0.4.0': 'ecf99352b4acdb78f77d0ee489f39c4521d1685d',
-  '0.5.0': 'c7075bf3778780ae4616b32fdce996ead0163e03',
+  '0.5.0': 'fedcc7df90bf7bd0889247a7ac0205237c9e72f9',
 } as const;
 
 /** The commit of the latest release before this package's version. */
-export const lastRelease = releases['0.4.0'];
+export const lastRelease = releases['0.5.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {

@@ -12,17 +12,17 @@ x-node: &node
 services:
   a:
     <<: *node
-    command: serve --config /cluster.yaml --node a --data-dir /data/a --metrics 9464 --resp 0.0.0.0:6379 --trust-network
+    command: serve --config /cluster.yaml --node a --data-dir /data/a --auto-join --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "a:/data"]
     ports: ["127.0.0.1:6379:6379"]
   b:
     <<: *node
-    command: serve --config /cluster.yaml --node b --data-dir /data/b --metrics 9464 --resp 0.0.0.0:6379 --trust-network
+    command: serve --config /cluster.yaml --node b --data-dir /data/b --auto-join --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "b:/data"]
     ports: ["127.0.0.1:6380:6379"]
   c:
     <<: *node
-    command: serve --config /cluster.yaml --node c --data-dir /data/c --metrics 9464 --resp 0.0.0.0:6379 --trust-network
+    command: serve --config /cluster.yaml --node c --data-dir /data/c --auto-join --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "c:/data"]
     ports: ["127.0.0.1:6381:6379"]
 

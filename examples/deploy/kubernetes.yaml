@@ -13,6 +13,8 @@ data:
     cluster: kubernetes
     system: ironrsm
     application: kv
+    # Uncomment this once the pods are ready, so that they never start an empty cluster.
+    # bootstrap: false
     nodes:
       - { id: ironkeel-0, address: "ironkeel-0.peers.ironkeel.svc.cluster.local:7001" }
       - { id: ironkeel-1, address: "ironkeel-1.peers.ironkeel.svc.cluster.local:7001" }
@@ -74,11 +76,12 @@ spec:
             - --config=/etc/ironkeel/cluster.yaml
             - --node=$(POD_NAME)
             - --data-dir=/data/node
+            - --auto-join
             - --resp=0.0.0.0:6379
             - --metrics=0.0.0.0:9464
             - --trust-network
           # The store's quota follows this limit. docs/guides/deploy.md says how to choose it.
-          # resources: { limits: { memory: 2Gi } }
+          resources: { limits: { memory: 1Gi } }
           env:
             - name: POD_NAME
               valueFrom:

@@ -26,6 +26,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found a bug in its host code"
           description: The node refused a step. Keep the trace file that its log names, and follow docs/guides/handle-a-violation.md.
+      - alert: IronkeelMonitorWarning
+        expr: ironkeel_monitor_refusals_total > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} took a step that its proved module forbids"
+          description: Keep its log and any trace file that the log names, and follow docs/guides/handle-a-violation.md.
       - alert: IronkeelRequestsStalled
         expr: min_over_time(ironkeel_requests_owed[2m]) > 0 and rate(ironkeel_requests_total[2m]) == 0
         for: 1m

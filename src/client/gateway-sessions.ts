@@ -5,7 +5,7 @@
 
 import type { LocalDoor } from '../host/bare-node.js';
 import type { Codec } from '../network/codec/codec.js';
-import { eventLoop, loopNowMs } from '../network/event-loop.js';
+import { eventLoop, loopNowMs, type PausableInterval } from '../network/event-loop.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -58,9 +58,11 @@ export class GatewaySessions<M, A, O> {
   readonly #timeoutMs: number;
   readonly #words: GatewayWords<M, A, O>;
   readonly #local: { readonly me: EndPoint; readonly door: LocalDoor<M> } | undefined;
-  readonly #stopTicks: () => void;
+  /** Paused while no session waits for anything. It would wake an idle node a hundred times a second. */
+  readonly #ticks: PausableInterval;
   readonly #lanes = new Set<Lane<M, A, O>>();
-  readonly #spare: Lane<M, A, O>[] = [];
+  /** The idle sessions of each kind of core. */
+  readonly #spare = new Map<GatewayWords<M, A, O>['core'], Lane<M, A, O>[]>();
   #closed = false;
 
   /** Takes over `transport`. If `place` has only a timeout, every node is reached through that socket. */
@@ -76,16 +78,21 @@ export class GatewaySessions<M, A, O> {
       const { me } = place;
       this.#local = { me, door: place.openDoor(transport.me, (messages) => this.#fromNode(me, messages)) };
     }
-    this.#stopTicks = eventLoop.setInterval(this.#tick, tickMs);
+    this.#ticks = eventLoop.setPausableInterval(this.#tick, tickMs);
   }
 
-  /** Takes an idle session from the pool, or creates one. The session's `close` gives it back. */
-  session(): GatewaySession<A, O> {
-    const lane = this.#spare.pop() ?? this.#newLane();
+  /** Takes an idle session from the pool of `coreOf`, or creates one. The session's `close` gives it back. */
+  session(coreOf: GatewayWords<M, A, O>['core'] = this.#words.core): GatewaySession<A, O> {
+    const spare = this.#spare.get(coreOf) ?? [];
+    this.#spare.set(coreOf, spare);
+    const lane = spare.pop() ?? this.#newLane(coreOf);
     const { core, waiting } = lane;
     return {
-      request: (asked, settled) => waiting.put(core.request(loopNowMs(), asked, this.#timeoutMs), settled),
-      close: () => this.#release(lane),
+      request: (asked, settled) => {
+        this.#ticks.resume();
+        waiting.put(core.request(loopNowMs(), asked, this.#timeoutMs), settled);
+      },
+      close: () => this.#release(lane, spare),
     };
   }
 
@@ -97,18 +104,21 @@ export class GatewaySessions<M, A, O> {
       core.close();
     }
     this.#closed = true;
-    this.#stopTicks();
+    this.#ticks.cancel();
     this.#local?.door.close();
     await this.#socket.close();
   }
 
-  #newLane(): Lane<M, A, O> {
+  #newLane(coreOf: GatewayWords<M, A, O>['core']): Lane<M, A, O> {
     const waiting: Lane<M, A, O>['waiting'] = new PendingRequests();
     const seat = this.#socket.seat({
-      onPacket: (source, message, nowMs) => core.onPacket(source, message, nowMs),
+      onPacket: (source, message, nowMs) => {
+        this.#ticks.resume();
+        core.onPacket(source, message, nowMs);
+      },
       flush: (nowMs) => core.flush?.(nowMs),
     });
-    const core = this.#words.core({
+    const core = coreOf({
       send: (targets, message) => this.#send(seat, targets, message),
       settled: (id, outcome) => waiting.take(id)?.(outcome),
       know: (server, key) => this.#socket.transport.know(server, key),
@@ -117,15 +127,16 @@ export class GatewaySessions<M, A, O> {
     });
     const lane = { core, waiting, seat };
     this.#lanes.add(lane);
+    this.#ticks.resume();
     return lane;
   }
 
   /** Keeps an idle session for reuse. Closes the session if it has pending requests or the pool is full. */
-  #release(lane: Lane<M, A, O>): void {
+  #release(lane: Lane<M, A, O>, spare: Lane<M, A, O>[]): void {
     lane.waiting.clear();
     if (this.#closed) return;
-    if (!lane.core.busy && this.#spare.length < spareMax) {
-      this.#spare.push(lane);
+    if (!lane.core.busy && spare.length < spareMax) {
+      spare.push(lane);
       return;
     }
     lane.core.close();
@@ -160,5 +171,7 @@ export class GatewaySessions<M, A, O> {
   readonly #tick = (): void => {
     const nowMs = loopNowMs();
     for (const { core } of this.#lanes) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
+    for (const { core } of this.#lanes) if (core.busy || core.wakeAtMs < Infinity) return;
+    this.#ticks.pause();
   };
 }

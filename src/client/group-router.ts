@@ -99,6 +99,15 @@ export class GroupRouter<T> {
     return atMs;
   }
 
+  /** The members and public keys that the router knows by now. */
+  get contacts(): { readonly groups: GroupMembers; readonly keys: ReadonlyMap<EndPoint, string> } {
+    const known = [...this.#groups].filter(([, { members }]) => members.length > 0);
+    const groups = Object.fromEntries(
+      known.map(([address, { members }]) => [groupNameOf(address) ?? address, members]),
+    );
+    return { groups, keys: this.#keys };
+  }
+
   /** The address of the group of `member`; `undefined` for an unknown node. */
   groupOf(member: EndPoint): EndPoint | undefined {
     return this.#groupOf.get(member);

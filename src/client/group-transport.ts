@@ -9,6 +9,8 @@ import { E } from '../spec/prelude.js';
 import { type GroupMembers, GroupRouter } from './group-router.js';
 import { type ClientSocketOptions, clientTransportOptions } from './session-port.js';
 
+type Contacts = GroupRouter<Uint8Array>['contacts'];
+
 const isStatus = (message: unknown): message is GroupStatus => (message as GroupMessage).tag === 'groupStatus';
 
 class GroupTransport<M> extends Transport<M> {
@@ -34,6 +36,10 @@ class GroupTransport<M> extends Transport<M> {
     });
     super.onMessages(this.#translate);
     this.useRelays();
+  }
+
+  get contacts(): Contacts {
+    return this.#router.contacts;
   }
 
   override send(target: EndPoint, bytes: Uint8Array): void {
@@ -93,6 +99,10 @@ class GroupTransport<M> extends Transport<M> {
     this.#arm();
   };
 }
+
+/** What a socket has learned about the groups; `undefined` for a socket to a cluster without groups. */
+export const groupContactsOf = <M>(transport: Transport<M>): Contacts | undefined =>
+  transport instanceof GroupTransport ? transport.contacts : undefined;
 
 /** Returns why `groups` is invalid, in one sentence, or `undefined` if it is valid. */
 const groupsProblem = (groups: GroupMembers): string | undefined => {

@@ -66,10 +66,11 @@ export const liftedCluster = <S, M extends Tagged, OS, OM extends Tagged, G, Spe
     return packets;
   };
   const statesOf = (hosts: Outer['hosts']) => new Map([...hosts].map(([host, outer]) => [host, state(outer)]));
-  const clusterOf = ({ hosts, sent, history: remembered }: Outer): Cluster<S, M, G> => ({
+  const clusterOf = ({ hosts, sent, history: remembered, time }: Outer): Cluster<S, M, G> => ({
     hosts: statesOf(hosts),
     sent: packetsOf(sent).sent,
     history: remembered,
+    time,
   });
   const changeOf = ({ sent }: Outer, { host, before, after, consumed, sends }: Change<OS, OM>): Change<S, M> => {
     const isStep = before !== undefined && after !== undefined;
@@ -98,9 +99,10 @@ export const liftedCluster = <S, M extends Tagged, OS, OM extends Tagged, G, Spe
       const [innerCluster, innerChange] = projected(cluster, change);
       remember(remembered, innerChange, innerCluster);
     },
-    invariants: invariants.map(({ name, source, check, checkChange }) => ({
+    invariants: invariants.map(({ name, source, check, checkChange, isTimed }) => ({
       name,
       source,
+      isTimed,
       check: (cluster) => check(clusterOf(cluster)),
       checkChange: (cluster, change) => checkChange(...projected(cluster, change)),
     })),

@@ -17,6 +17,7 @@ export interface EmbeddedOptions {
   readonly inMemory?: boolean;
   readonly forget?: boolean;
   readonly join?: boolean;
+  readonly autoJoin?: boolean;
   /** The node's secret key; by default `ID.key` next to the configuration. */
   readonly keyFile?: string;
   readonly trustNetwork?: boolean;
@@ -24,6 +25,7 @@ export interface EmbeddedOptions {
   readonly acceptChangedCode?: boolean;
   readonly switchWithMajority?: boolean;
   readonly repair?: boolean;
+  readonly monitor?: 'stop' | 'warn' | 'off';
   /** In bytes. The default assumes that the node has the process's heap to itself. */
   readonly maxMemory?: number;
   /** A loopback port, or `ADDRESS:PORT`. */

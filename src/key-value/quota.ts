@@ -4,6 +4,9 @@ import type { CommandError, WriteOutcome } from './commands.js';
 /** The first protocol version that has a quota. */
 export const quotaVersion = 3;
 
+/** The first protocol version in which the replicated `kv` and `etcd` applications charge their packed sizes. */
+export const packedChargesVersion = 6;
+
 /** A store's quota, and the sum of `entryBytes` over its keys. */
 export interface Quota {
   readonly limitBytes: number;

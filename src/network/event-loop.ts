@@ -10,6 +10,8 @@ export interface EventLoop {
   /** Unlike Node's, this timer does not keep the process alive. */
   setTimeout(callback: () => void, ms: number): () => void;
   setInterval(callback: () => void, ms: number): () => void;
+  /** An interval that wakes no process while it is paused. It starts unpaused. */
+  setPausableInterval(callback: () => void, ms: number): PausableInterval;
   /** Monotonic, with fractions. */
   nowMs(): number;
   /** Since 1970. */
@@ -17,6 +19,32 @@ export interface EventLoop {
   /** In [0, 1). It is not for secrets. */
   random(): number;
 }
+
+/** All methods are idempotent. After `resume`, the next call comes within one period. */
+export interface PausableInterval {
+  pause(): void;
+  resume(): void;
+  /** Ends it for good. */
+  cancel(): void;
+}
+
+const pausableInterval = (callback: () => void, ms: number): PausableInterval => {
+  let timer: NodeJS.Timeout | undefined = setInterval(callback, ms);
+  let isCanceled = false;
+  return {
+    pause: () => {
+      clearInterval(timer);
+      timer = undefined;
+    },
+    resume: () => {
+      if (!isCanceled) timer ??= setInterval(callback, ms);
+    },
+    cancel: () => {
+      clearInterval(timer);
+      isCanceled = true;
+    },
+  };
+};
 
 const ofNode: EventLoop = {
   nextTick: (callback) => process.nextTick(callback),
@@ -29,6 +57,7 @@ const ofNode: EventLoop = {
     const timer = setInterval(callback, ms);
     return () => clearInterval(timer);
   },
+  setPausableInterval: pausableInterval,
   nowMs: () => performance.now(),
   dateMs: () => Date.now(),
   random: () => Math.random(),
@@ -42,6 +71,7 @@ export const eventLoop: EventLoop = {
   setImmediate: (callback) => current.setImmediate(callback),
   setTimeout: (callback, ms) => current.setTimeout(callback, ms),
   setInterval: (callback, ms) => current.setInterval(callback, ms),
+  setPausableInterval: (callback, ms) => current.setPausableInterval(callback, ms),
   nowMs: () => current.nowMs(),
   dateMs: () => current.dateMs(),
   random: () => current.random(),

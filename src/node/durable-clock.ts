@@ -20,12 +20,16 @@ export interface DurableClockParts {
   readonly life: number;
   readonly recovered: Omit<StoredClock, 'anchor'>;
   readonly gate: ReleaseGate;
+  /** How many syncs the gate has been asked for. Each one also makes the clock's progress durable. */
+  readonly holdCount?: (() => number | undefined) | undefined;
 }
 
 /** Resumes a node's clock, and keeps its progress on disk. */
 export class DurableClock {
   readonly #parts: DurableClockParts;
   #syncedAtMs = 0;
+  #steppedAtMs = 0;
+  #holdCount: number | undefined;
 
   constructor(parts: DurableClockParts) {
     this.#parts = parts;
@@ -57,6 +61,11 @@ export class DurableClock {
    */
   stepped(): void {
     const nowMs = this.#parts.machine.monotonicMs();
+    const holdCount = this.#parts.holdCount?.();
+    // A hold since the last step syncs that step, and thus its clock reading.
+    if (holdCount !== this.#holdCount) this.#syncedAtMs = this.#steppedAtMs;
+    this.#holdCount = holdCount;
+    this.#steppedAtMs = nowMs;
     if (nowMs - this.#syncedAtMs < idleSyncPeriodMs) return;
     this.#syncedAtMs = nowMs;
     this.#parts.gate.hold(() => undefined);

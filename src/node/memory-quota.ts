@@ -49,7 +49,15 @@ export interface MemoryLimit {
   readonly bytes: number;
   /** Whether it comes from the memory budget, and not from `--max-memory`. */
   readonly isDefault: boolean;
+  /** A lower limit that applies before a protocol version. */
+  readonly before?: { readonly version: number; readonly bytes: number };
 }
+
+/** The limit under the `active` protocol version. A joiner is at version 1 until it has the cluster's state. */
+export const limitUnder = ({ bytes, isDefault, before }: MemoryLimit, active: number): MemoryLimit => ({
+  bytes: before !== undefined && active > 1 && active < before.version ? before.bytes : bytes,
+  isDefault,
+});
 
 /** A store's quota, for its operators. */
 export interface QuotaStatus {

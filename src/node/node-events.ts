@@ -4,6 +4,7 @@ import type { Waiting } from '../bootstrap/participation.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { SetAside } from '../storage/storage-guard.js';
+import type { MonitorStatus } from './node-monitor.js';
 
 /** A refused step, for the log, and its trace. */
 export interface RefusedStep {
@@ -32,6 +33,8 @@ export interface NodeEvents {
   readonly onBirth: (taken: TakenPart) => void;
   /** The node is new or lost its state, and asks the members to admit it. `onBirth` follows once they have. */
   readonly onReturning: () => void;
+  /** A node with `--auto-join` and without state will not bootstrap, and asks to join the running cluster. */
+  readonly onAutoJoin?: () => void;
   /** These members, a majority, have a different cluster ID. Called once; the caller stops the node. */
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   /** The node's storage was damaged or rolled back. It has moved the files, and rejoins as a new incarnation. */
@@ -69,6 +72,15 @@ export interface NodeEvents {
   readonly onHostThrew?: (message: string) => void;
   /** The protocol runs in place of the host code after a restart, because the system has no `restore`. */
   readonly onNoRestore?: () => void;
+  /** A system with a monitor is about to take its first step, or its monitor has resumed after a warning. */
+  readonly onMonitored?: (status: MonitorStatus) => void;
+  /**
+   * The monitor refused a step, which the node takes all the same. `trace` works only during this call. With
+   * `earlierStart`, recovery found the step in the WAL of that start, and there is no trace.
+   */
+  readonly onMonitorWarning?: (refused: RefusedStep, earlierStart?: number) => void;
+  /** The node has removed the mark of an earlier refusal, because its monitor does not stop it now. */
+  readonly onRefusalOverridden?: () => void;
 }
 
 /** All events of a node. */

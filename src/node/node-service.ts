@@ -1,6 +1,8 @@
 /** Connects a user's service to the node that runs it: its rollouts, and the screening of its requests. */
 import type { ServiceAccess, ServiceControl } from '../refinement/service-control.js';
 import type { HostTypes } from '../refinement/system-types.js';
+import { E } from '../spec/prelude.js';
+import { StopNode } from '../spec/stop-node.js';
 import { type Environment, every } from './environment.js';
 import type { NodeJudge } from './node-judge.js';
 import type { NodeVersions } from './node-versions.js';
@@ -13,6 +15,7 @@ interface NodeServiceParts<T extends HostTypes>
   readonly judge: NodeJudge<T>;
   readonly environment: Environment<T>;
   readonly versions: NodeVersions<T>;
+  readonly onStop: (reason: StopNode) => void;
 }
 
 export interface NodeService<M> {
@@ -43,7 +46,14 @@ export const startService = <T extends HostTypes>(
     send: (target, message) => transport.sendAside(target, message),
   };
   const rollout = new ServiceRollout(parts);
-  transport.inbox.filter(requestScreen(parts, rollout));
+  // Both run the service outside a step, where an exception would end the process and any embedding program.
+  const stopping = (error: unknown): false => {
+    if (!(error instanceof StopNode)) throw error;
+    given.onStop(error);
+    return false;
+  };
+  const screen = requestScreen(parts, rollout);
+  transport.inbox.filter((message) => E.toUnion(E.tryCatch(() => screen(message), stopping)));
   rollout.tick();
-  return { rollout, stop: every(timers, askPeriodMs, () => rollout.tick()) };
+  return { rollout, stop: every(timers, askPeriodMs, () => E.tryCatch(() => rollout.tick(), stopping)) };
 };

@@ -31,6 +31,12 @@ export const canReturn = <T extends HostTypes>(
 export const isNewAmong = (nodes: ClusterDescription['nodes'], me: EndPoint): boolean =>
   nodes.some(({ address, joined }) => address === me && joined === true);
 
+/** Whether the whole group of the node at `me` was added after the bootstrap. */
+export const isInLaterGroup = (nodes: ClusterDescription['nodes'], me: EndPoint): boolean => {
+  const own = nodes.find(({ address }) => address === me)?.group;
+  return nodes.every(({ group, joined }) => group !== own || joined === true);
+};
+
 /** The nodes that are marked as joined, but are neither members nor former members according to `health`. */
 export const outsidersAmong = (
   nodes: ClusterDescription['nodes'],
@@ -49,3 +55,9 @@ export const objectionToJoin = <T extends HostTypes>(
   options.join === true && !canReturn(definition, config, options)
     ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/replication.md). If the cluster has grown, list all its members in the configuration'
     : undefined;
+
+/** The error for `--auto-join` in a system that cannot readmit a node. */
+export const objectionToAutoJoin = <T extends HostTypes>(definition: SystemDefinition<T>): string | undefined =>
+  letsForgottenIn(definition)
+    ? undefined
+    : `--auto-join needs a system that can rejoin, and this cluster of ${definition.name} cannot replace a node's lost state (docs/replication.md). Start it without --auto-join`;

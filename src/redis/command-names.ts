@@ -11,10 +11,10 @@ const isNamed = (bytes: Uint8Array, name: string): boolean => {
 export class CommandNames {
   readonly #byLength: string[][] = [];
 
-  /** Throws on a name that is not made of lower-case letters and underscores. */
+  /** Throws on a name that is not made of lower-case letters, underscores and hyphens. */
   constructor(names: Iterable<string>) {
     for (const name of names) {
-      if (!/^[a-z_]+$/.test(name)) throw new Error(`"${name}" cannot name a command`);
+      if (!/^[a-z_-]+$/.test(name)) throw new Error(`"${name}" cannot name a command`);
       this.#byLength[name.length] ??= [];
       this.#byLength[name.length]?.push(name);
     }

@@ -1,6 +1,7 @@
 /** The table of Redis commands that work on named keys. They can also run in transactions and scripts. */
 import type { Command } from '../key-value/commands.js';
 import type { Args } from './arguments.js';
+import { planDump, planRestore, restoreExtraBytes } from './dump/commands.js';
 import { planExpire, planTtl } from './expiry.js';
 import { planCopy, planCount, planMget, planMset, planMsetnx, planRename } from './multi-key-commands.js';
 import { answering, asking, isPresent, type Planner } from './plans.js';
@@ -26,7 +27,13 @@ export interface KeyCommand {
   readonly writes: boolean;
   readonly keys: KeyPositions;
   readonly plan: Planner;
+  /** The length of the value that the plan decompresses, which can be 88 times the size of the arguments. */
+  readonly extraBytes?: (args: Args) => number;
 }
+
+/** Check this before planning: decompressing a pipeline of values only to refuse them stalls the node for seconds. */
+export const expandsBeyond = (command: KeyCommand, args: Args, valueBytesMax: number): boolean =>
+  command.extraBytes !== undefined && command.extraBytes(args) > valueBytesMax;
 
 /** Whether the word at `place` is a key, in a command of this many words. */
 export const isKeyAt = ({ keys: [from, to, step] }: Pick<KeyCommand, 'keys'>, words: number, place: number): boolean =>
@@ -54,6 +61,8 @@ const pairs: KeyPositions = [1, -1, 2];
 
 const reads = (arity: number, plan: Planner, keys = one): KeyCommand => ({ arity, writes: false, keys, plan });
 const writes = (arity: number, plan: Planner, keys = one): KeyCommand => ({ arity, writes: true, keys, plan });
+
+const restore: KeyCommand = { ...writes(-4, planRestore), extraBytes: restoreExtraBytes };
 
 /** By name, in lower case. */
 export const keyCommands: ReadonlyMap<string, KeyCommand> = new Map<string, KeyCommand>(
@@ -96,5 +105,9 @@ export const keyCommands: ReadonlyMap<string, KeyCommand> = new Map<string, KeyC
     rename: writes(3, planRename(true), two),
     renamenx: writes(3, planRename(false), two),
     copy: writes(-3, planCopy, two),
+    dump: reads(2, planDump),
+    restore,
+    // A node of Redis Cluster sends this name for MIGRATE.
+    'restore-asking': restore,
   }),
 );

@@ -18,6 +18,8 @@ import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
+import type { ReplyRoom } from './sharded/calls.js';
+import { ShardedSession } from './sharded/session.js';
 import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
 import type { Users } from './users.js';
@@ -137,6 +139,18 @@ export class RespConnection {
   #released = false;
   /** The client sends nothing more, and may still read. */
   #clientEnded = false;
+  /** The pipelines whose next value does not fit until more replies have left. */
+  #awaitingRoom: Set<() => void> | undefined;
+  readonly #room: ReplyRoom = {
+    has: (slot) => {
+      const { socket, limits, all } = this.#parts;
+      if (slot === this.#slots.first && !socket.writableNeedDrain) return true;
+      return this.#slots.heldBytes + socket.writableLength < 2 * limits.heldBytesMax && !all.crowded;
+    },
+    wait: (retry) => {
+      this.#awaitingRoom = (this.#awaitingRoom ?? new Set()).add(retry);
+    },
+  };
 
   constructor(parts: ConnectionParts) {
     const { socket, backing, limits, id, figures, users } = parts;
@@ -253,6 +267,8 @@ export class RespConnection {
     if (this.#released) return;
     this.#slots.keep(this.#parser.takeViewedBytes());
     this.#writeReplies();
+    for (const retry of this.#awaitingRoom ?? []) retry();
+    this.#awaitingRoom = undefined;
     if (this.#onEarlierAnswered !== undefined && this.#isWaitedForNext()) {
       this.#onEarlierAnswered();
       this.#onEarlierAnswered = undefined;
@@ -330,6 +346,8 @@ export class RespConnection {
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
     const viewedBytes = this.#parser.takeViewedBytes();
     if (viewedBytes > 0) this.#slots.keep(viewedBytes);
+    const sharded = 'at' in course && course.at.session instanceof ShardedSession ? course.at.session : undefined;
+    if (sharded !== undefined) sharded.origin = { slot, room: this.#room };
     switch (course.tag) {
       case 'reply':
         this.#finish(slot, course.reply);
@@ -341,7 +359,12 @@ export class RespConnection {
         void course.reply.then(this.#finishing(slot));
         break;
       case 'plan':
-        this.#slots.expect(slot, this.#roomFor(course.plan.commands, course.at), course.writes ? bytes : 0);
+        if (course.extraBytes > 0) this.#slots.gather(slot, course.extraBytes);
+        this.#slots.expect(
+          slot,
+          this.#roomFor(course.plan.commands, course.at),
+          course.writes ? bytes + course.extraBytes : 0,
+        );
         if (isOfOne(course.plan)) this.#executeOne(slot, course.plan, course.at);
         else execute(course.plan, this.#ioOf(slot, course.at), this.#finishing(slot));
         break;
@@ -353,6 +376,7 @@ export class RespConnection {
         executeTogether(plans, gathered.watched, this.#ioOf(slot, course.at), this.#finishing(slot));
       }
     }
+    if (sharded !== undefined) sharded.origin = undefined;
   }
 
   /** The fast path for plans with a single store command. */
@@ -375,15 +399,17 @@ export class RespConnection {
     return { session, store, gathered, replyBytesMax: this.#parts.limits.replyBytesMax };
   }
 
-  /** Estimates the size of the values in the reply. A value of unknown size counts as the largest possible. */
-  #roomFor(commands: readonly Command[], { store }: StoreAt): number {
+  /** Estimates the size of the values in the reply. A value without an estimate counts as the largest possible. */
+  #roomFor(commands: readonly Command[], { store, session }: StoreAt): number {
+    const sharded = session instanceof ShardedSession ? session : undefined;
     // The connection's earlier writes execute first, and may grow the values.
     const growth = this.#slots.writesBytes;
     let bytes = 0;
     for (const command of commands) {
       if (command.tag !== 'get') continue;
       const size = store.sizeOf(command.key, roomSlackBytes);
-      bytes += size === undefined ? store.valueBytesMax : Math.min(size + growth, store.valueBytesMax);
+      const estimate = size === undefined ? sharded?.likelyBytesAt(command.key) : size + growth;
+      bytes += Math.min(estimate ?? Infinity, store.valueBytesMax);
     }
     return Math.min(bytes, this.#parts.limits.replyBytesMax);
   }

@@ -3,7 +3,7 @@ import { E } from '../spec/prelude.js';
 import { type Args, fitsArity, lower, quoted, wrongNumber } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import { CommandNames } from './command-names.js';
-import { isKeyAt, type KeyCommand, keyCommands, keysOf } from './commands.js';
+import { expandsBeyond, isKeyAt, type KeyCommand, keyCommands, keysOf } from './commands.js';
 import { connectionCommands } from './connection-commands.js';
 import {
   type ConnectionCommand,
@@ -28,7 +28,13 @@ export type Course =
   | { readonly tag: 'reply'; readonly reply: Reply }
   /** Later commands must wait for the reply. `bytes` is the memory of the transaction that is being executed. */
   | { readonly tag: 'later'; readonly reply: Promise<Reply>; readonly bytes?: number }
-  | { readonly tag: 'plan'; readonly plan: Plan; readonly at: StoreAt; readonly writes: boolean }
+  | {
+      readonly tag: 'plan';
+      readonly plan: Plan;
+      readonly at: StoreAt;
+      readonly writes: boolean;
+      readonly extraBytes: number;
+    }
   | {
       readonly tag: 'together';
       readonly plans: readonly Plan[];
@@ -96,10 +102,11 @@ const onKeys = (command: KeyCommand, args: Args, connection: ConnectionState): C
   const at = connection.store();
   if (E.isLeft(at)) return replied(loadingReply(at.left));
   if (connection.isElsewhere) return replied(otherDatabase);
+  if (expandsBeyond(command, args, at.right.store.valueBytesMax)) return replied(valueTooLarge(at.right.store));
   const plan = command.plan(args);
   if ('tag' in plan) return replied(plan);
   if ('reads' in plan) return { tag: 'later', reply: executeDependent(plan, at.right, connection.replyBytesMax) };
-  return { tag: 'plan', plan, at: at.right, writes: command.writes };
+  return { tag: 'plan', plan, at: at.right, writes: command.writes, extraBytes: command.extraBytes?.(args) ?? 0 };
 };
 
 const own = (name: string, command: ConnectionCommand, args: Args, connection: ConnectionState): Course => {
@@ -129,6 +136,7 @@ const queueingErrorOf = (
   const at = connection.store();
   if (E.isLeft(at)) return loadingReply(at.left);
   if (connection.isElsewhere) return otherDatabase;
+  if (expandsBeyond(command, args, at.right.store.valueBytesMax)) return valueTooLarge(at.right.store);
   const plan = command.plan(args);
   const used = 'commands' in plan ? plan.commands : keysOf(command, words).map((key) => ({ key, value: null }));
   return refusalOf(used, at.right.store);
@@ -147,7 +155,8 @@ const refused = ({ transaction }: ConnectionState, name: string | undefined, err
 const inTransaction = (queued: Queued<ServedCommand>, words: Args, connection: ConnectionState): Course => {
   if (queued.name === 'exec') return exec(connection);
   const error = queueingErrorOf(queued, words, connection);
-  if (error === undefined) return replied(connection.transaction.add(queued));
+  const extraBytes = 'plan' in queued.command ? queued.command.extraBytes?.(queued.args) : 0;
+  if (error === undefined) return replied(connection.transaction.add(queued, extraBytes));
   // As in Redis, a misplaced WATCH leaves the transaction intact.
   return queued.name === 'watch' ? replied(error) : refused(connection, queued.name, error);
 };

@@ -2,6 +2,7 @@
 import { type Command, type Expected, isRead, type Outcome } from '../key-value/commands.js';
 import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
+import { ShardedSession } from './sharded/session.js';
 import { replyBytes } from './slots.js';
 import {
   type Condition,
@@ -33,9 +34,12 @@ export const keyTooLong = ({ keyBytesMax }: Limits): Reply =>
 export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
   errorReply(`ERR VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`);
 
+/** Whether an error message has Redis's code for an unavailable shard, which says that nothing was executed. */
+export const isOutage = (message: string): boolean => message.startsWith('CLUSTERDOWN ');
+
 /** The error for a request that the store refused or did not answer. */
 export const storeError = ({ error }: StoreFailure): Reply =>
-  errorReply(error === storeIsFull.error ? error.message : `ERR ${error.message}`);
+  errorReply(error === storeIsFull.error || isOutage(error.message) ? error.message : `ERR ${error.message}`);
 
 /** The most commands and conditions in one request to a store. */
 const atOnceMax = 65_536;
@@ -68,9 +72,12 @@ const errorOfPart = ({ commands }: Plan, failure: StoreFailure): Reply =>
 
 /** Sends the commands as separate requests. The first failure becomes the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {
+  const outage = session instanceof ShardedSession ? session.outageOf(plan.commands) : undefined;
+  if (outage !== undefined) return done(storeError(outage));
   const outcomes = new Array<Outcome>(plan.commands.length);
   let missing = plan.commands.length;
   let failed: Reply | undefined;
+  let outages = 0;
   let room = replyBytesMax;
   const keep = (outcome: Outcome, i: number): void => {
     const bytes = outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
@@ -87,6 +94,8 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
         // Free the values, since the reply is now an error.
         if (failed !== undefined) outcomes.length = 0;
       }
+      if (settlement.tag === 'failed' && isOutage(settlement.error.message) && ++outages === plan.commands.length)
+        failed = storeError(settlement);
       missing--;
       if (missing === 0) done(failed ?? plan.reply(outcomes));
     });

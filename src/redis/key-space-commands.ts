@@ -1,16 +1,17 @@
 /** Commands on the whole key space, and WATCH. They make their own requests to the store. */
+
 import { bytesOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, syntaxError, textOf } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import { type ConnectionCommand, type ConnectionState, onceReady } from './connection-state.js';
-import { refusalOf, storeError } from './execution.js';
+import { isOutage, refusalOf, storeError } from './execution.js';
 import { isMatch } from './glob.js';
 import { watchKeys } from './observe.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import { partBytes } from './slots.js';
 
-const failed = (why: string): Reply => errorReply(`ERR ${why}`);
+const failed = (why: string): Reply => errorReply(isOutage(why) ? why : `ERR ${why}`);
 
 const dbsize = async (_args: Args, { session }: StoreAt): Promise<Reply> => {
   const keys = await session.countKeys();

@@ -40,7 +40,8 @@ export const planMsetnx: Planner = (args) => {
   return { commands, expected, otherwise: integer(0), reply: () => integer(1) };
 };
 
-const storing = (key: Uint8Array, value: Uint8Array, ttlMs: number | null, replaces: boolean): Command => {
+/** The command that gives a key this value and TTL. A null TTL never ends. */
+export const storing = (key: Uint8Array, value: Uint8Array, ttlMs: number | null, replaces: boolean): Command => {
   const when = replaces ? 'always' : 'absent';
   return ttlMs === null ? { tag: 'set', key, value, when } : { tag: 'setWithTtl', key, value, when, ttlMs };
 };

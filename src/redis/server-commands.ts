@@ -13,6 +13,7 @@ import {
   unknownSubcommand,
 } from './connection-state.js';
 import { isMatch } from './glob.js';
+import { fillLines, hasFills } from './owner-fills.js';
 import { array, bulk, errorReply, integer, type Reply, verbatim } from './resp-reply.js';
 
 /** The version of Redis whose commands and errors these are. */
@@ -56,7 +57,7 @@ const sections: Readonly<Record<string, (connection: ConnectionState) => readonl
 const sectionText = (name: string, lines: readonly (readonly [string, unknown])[]): string =>
   `# ${name[0]?.toUpperCase()}${name.slice(1)}\r\n${lines.map(([key, value]) => `${key}:${value}\r\n`).join('')}`;
 
-/** INFO. Counting keys needs a request to the cluster, so the default sections omit `keyspace`. */
+/** INFO. The default sections omit `shards` and `keyspace`, which need requests to the cluster. */
 const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> => {
   const wanted = args.map(lower);
   const isWhole = wanted.length === 0 || wanted.some((word) => ['default', 'all', 'everything'].includes(word));
@@ -64,12 +65,16 @@ const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> =
     .filter(([name]) => isWhole || wanted.includes(name))
     .map(([name, lines]) => sectionText(name, lines(connection)));
   const at = connection.store();
-  if (E.isLeft(at) || !wanted.some((word) => ['keyspace', 'all', 'everything'].includes(word)))
-    return verbatim(told.join('\r\n'));
-  return at.right.session.countKeys().then((keys) => {
-    const known = keys === undefined || keys === 0 ? [] : ([['db0', `keys=${keys}`]] as const);
-    return verbatim([...told, sectionText('keyspace', known)].join('\r\n'));
-  });
+  if (E.isLeft(at)) return verbatim(told.join('\r\n'));
+  const { store, session } = at.right;
+  const wants = (name: string): boolean => wanted.some((word) => [name, 'all', 'everything'].includes(word));
+  const asked: Promise<string>[] = [];
+  if (wants('shards') && hasFills(store))
+    asked.push(store.fills().then((fills) => sectionText('shards', fillLines(fills))));
+  if (wants('keyspace'))
+    asked.push(session.countKeys().then((keys) => sectionText('keyspace', keys ? [['db0', `keys=${keys}`]] : [])));
+  const replyWith = (more: readonly string[]): Reply => verbatim([...told, ...more].join('\r\n'));
+  return asked.length === 0 ? replyWith([]) : Promise.all(asked).then(replyWith);
 };
 
 /** The settings that clients read with CONFIG GET when they connect. */

@@ -13,6 +13,8 @@ import type { ScriptLimits } from './lua/jobs.js';
 import { Scripts } from './lua/scripts.js';
 import type { ScriptRunner } from './lua/workers.js';
 import { pacedStore } from './memory/paced-store.js';
+import { routedStore } from './sharded/session.js';
+import { isSharded, type RespOrder } from './sharded/shards.js';
 import type { RespStore } from './store.js';
 import type { Users } from './users.js';
 
@@ -36,6 +38,8 @@ export interface GatewayOptions {
   readonly connectionsMax?: number;
   /** Makes the port speak TLS, and nothing else. */
   readonly handshake?: Handshake | undefined;
+  /** Which of a connection's commands keep their order on a sharded store. By default all do. */
+  readonly order?: RespOrder | undefined;
   /** Overrides the default limits on Lua scripts. */
   readonly scriptLimits?: Partial<ScriptLimits>;
 }
@@ -82,6 +86,7 @@ export class RespPort {
   readonly #standing: { isCutOff: boolean };
   #health: (() => StoreHealth | undefined) | undefined;
   #isSharded = false;
+  readonly #order: RespOrder;
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
 
@@ -90,6 +95,7 @@ export class RespPort {
     const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
+    this.#order = options.order ?? 'connection';
     const held = options.memory ?? new ClientMemory(limits.allHeldBytesMax);
     this.#held = held;
     const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);
@@ -194,7 +200,8 @@ export class RespPort {
   serve(store: RespStore, health?: () => StoreHealth | undefined): RespGateway {
     this.#health = health;
     this.#isSharded = store.apart === true;
-    this.#backing.serve(pacedStore(store, this.#held.requests));
+    const { requests } = this.#held;
+    this.#backing.serve(isSharded(store) ? routedStore(store, requests, this.#order) : pacedStore(store, requests));
     return new RespGateway(this, store);
   }
 

@@ -16,7 +16,9 @@ export const storeIsFull: StoreFailure = {
 
 /** The error of a command that writes key by key. That of one key may say "not executed", although others were. */
 export const partlyFailed = (message: string): string =>
-  message.endsWith('is unknown') ? message : `${message}; whether the command's other keys were changed is unknown`;
+  message.endsWith('is unknown')
+    ? message
+    : `${message.replace(/^CLUSTERDOWN /, '')}; whether the command's other keys were changed is unknown`;
 
 /** How a command ended. */
 export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outcome } | StoreFailure;

@@ -51,8 +51,8 @@ export class Transaction<C> {
   }
 
   /** Queues a command. Its arguments are copied, because a view would keep the whole read buffer in memory. */
-  add({ name, command, args }: Queued<C>): Reply {
-    this.#queuedBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes);
+  add({ name, command, args }: Queued<C>, extraBytes = 0): Reply {
+    this.#queuedBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes + extraBytes);
     this.#queued?.push({ name, command, args: args.map((arg) => new Uint8Array(arg)) });
     return queuedReply;
   }

@@ -7,6 +7,7 @@ export {
   type Cluster,
   type ClusterInvariant,
   type ClusterModel,
+  type ClusterTime,
   type Evidence,
   everyEntry,
   everyHost,
@@ -15,6 +16,7 @@ export {
   ofHistory,
   type ServiceRefinement,
   type Tagged,
+  timedInvariant,
 } from './cluster/cluster.js';
 export { ClusterJudge } from './cluster/cluster-judge.js';
 export {
@@ -56,6 +58,7 @@ export type {
 } from './host/host-refinement.js';
 export { reductionObligation } from './host/obligation.js';
 export type { Transition } from './host/transition.js';
+export type { Linked, MonitorLink } from './monitor/monitor.js';
 export { type Monitor, type MonitorState, monitorOf } from './objects/monitor.js';
 export {
   type AtomicObject,

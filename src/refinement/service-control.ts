@@ -3,6 +3,12 @@
 /** The engines' first protocol version in which a switch names a build, and replicas ignore exception texts. */
 export const buildsVersion = 5;
 
+/** The engines' first protocol version in which `ActiveCode.isExact` holds. Without an engine, that is version 4. */
+export const recordingVersion = 6;
+
+/** Starts a reason of `switchMistake` that quotes only the service's code, and no data. `status` may show it. */
+export const misfitWords = 'the new code does not fit the data: ';
+
 /** A node's builds of a service (docs/code-changes.md). */
 export interface ServiceBuilds {
   /** The name of the build that executes requests. */

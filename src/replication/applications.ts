@@ -60,8 +60,8 @@ export const applicationApart = async (place: string, copy: string): Promise<E.E
   if (E.isLeft(loaded)) return loaded;
   if (isOwn) return E.right(loaded.right[exported] as AnyApplication);
   const value = loaded.right[exported];
-  const build = isService(value)
-    ? await (await import('../system/builds/load-builds.js')).configuredBuild(value, path, exported, copy)
-    : undefined;
-  return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(value, build));
+  const [application, build] = isService(value)
+    ? await (await import('../system/builds/configured-build.js')).configuredBuild(value, path, exported, copy)
+    : [value];
+  return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(application, build));
 };

@@ -1,4 +1,5 @@
 /** The settings of a served node. `serve()` translates its options into these flags. */
+import type { MonitorMode } from '../node/node-monitor.js';
 import type { CheckLevel } from '../system/serve/serve.js';
 import { UsageError } from '../system/tools/outcome.js';
 import type { EtcdFlags } from './etcd-port.js';
@@ -12,7 +13,9 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly inMemory?: boolean;
   readonly forget?: boolean;
   readonly join?: boolean;
+  readonly autoJoin?: boolean;
   readonly check: string;
+  readonly monitor?: string;
   readonly traceDir: string;
   readonly metrics?: string;
   readonly journal?: string;
@@ -30,6 +33,18 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
 
 /** The default of `--resp-timeout`, after which an unanswered Redis command fails. */
 export const respTimeoutMsDefault = 30_000;
+
+/**
+ * Parses `--monitor`. A monitor follows the protocol steps that the judge derives, so `--check off` turns it off too.
+ */
+export const monitorModeOf = ({ monitor, check }: Pick<ServeFlags, 'monitor' | 'check'>): MonitorMode => {
+  if (monitor === undefined) return check === 'off' ? 'off' : 'stop';
+  if (monitor !== 'stop' && monitor !== 'warn' && monitor !== 'off')
+    throw new UsageError(`--monitor takes stop, warn or off, not "${monitor}".`);
+  if (monitor !== 'off' && check === 'off')
+    throw new UsageError(`--monitor ${monitor} cannot be combined with --check off. Remove one of them.`);
+  return monitor;
+};
 
 /** Parses `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {

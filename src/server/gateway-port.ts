@@ -7,6 +7,7 @@ import { ClientMemory } from '../ports/memory/client-memory.js';
 import { SpareMemory } from '../ports/memory/spare-memory.js';
 import type { Handshake, TlsProtocol } from '../ports/tls.js';
 import type { RespPort } from '../redis/server.js';
+import type { RespOrder } from '../redis/sharded/shards.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
 import { isLoopback } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -25,6 +26,7 @@ import { nodeEvents } from './process-log.js';
 export interface GatewayFlags {
   readonly resp?: string;
   readonly respTimeout?: number;
+  readonly respOrder?: RespOrder;
   readonly respCert?: string;
   readonly respKey?: string;
   readonly respCa?: string;
@@ -102,9 +104,10 @@ export const checkRequirements = (rows: readonly (readonly [string, unknown, str
 };
 
 /** Throws a `UsageError` if the flags do not fit together. */
-export const checkGatewayFlags = ({ resp, respTimeout, respCert, respKey, respCa }: GatewayFlags): void => {
+export const checkGatewayFlags = ({ resp, respTimeout, respOrder, respCert, respKey, respCa }: GatewayFlags): void => {
   if (resp !== undefined) respAddress(resp);
   checkRequirements([
+    ['--resp-order', respOrder, '--resp', resp],
     ['--resp-timeout', respTimeout, '--resp', resp],
     ['--resp-cert', respCert, '--resp', resp],
     ['--resp-cert', respCert, '--resp-key', respKey],
@@ -174,6 +177,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     onHttp,
     memory,
     scriptLimits: limits.scripts,
+    order: flags.respOrder,
     onAnswered,
   };
   const taken = await RespPort.take(listenAt, limits.connections, options);

@@ -107,6 +107,7 @@ export class JoinProgress {
   /** Whether the marker file shows that the node was a member and has lost its state. */
   #hasForgotten = false;
   #returning = false;
+  #autoJoins = false;
   #isCopyingOrigin = false;
   /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
@@ -147,6 +148,12 @@ export class JoinProgress {
   /** The node has found that its cluster was restored, and fetches the restored state. */
   copyingOrigin(): void {
     this.#isCopyingOrigin = true;
+    this.#waitLonger();
+  }
+
+  /** Called when `--auto-join` has ruled out a bootstrap. */
+  autoJoins(): void {
+    this.#autoJoins = true;
     this.#waitLonger();
   }
 
@@ -237,6 +244,10 @@ export class JoinProgress {
       return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable, and it has copied their state. If it was removed, run ironkeel member add';
     if (this.#hasForgotten)
       return `this node was a member and has lost its state: it is waiting for members that still have theirs. ${beginAnew}`;
+    if (this.#autoJoins)
+      return this.#name.config.bootstrap === false
+        ? 'this node has no state of a running cluster, and is waiting for a member. If the cluster is new or was just restored, remove "bootstrap: false" until its nodes are ready'
+        : 'this node has found that its cluster exists, and is waiting for a member. If all members have lost their state, restore a backup into empty data directories';
     if (this.#name.joins === true)
       return 'this node was started with --join, and is waiting for a member of the running cluster. The nodes of a new or restored cluster must start without --join';
     if (this.#missing.length === 0) return 'the cluster is about to bootstrap';

@@ -128,6 +128,22 @@ const addObserved = (figures: Figures, { observer, me }: Measured, observed: Obs
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);
 };
 
+const addMonitor = (figures: Figures, monitor: ObservedNode['monitor']): void => {
+  if (monitor === undefined) return;
+  const { mode, since, adopted, refusals } = monitor;
+  const help = 'Whether the monitor checks each step against the proved module';
+  figures.add('monitor_active', help, Number(since !== undefined), { mode });
+  figures.add('monitor_refusals_total', 'Steps that the monitor refused', refusals);
+  if (since === undefined) return;
+  const labels = { start: String(since.start), adopted: adopted ?? 'no' };
+  figures.add(
+    'monitor_since_step',
+    'First step that the monitor checked, and why it adopted a state',
+    since.step,
+    labels,
+  );
+};
+
 const addStorage = (figures: Figures, { observer, dataDir }: Measured): void => {
   if (dataDir === undefined) return;
   const rejoins = observer.eventCounts.get('storageSetAside') ?? 0;
@@ -168,6 +184,7 @@ export const metricsOf = async (measured: Measured) => {
   addProcess(figures, node?.stats());
   addObserved(figures, measured, observed);
   addVersions(figures, measured, observed);
+  addMonitor(figures, observed?.monitor);
   addStorage(figures, measured);
   for (const [event, count] of observer.eventCounts)
     figures.add('events_total', 'Log events by name, whatever the log level', count, { event });

@@ -7,6 +7,7 @@ import { packageVersion } from '../harness/package-root.js';
 import { directoryProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
 import { systemDisk } from '../host/disk.js';
 import type { RespGateway, RespPort } from '../redis/server.js';
+import { monitorRefused } from '../refinement/monitor/monitor.js';
 import { dataDirOf, type LoadedCluster, nodeIn } from '../registry/cluster-config.js';
 import { asNode } from '../registry/secret-key.js';
 import type { Violation } from '../spec/check.js';
@@ -15,6 +16,7 @@ import { hasIdentity } from '../storage/identity.js';
 import { groupWarnings } from '../system/cluster-file/groups.js';
 import type { Runner } from '../system/define-system.js';
 import type { Log, NodeEvents } from '../system/monitoring/events.js';
+import { monitorWords } from '../system/monitoring/monitor-words.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
 import { logStoreTooLarge } from '../system/monitoring/quota-watch.js';
 import { violationWords } from '../system/monitoring/violation-words.js';
@@ -31,7 +33,7 @@ import { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js
 import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
-import { respTimeoutMsDefault, type ServeFlags } from './flags.js';
+import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { openGatewayPort } from './gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
@@ -130,7 +132,7 @@ export class NodeServer {
         const measured = { about: aboutOf(loaded, node), me: node.address, observer, ...gateways, dataDir };
         this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
       }
-      await assertDistinctAddresses(config, node, dataDir, join === true);
+      await assertDistinctAddresses(config, node, dataDir, join === true || config.bootstrap === false);
       const serving: ServeOptions = {
         me: node.address,
         names: { onEvent: logNameEvents(this.#log) },
@@ -210,6 +212,11 @@ export class NodeServer {
         updateGateway();
       },
       onStoreTooLarge: logStoreTooLarge(this.#log),
+      autoJoin: this.#flags.autoJoin === true,
+      onAutoJoin: () => {
+        joinProgress.autoJoins();
+        updateGateway();
+      },
       onReturning: () => {
         joinProgress.returning();
         updateGateway();
@@ -230,6 +237,7 @@ export class NodeServer {
 
   #storageOptions(): Partial<ServeOptions> {
     return {
+      ...this.#monitorOptions(),
       onNoRestore: () => {
         const message =
           'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';
@@ -244,6 +252,37 @@ export class NodeServer {
         const message = `${finding}. The node stops, and treats this storage as lost when you restart it.`;
         this.#log('error', 'storageRolledBack', { message });
         this.#finish(exitCodes.internal);
+      },
+    };
+  }
+
+  #monitorOptions(): Partial<ServeOptions> {
+    const mode = monitorModeOf(this.#flags);
+    let hasWarned = false;
+    return {
+      monitor: mode,
+      onMonitored: (status) => {
+        const { since, adopted } = status;
+        const message = `The node is ${monitorWords(status)}.`;
+        if (adopted !== undefined) this.#log('info', 'monitorAdopted', { message, mode, since, adopted });
+      },
+      onMonitorWarning: ({ violation, step, trace }, earlierStart) => {
+        const { code, rule, evidence } = violation;
+        if (earlierStart !== undefined) {
+          const message = `The monitor refused step ${step} of start ${earlierStart} in the write-ahead log: ${violationWords(violation)}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
+          const none = 'none: the step was taken before this start';
+          this.#log('error', 'monitorWarning', { message, code, rule, step, evidence, trace: none });
+          return;
+        }
+        const message = `The monitor refused step ${step}, and the node takes it all the same: ${violationWords(violation)}.`;
+        // A false alarm may repeat for as long as the node runs, and each trace holds the whole state.
+        const path = hasWarned ? 'none: only the first warning gets one' : this.#saved(step, trace);
+        hasWarned = true;
+        this.#log('error', 'monitorWarning', { message, code, rule, step, evidence, trace: path });
+      },
+      onRefusalOverridden: () => {
+        const message = `The monitor had stopped this node (${monitorRefused}). It continues with the same state, because of --monitor ${mode}, and has removed the mark from its data directory.`;
+        this.#log('warn', 'monitorOverridden', { message });
       },
     };
   }
@@ -283,6 +322,7 @@ export class NodeServer {
       ...taken,
       run: this.#runner,
       check: this.#check,
+      monitor: this.#node?.observed().monitor,
       pid: process.pid,
     });
     if (this.#node !== undefined) this.#owner.onReady(this.#node, node);

@@ -4,7 +4,7 @@ import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster
 import { reviewOf } from '../registry/deployed.js';
 import { type ExitCode, UsageError } from '../system/tools/outcome.js';
 import { checkEtcdFlags } from './etcd-port.js';
-import { checkLevelOf, type ServeFlags } from './flags.js';
+import { checkLevelOf, monitorModeOf, type ServeFlags } from './flags.js';
 import { checkGatewayFlags } from './gateway-port.js';
 import { metricsAddress } from './metrics-flag.js';
 import { type NodeOwner, NodeServer } from './node-server.js';
@@ -32,6 +32,7 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
   const level = checkLevelOf(flags.check);
   if (!['stop', 'understudy'].includes(flags.onViolation))
     throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
+  monitorModeOf(flags);
   checkGatewayFlags(flags);
   checkEtcdFlags(flags);
   if (flags.metrics !== undefined) metricsAddress(flags.metrics);
@@ -47,6 +48,10 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
     );
   if (flags.inMemory === true && flags.join === true)
     throw new UsageError('--join cannot be combined with --in-memory. An in-memory node rejoins without it.');
+  if (flags.inMemory === true && flags.autoJoin === true)
+    throw new UsageError('--auto-join cannot be combined with --in-memory. An in-memory node rejoins without it.');
+  if (flags.join === true && flags.autoJoin === true)
+    throw new UsageError('--auto-join cannot be combined with --join. Remove --join: the node joins without it.');
   if (flags.inMemory !== true && flags.forget === true)
     throw new UsageError(
       '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',

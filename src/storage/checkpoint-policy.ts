@@ -26,21 +26,61 @@ export interface SinceState {
   readonly stateBytes: number;
   readonly recordBytes: number;
   readonly passedMs: number;
+  /** The store's memory quota, if the size of the files should follow it. */
+  readonly quotaBytes?: number | undefined;
 }
+
+/** The share of the quota that the log for lagging replicas may take by default. */
+export const retainedShare = 1 / 4;
+
+/** The size of a data directory in quotas (docs/guides/deploy.md, "Size the disk"). */
+const directoryQuotas = { usually: 5, inTransfer: 10 } as const;
+
+/**
+ * A store's checkpoint writes this many bytes for each byte that the WAL gains meanwhile. That bounds the WAL, and the
+ * overwritten versions that the checkpoint keeps in memory.
+ */
+const pace = 4;
+
+/** The checkpoint of a full store, with its retained log, in Base64. */
+const fullStateBytes = (quotaBytes: number): number => (4 / 3) * (1 + retainedShare) * quotaBytes;
+
+/** The WAL that fits beside the last checkpoint, the next one, and the steps during its write. */
+const walRoom = ({ stateBytes }: SinceState, directoryBytes: number, nextBytes: number): number =>
+  directoryBytes - stateBytes - (1 + 1 / pace) * Math.max(stateBytes, nextBytes);
+
+const walBytesMax = (since: SinceState): number => {
+  const { stateBytes, quotaBytes } = since;
+  if (quotaBytes === undefined) return 2 * stateBytes;
+  const room = walRoom(since, directoryQuotas.usually * quotaBytes, fullStateBytes(quotaBytes));
+  // Cached replies can make a state much larger than its quota. Checkpoints must not then run without a break.
+  return Math.min(2 * stateBytes, Math.max(room, stateBytes / 2));
+};
+
+/** The bytes that a checkpoint must write for each new byte of WAL. */
+export const checkpointPace = ({ quotaBytes }: SinceState): number => (quotaBytes === undefined ? 0 : pace);
 
 /**
  * A checkpoint is due once the WAL reaches both `least` bytes and twice the state's size. If enough time has passed, it
- * is due early: once the WAL reaches both 128 KiB and a quarter of the state's size.
+ * is due early: once the WAL reaches both 128 KiB and a quarter of the state's size. A store near its quota has room
+ * for less WAL.
  */
-export const isCheckpointDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
-  if (recordBytes >= Math.max(least, 2 * stateBytes)) return true;
+export const isCheckpointDue = (since: SinceState, least: number): boolean => {
+  const { stateBytes, recordBytes, passedMs } = since;
+  if (recordBytes >= least && recordBytes >= walBytesMax(since)) return true;
   const hasTime = passedMs >= Math.max(pauseMsMin, stateBytes / stateBytesPerMs);
   return hasTime && recordBytes >= Math.max(recordBytesMin, stateBytes / 4);
 };
 
 /**
- * Whether a checkpoint that is due may wait for the end of a state transfer. The wait ends at 1 GiB of WAL by default,
- * or at four times the state's size, so that transfers without a break cannot fill the disk.
+ * Whether a checkpoint that is due may wait for the end of a state transfer. The wait ends while there is still room
+ * for a checkpoint that also holds the state in transit. Without a quota, it ends at 1 GiB of WAL by default, or at
+ * four times the state's size.
  */
-export const mayAwaitTransfer = ({ stateBytes, recordBytes }: SinceState, least: number): boolean =>
-  recordBytes < Math.max(256 * least, 4 * stateBytes);
+export const mayAwaitTransfer = (since: SinceState, least: number): boolean => {
+  const { stateBytes, recordBytes, quotaBytes } = since;
+  if (quotaBytes === undefined) return recordBytes < Math.max(256 * least, 4 * stateBytes);
+  const room = walRoom(since, directoryQuotas.inTransfer * quotaBytes, 2 * fullStateBytes(quotaBytes));
+  // Cached replies are transferred too, and no quota counts them.
+  return recordBytes < Math.max(32 * least, room);
+};

@@ -35,6 +35,9 @@ export interface GateTime {
 
 /** A node's group commit. */
 export class GroupCommit implements ReleaseGate {
+  holdCount = 0;
+  /** The longest recent sync. It fades with each later one, so that an erratic disk keeps counting as slow. */
+  recentSyncMs = 0;
   readonly #journal: Syncing;
   readonly #time: GateTime;
   readonly #onFailure: (error: Error) => void;
@@ -68,6 +71,7 @@ export class GroupCommit implements ReleaseGate {
   }
 
   hold(leave: () => void, bytes = 0): void {
+    this.holdCount++;
     this.#held.push({ leave, bytes });
     this.#heldBytes += bytes;
     if (this.#isSyncing) return;
@@ -101,6 +105,7 @@ export class GroupCommit implements ReleaseGate {
     try {
       this.#journal.sync((error) => {
         this.#lastMs = this.#time.nowMs() - sinceMs;
+        this.recentSyncMs = Math.max(this.#lastMs, Math.floor(0.9 * this.recentSyncMs));
         if (error === undefined) this.#release(written);
         else this.#fail(error);
       }, this.#time.waits && this.#isQuick);

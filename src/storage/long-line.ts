@@ -73,6 +73,20 @@ export function* plainTextParts(value: unknown): Generator<string> {
   else yield* objectParts(value, plainTextParts);
 }
 
+const itemsPerPart = 1024;
+
+/** Strings whose concatenation is `JSON.stringify(value)`. Long arrays are split, unless they are inside an array. */
+export function* jsonParts(value: unknown): Generator<string> {
+  if (Array.isArray(value) && value.length > itemsPerPart) {
+    for (let at = 0; at < value.length; at += itemsPerPart)
+      yield (at === 0 ? '[' : ',') + JSON.stringify(value.slice(at, at + itemsPerPart)).slice(1, -1);
+    yield ']';
+  } else if (typeof value === 'object' && value !== null && isPlainObject(value)) {
+    const defined = Object.entries(value).filter(([, field]) => field !== undefined);
+    yield* objectParts(Object.fromEntries(defined), jsonParts);
+  } else yield JSON.stringify(value);
+}
+
 const [newline, quote, comma, colon, backslash] = [0x0a, 0x22, 0x2c, 0x3a, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 

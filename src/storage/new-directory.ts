@@ -19,12 +19,12 @@ export interface FirstFiles {
   readonly state: unknown;
   readonly stateVersion: number | undefined;
   readonly protocolVersion: number;
-  readonly keepsOrigin: boolean;
+  readonly origin: unknown;
   readonly writeOtherFiles: (() => void) | undefined;
 }
 
 const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew = true): void => {
-  const { identity, state, stateVersion, protocolVersion, keepsOrigin, writeOtherFiles } = files;
+  const { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles } = files;
   const name = stateFile(firstPlace);
   const head: StateHead = {
     nowMs: 0,
@@ -34,8 +34,8 @@ const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew
     ...versionField(protocolVersion),
   };
   writeSnapshot(disk, join(directory, name), head, state, isNew);
-  const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
-  if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, isNew);
+  const originHead: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
+  if (origin !== undefined) writeSnapshot(disk, join(directory, originFile), originHead, origin, isNew);
   writeOtherFiles?.();
   disk.syncFolder(directory);
   // Write the identity last. A directory without it is refused, so no node can start from a partial state.
@@ -57,7 +57,7 @@ export const replaceFirstFiles = (disk: Disk, directory: string, files: FirstFil
 
 /**
  * Durably creates the directory. `state` is a protocol state without its constant fields, in the format that
- * `stateVersion` and `protocolVersion` name. Set `keepsOrigin` if the node may later have to rejoin from this state. A
+ * `stateVersion` and `protocolVersion` name. `origin` is the state from which the node may later have to rejoin. A
  * `Left` is a one-sentence error. A non-empty directory is refused and left unchanged.
  */
 export const makeDataDirectory = (
@@ -67,7 +67,7 @@ export const makeDataDirectory = (
   state: unknown,
   stateVersion: number | undefined,
   protocolVersion: number,
-  keepsOrigin = false,
+  origin?: unknown,
   writeOtherFiles?: () => void,
 ): E.Either<string, void> => {
   let wasEmpty = false;
@@ -76,7 +76,7 @@ export const makeDataDirectory = (
     if (withoutLostAndFound(disk.names(directory)).length > 0)
       return E.left(`${directory} is not empty. Choose an empty or new directory`);
     wasEmpty = true;
-    writeFirstFiles(disk, directory, { identity, state, stateVersion, protocolVersion, keepsOrigin, writeOtherFiles });
+    writeFirstFiles(disk, directory, { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles });
     return E.right(undefined);
   } catch (error) {
     // Partial files would waste disk space, and make the next attempt refuse the directory.

@@ -1,7 +1,7 @@
 /**
- * The state from which a node's cluster began. In a cluster that was restored from snapshots, the replicated log starts
- * from that state. A replica that rejoined with an empty state would replay the log and silently lack the restored
- * data.
+ * The state from which the log of a restored cluster starts, and from which a replica rejoins. It is empty if the
+ * restore was the log's first entry (`ReplicaSnapshots.afterFirstEntry`). Otherwise it holds the restored data, because
+ * a replica that replayed the log on an empty state would silently lack that data.
  */
 import { join } from 'node:path';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -11,7 +11,7 @@ import { type Identity, snapshotTerm } from './identity.js';
 import { readSnapshot } from './state-file.js';
 import type { FollowedParts, StateHead } from './wal-recovery.js';
 
-/** A copy of the first checkpoint of a restored node. */
+/** The file that holds that state, in the format of a checkpoint. */
 export const originFile = 'origin';
 
 /** The header of the origin file. */

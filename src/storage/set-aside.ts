@@ -27,6 +27,9 @@ export const rolledBackFile = 'rolled-back';
 /** An empty file that marks a state which differed from the other replicas'. */
 export const divergedFile = 'diverged';
 
+/** A file that records a refusal of the node's monitor. */
+export const refusedFile = 'monitor-refused';
+
 const prefix = 'damaged-';
 
 /** The subdirectories of a data directory that hold files which were set aside. */
@@ -45,6 +48,7 @@ const belongsToIncarnation = (name: string): boolean => {
     highWaterFile,
     rolledBackFile,
     divergedFile,
+    refusedFile,
     clockFileName,
   ];
   return fixed.includes(finalName) || placeOfFile(finalName) !== undefined;

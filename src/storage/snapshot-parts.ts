@@ -80,8 +80,28 @@ export interface SnapshotParts<S> {
    * be restored from the original snapshots. Must be pure.
    */
   readonly fromPeer?: (initial: S, ofPeer: S) => S;
+  /** For a replicated log. With it, a backup and a restore handle the data of only one replica of each group. */
+  readonly replicas?: ReplicaSnapshots<S>;
   /** For systems that implement one service, and restore each other's snapshots. */
   readonly portable?: PortableSnapshots<S>;
+}
+
+/**
+ * Separates a replica's data from its log. `restored` must use the data of only a replica that has executed the most,
+ * because the other states get that replica's data. Paths are lists of field names in the stored state.
+ */
+export interface ReplicaSnapshots<S> {
+  /** The number of executed log entries, at most four fields deep. */
+  readonly executedPath: readonly string[];
+  /** The large results of those entries. */
+  readonly dataPaths: readonly (readonly string[])[];
+  /** `initial`, with all that `restored` reads of `state` outside `dataPaths`. Must be pure. */
+  readonly withoutData: (initial: S, state: S) => S;
+  /**
+   * A restored first state, as if it were the result of one log entry that has been compacted. No replica can supply
+   * that entry, so an empty replica gets a state transfer, and never applies the log to an empty store. Must be pure.
+   */
+  readonly afterFirstEntry?: (state: S) => S;
 }
 
 /** How a restore distributes a sharded store's keys: as before, evenly by size, or all on the first host. */

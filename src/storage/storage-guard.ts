@@ -30,6 +30,7 @@ import { MarkFile, type MarkFileParts, readMarks } from './mark-file.js';
 import { NodeStore } from './node-store.js';
 import { readOrigin } from './origin.js';
 import { PeerMarks } from './peer-marks.js';
+import { clearRefusal, markRefused, refusalIn } from './refusal-mark.js';
 import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
 import { type Damage, damaged, messageOf, type StorageProblem } from './storage-problem.js';
@@ -49,6 +50,8 @@ export interface GuardParts extends Pick<MarkFileParts, 'overwrite' | 'time' | '
   readonly mayRejoin: boolean;
   /** Whether a state that differed from the other replicas' is set aside. Otherwise the node refuses to start on it. */
   readonly repairs?: boolean | undefined;
+  /** Whether the node starts although its monitor has refused a step. It then removes the mark of that refusal. */
+  readonly overridesRefusal?: boolean | undefined;
   /** Called when the files have been moved and a new incarnation is in place. */
   readonly onSetAside: (setAside: SetAside) => void;
 }
@@ -59,6 +62,8 @@ const positionText = ({ start, step }: WalPosition): string => `step ${step} of 
 export class StorageGuard<T extends HostTypes> {
   /** What this node remembers of its peers, once `open` has succeeded. */
   readonly peerMarks: PeerMarks;
+  /** Whether `begin` has removed the mark of a refusal. */
+  hasOverriddenRefusal = false;
   readonly #parts: DurableParts<T>;
   readonly #guard: GuardParts;
   readonly #markParts: MarkFileParts;
@@ -97,7 +102,10 @@ export class StorageGuard<T extends HostTypes> {
       this.#identity = store.right.identity;
       this.peerMarks.load();
       const divergence = divergenceIn(disk, directory, this.#guard.repairs === true);
-      return divergence === undefined ? store : E.left(divergence);
+      // Without a monitor, a mark matters only to a repair.
+      const mayBeRefused = this.#parts.monitor !== undefined || this.#guard.repairs === true;
+      const problem = divergence ?? (mayBeRefused ? refusalIn(disk, directory, this.#guard) : undefined);
+      return problem === undefined ? store : E.left(problem);
     });
   }
 
@@ -144,6 +152,11 @@ export class StorageGuard<T extends HostTypes> {
     this.#attempt(() => E.right(markDiverged(this.#parts.disk, this.#parts.directory)));
   }
 
+  /** Records that the monitor has refused a step. If that fails, the next start finds no mark. */
+  refused(description: string): void {
+    this.#attempt(() => E.right(markRefused(this.#parts.disk, this.#parts.directory, description)));
+  }
+
   /** Replaces a damaged incarnation with a new one. A `Left` says in one sentence why the node must not start. */
   setAside(problem: StorageProblem): E.Either<string, void> {
     const { disk, directory, draw, wallMs } = this.#parts;
@@ -176,6 +189,7 @@ export class StorageGuard<T extends HostTypes> {
       this.#highWater = new MarkFile(this.#markParts, join(directory, highWaterFile), [mark]);
       this.peerMarks.persist();
       if (this.#guard.mayRejoin) writeIdentity(disk, directory, identity, identityFiles.copy);
+      if (this.#guard.overridesRefusal === true) this.hasOverriddenRefusal = clearRefusal(disk, directory);
       progress.reached = mark;
       return begun;
     });

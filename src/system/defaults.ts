@@ -4,7 +4,7 @@ import type { ClockBound } from '../checks/simulator/clock-bound.js';
 import { tagsOf } from '../network/codec/join.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { type NetworkName, type NetworkSemantics, networkNames, networks } from '../protocol/network.js';
-import { type ClusterModel, ofHistory, type Tagged } from '../refinement/cluster/cluster.js';
+import { type ClusterModel, ofHistory, type Tagged, timedInvariant } from '../refinement/cluster/cluster.js';
 import type { ActionTypes, Hosted } from '../refinement/definition.js';
 import { sameFields } from '../refinement/host/same-fields.js';
 import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
@@ -18,7 +18,7 @@ import { type Bundle, type SystemParts, systemOf, type TypedSystem } from './def
 import { assertFields, partNames } from './known-fields.js';
 import { membersOf } from './members.js';
 import { ModuleFault } from './modules.js';
-import { evidenceOf, type Predicates } from './predicates.js';
+import { evidenceOf, type Predicates, type TimedPredicates } from './predicates.js';
 import { isService } from './service/api.js';
 import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants } from './service/clients.js';
 import { assertNeedsNoEngine, type Definition, definitionOf } from './service/definition.js';
@@ -31,6 +31,8 @@ type Networks = readonly (NetworkName | NetworkSemantics)[];
 export interface Promises<S> {
   /** What must hold after every step, over the states of all nodes. */
   readonly invariants?: Predicates<ReadonlyMap<EndPoint, S>>;
+  /** Invariants that also read real time and the nodes' clocks. The model checker skips them. */
+  readonly timedInvariants?: TimedPredicates<ReadonlyMap<EndPoint, S>>;
   /** What must come to hold for the running nodes, once the faults have healed and the clients have stopped. */
   readonly eventually?: Predicates<ReadonlyMap<EndPoint, S>>;
   /** The networks on which clients must get replies once the faults heal. By default all except `crash`. */
@@ -48,7 +50,15 @@ export interface Promises<S> {
   readonly sendTo?: SendTo;
 }
 
-const promiseNames = ['invariants', 'eventually', 'liveUnder', 'safeUnder', 'clocks', 'sendTo'] as const;
+const promiseNames = [
+  'invariants',
+  'timedInvariants',
+  'eventually',
+  'liveUnder',
+  'safeUnder',
+  'clocks',
+  'sendTo',
+] as const;
 
 type Optional = 'parameters' | 'constants' | 'fixed';
 type Loosened = 'cluster' | 'simulation' | 'host';
@@ -120,7 +130,7 @@ const simulationOf = <T extends Types>(given: Short<T>): SystemParts<T>['simulat
     ...(safeUnder && { safeUnder: safe }),
     liveUnder: liveUnder ? networksNamed(liveUnder) : safe.filter(({ crashes }) => !crashes),
     ...(clocks && { clocks }),
-    ...(eventually && { progress }),
+    ...(eventually && { progress, progressNeedsNoClients: true }),
     ...simulation,
   };
 };
@@ -174,6 +184,7 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
   const {
     nodes,
     invariants = {},
+    timedInvariants = {},
     eventually,
     liveUnder,
     safeUnder,
@@ -186,7 +197,8 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
   const { name } = parts.protocol;
   const service = parts.api && definitionOf(parts.api);
   if (service) assertNeedsNoEngine(service, 'a protocol of your own');
-  const isChecked = Object.keys({ ...invariants, ...eventually }).length > 0 || parts.cluster !== undefined;
+  const isChecked =
+    Object.keys({ ...invariants, ...timedInvariants, ...eventually }).length > 0 || parts.cluster !== undefined;
   if (service?.linearizable === false && !isChecked)
     throw new ModuleFault(
       `${service.name} is not linearizable, so any reply would pass: say what ${name} promises in "invariants" or "eventually"`,
@@ -199,6 +211,13 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
     ...(service ? serviceInvariants(service, messages.replyIn) : []),
     ...Object.entries(invariants).map(([rule, predicate]): ModelOf<T>['invariants'][number] =>
       ofHistory(rule, name, ({ hosts }) => evidenceOf(predicate(hosts), () => ({}))),
+    ),
+    ...Object.entries(timedInvariants).map(([rule, predicate]): ModelOf<T>['invariants'][number] =>
+      timedInvariant(rule, name, ({ hosts }, time) =>
+        evidenceOf(predicate(hosts, time), () => ({
+          clocks: [...hosts.keys()].map((node) => `${node} at ${time.clockOf(node)} ms`).join(', '),
+        })),
+      ),
     ),
   ];
   const simulation = simulationOf(given);

@@ -52,7 +52,7 @@ import type { ExplorationEntry } from './checks/exploration-entry.js';
 import { withNetworks } from './checks/explored-networks.js';
 import type { ExploredHosts, ExploredProtocol, Models } from './checks/models.js';
 import { withOwnProofs } from './checks/own-proofs.js';
-import { type ShortExploration, shortExploration } from './checks/short-exploration.js';
+import { nodesOf, type ShortExploration, shortExploration } from './checks/short-exploration.js';
 import type { ShortSimulation } from './checks/short-simulation.js';
 import { type AskArguments, isAsk } from './clients/ask-words.js';
 import { type AskResult, askOnceOf, type ClientParts } from './clients/asked-system.js';
@@ -61,6 +61,7 @@ import { askStatus, type StatusFields, type StatusWords } from './clients/status
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
 import { ModuleFault, whyOf } from './modules.js';
+import { assertWhole, assertWholeSimulation, wholeModel } from './required-parts.js';
 import {
   type GatewayParts,
   type RespStoreParts,
@@ -237,6 +238,8 @@ export interface System extends SystemShape, StoredMessages {
   tools?(): Promise<SystemTools>;
   /** Loads its proved modules. Absent if it declares none. */
   readonly proofs?: () => Promise<readonly ProvedModule[]>;
+  /** The module whose monitor its nodes run. Absent if it has none. */
+  readonly monitoredModule?: { readonly name: string; readonly version: string };
   /** Loads the operations that save and restore snapshots. Absent if the system has none. */
   readonly snapshots?: () => Promise<Snapshots>;
   /** Whether a node that has lost its state can rejoin. */
@@ -279,22 +282,6 @@ export interface TypedSystem<T extends ActionTypes & SystemTypes> extends System
 
 /** Extracts the type bundle of a `TypedSystem`. */
 export type TypesOf<S> = S extends TypedSystem<infer T> ? T : never;
-
-/** The required parts, each with a description for the error that reports it missing. */
-const needed = {
-  protocol: 'the result of protocolOf',
-  schema: 'the schema of its messages',
-  parameters: 'a table of parameters, which may be empty',
-  constants: 'a function from a cluster configuration to the constants, which membersOf provides',
-  fixed: "the fields of a node's state that never change",
-  cluster: 'its invariants and its mapping to the spec',
-  simulation: 'the clusters that the simulator generates',
-} as const;
-
-const assertWhole = (parts: Readonly<Record<string, unknown>>): void => {
-  for (const [name, what] of Object.entries(needed))
-    if (parts[name] === undefined) throw new ModuleFault(`a system needs "${name}": ${what}`);
-};
 
 /** An audit also checks invariants and the spec, and a build has those only for its own protocol. */
 const assertAuditable = (system: Versioned, header: WrittenCluster & { readonly protocolVersion?: number }): void => {
@@ -352,9 +339,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly snapshots?: NonNullable<System['snapshots']>;
   readonly members?: NonNullable<System['members']>;
   readonly proofs?: NonNullable<System['proofs']>;
+  readonly monitoredModule?: NonNullable<System['monitoredModule']>;
 
   constructor(parts: SystemParts<T>) {
-    assertWhole(parts as unknown as Readonly<Record<string, unknown>>);
+    assertWhole(parts);
     const mistake = parts.versions && versionsMistake(parts.versions);
     if (mistake !== undefined) throw new ModuleFault(mistake);
     const { name, boot } = parts.protocol;
@@ -389,7 +377,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     if (parts.api?.kind === 'service') this.api = parts.api;
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
-    const { snapshots, members, proofs } = this.parts;
+    const { snapshots, members, proofs, monitor, protocol } = this.parts;
+    if (monitor?.protocol === protocol) this.monitoredModule = monitor.module;
     if (proofs !== undefined) this.proofs = proofs;
     if (members !== undefined) this.members = members;
     if (snapshots !== undefined)
@@ -459,7 +448,22 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     return refusal === undefined ? replayNodeTrace(alone(this.#nodes), trace, onStep) : E.left(refusal);
   }
 
+  /** Reports a missing part before the first run, where it would look like a failure of the checker. */
+  #assertCheckable(): void {
+    const { simulation, constants, cluster } = this.parts;
+    if (typeof simulation === 'function') return;
+    assertWholeSimulation(this.name, simulation);
+    const nodes = nodesOf(simulation.nodes[0]).map((address, i) => ({ id: String(i + 1), address }));
+    // A system may refuse this cluster. Each run then checks the model of its own.
+    const model = E.tryCatch(
+      () => E.map(cluster)(constants({ nodes, application: undefined, parameters: {} })),
+      String,
+    );
+    if (E.isRight(model) && E.isRight(model.right)) wholeModel(this.name, model.right.right);
+  }
+
   async simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation> {
+    this.#assertCheckable();
     const { simulationOf } = await import('../checks/simulator/campaign/simulation.js');
     const { steered } = await import('../checks/simulator/steered.js');
     const simulated = steered(await this.simulated(application ?? steering?.application), steering);
@@ -576,7 +580,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
     const { checkedClients } = await import('./checks/clients.js');
     const requests = { asks, askArguments: this.askArguments, encode: this.#nodes.codec.encode };
-    const model = clusterModelOf(this.parts);
+    const cluster = (constants: T['constants']): ModelOf<T> => wholeModel(this.name, this.parts.cluster(constants));
+    const model = clusterModelOf({ ...this.parts, cluster });
     const actions = protocol.names.filter((name) => name !== ignoring);
     const simulated: SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
@@ -595,6 +600,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
             ),
             exceptions: simulation.exceptions,
           }),
+      eventually:
+        typeof simulation !== 'function' && simulation.progressNeedsNoClients ? simulation.progress : undefined,
       askedService:
         clients && asks.length > 0
           ? (constants) => ({

@@ -17,7 +17,6 @@ import { type Promises, withDefaults } from '../system/defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { assertFields } from '../system/known-fields.js';
 import { ModuleFault } from '../system/modules.js';
-import type { Predicates } from '../system/predicates.js';
 import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
 import { definitionOf, languageOf } from '../system/service/definition.js';
@@ -136,7 +135,7 @@ const clientParts = <M extends Tagged, In, Out>(
   };
 };
 
-const ownParts = ['name', 'nodes', 'messages', 'clients', 'invariants', 'eventually'];
+const ownParts = ['name', 'nodes', 'messages', 'clients', 'invariants', 'timedInvariants', 'eventually'];
 const handlerNames = ['init', 'reboot', 'onStart', 'onInput', 'onMessage', 'onTimeout'];
 
 /** The parts that mean the same as in `defineSystem`. */
@@ -153,13 +152,17 @@ const passedOn = [
   'sendTo',
 ] as const;
 
-const overStates = <S>(
-  predicates: Predicates<ReadonlyMap<EndPoint, S>>,
-): Predicates<ReadonlyMap<EndPoint, { readonly state: S }>> =>
+type OverNodes<S, Rest extends unknown[]> = Readonly<
+  Record<string, (nodes: ReadonlyMap<EndPoint, S>, ...rest: Rest) => boolean | Evidence>
+>;
+
+const overStates = <S, Rest extends unknown[]>(
+  predicates: OverNodes<S, Rest>,
+): OverNodes<{ readonly state: S }, Rest> =>
   Object.fromEntries(
     Object.entries(predicates).map(([rule, predicate]) => [
       rule,
-      (nodes) => predicate(new Map([...nodes].map(([node, { state }]) => [node, state]))),
+      (nodes, ...rest) => predicate(new Map([...nodes].map(([node, { state }]) => [node, state])), ...rest),
     ]),
   );
 
@@ -192,7 +195,7 @@ export const handlers = <
   parts: HandlerDeclaration<S, M, In, Out, P, G, Spec, SpecStep>,
 ): TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>> => {
   type Types = HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>;
-  const { name, nodes, messages, api, clients, invariants = {}, eventually } = parts;
+  const { name, nodes, messages, api, clients, invariants = {}, timedInvariants = {}, eventually } = parts;
   const peerTags = messages === undefined ? [] : tagsOf(messages);
   const mistake = mistakeIn({ ...parts }, peerTags);
   if (mistake !== undefined) throw new ModuleFault(mistake);
@@ -231,6 +234,7 @@ export const handlers = <
     schema: joinSchemas(...schemas) as Schema<Types['message']>,
     fixed: ['place'] as const,
     invariants: overStates(invariants),
+    timedInvariants: overStates(timedInvariants),
     ...(eventually && { eventually: overStates(eventually) }),
     ...(requests && { toleratesRetries: true }),
     ...(clients && {

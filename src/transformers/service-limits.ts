@@ -1,21 +1,33 @@
 /**
  * The limits on a service under `raft`, `primaryBackup` and `handlers`, which start with their protocol version 2: a
  * memory quota, and a margin on the call stack (docs/memory.md). From version 3 on, every execution of a request fails
- * on an ignored write, and not only its trial on arrival.
+ * on an ignored write, and not only its trial on arrival. Version 4 brings the rules of the engines'
+ * `recordingVersion`.
  */
 
 import { withLessStack } from '../protocol/purity/call-stack.js';
+import { underRules } from '../protocol/purity/exact-rules.js';
 import { mayIgnoreWrites, screeningWrites } from '../protocol/purity/ignored-writes.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
+import { natMax } from '../spec/nat.js';
 import { refusal } from '../system/service/language.js';
 
 const limitsVersion = 2;
 const writesVersion = 3;
+const exactVersion = 4;
 
 /** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
 const writesInput = 0;
+
+/** The input that switches to `exactVersion`. Earlier logs hold 0, 1, 2 and quotas, of which `natMax` means none. */
+const exactInput = natMax - 1;
+
+const versionInputs: Readonly<Record<number, number>> = { [writesVersion]: writesInput, [exactVersion]: exactInput };
+
+const quotaInput = (limitBytes: number): number =>
+  limitBytes === exactInput ? natMax : Math.max(limitsVersion + 1, limitBytes);
 
 /** A node's state has this from version 2 on. Its fields are absent until the first quota. */
 export interface Usage {
@@ -29,15 +41,19 @@ export interface Usage {
 export const checksWrites = (usage: Usage | undefined): boolean => usage?.version !== undefined;
 
 /** Runs a user's code under the rules of the active version. */
-export const underVersion = <A>(usage: Usage | undefined, run: () => A): A =>
-  checksWrites(usage) ? screeningWrites(run) : run();
+export const underVersion = <A>(usage: Usage | undefined, run: () => A): A => {
+  if (!checksWrites(usage)) return run();
+  const isExact = usage?.version !== writesVersion;
+  return underRules(isExact, () => screeningWrites(run, isExact ? 'lost' : 'any'));
+};
 
 /**
  * The runtime's input is one number, so that it fits into a message of version 1. Up to `limitsVersion` it is a
  * version, and above that a quota.
  */
 export const configured = (usage: Usage | undefined, state: unknown, input: number): Usage | undefined => {
-  if (input === writesInput) return { ...usage, version: writesVersion };
+  if (input === writesInput) return { ...usage, version: usage?.version ?? writesVersion };
+  if (input === exactInput) return { ...usage, version: exactVersion };
   if (usage === undefined) return input === limitsVersion ? {} : undefined;
   return input > limitsVersion
     ? { ...usage, limitBytes: input, usedBytes: usage.usedBytes ?? bytesOfValue(state) }
@@ -50,14 +66,14 @@ export const limitVersions = <S, M>(
   usageOf: (state: S) => Usage | undefined,
   runningService: (state: S) => RunningService<M>,
 ): Versions<unknown, S, M> => ({
-  current: writesVersion,
-  earlier: { 1: {}, 2: {} },
+  current: exactVersion,
+  earlier: { 1: {}, 2: {}, 3: {} },
   inGroups: { startVersion: 1 },
   switchover: {
-    message: (version) => message(version === writesVersion ? writesInput : version),
+    message: (version) => message(versionInputs[version] ?? version),
     skipsVersions: true,
     active: (state) => (usageOf(state) === undefined ? 1 : (usageOf(state)?.version ?? limitsVersion)),
-    quota: { since: limitsVersion, message: (limitBytes) => message(Math.max(limitsVersion + 1, limitBytes)) },
+    quota: { since: limitsVersion, message: (limitBytes) => message(quotaInput(limitBytes)) },
     runningService: (state) => {
       if (usageOf(state) !== undefined) return runningService(state);
       // A new cluster gets its first requests under version 1.

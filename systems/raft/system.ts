@@ -2,9 +2,11 @@
 
 import { systemOf } from '../../src/index.js';
 import { serviceAudit, servicePlain } from '../../src/replication/checks/index.js';
+import { repetitionVersion } from '../../src/replication/host/index.js';
 import { serviceParts } from '../../src/replication/index.js';
 import { membershipOf, wasRemoved } from '../../src/replication/protocol/index.js';
 import { serviceNodes } from '../../src/replication/refinement/index.js';
+import { versionOf } from '../../src/replication/shared/index.js';
 import { raftProtocol } from './protocol/engine.js';
 import { configOf } from './protocol/quorum.js';
 import { raftStepInvariants } from './refinement/invariants.js';
@@ -42,6 +44,12 @@ export const raftSystem = systemOf<ReplicaTypes>({
   }),
   ...nodes,
   stored: { ...storedServer(nodes.fixed), continuesWalSince: streamingVersion },
+  // A quorum of several voters includes a follower, whose acknowledgment shows that the leader had synced the entry.
+  // An uncommitted configuration may be lost, together with the quorum that it defined.
+  sendsEveryVote: (s) => {
+    const { index, members } = configOf(s.raft);
+    return versionOf(membershipOf(s)) >= repetitionVersion && members.voters.length > 1 && index <= s.raft.commit;
+  },
   returning: {
     ...nodes.returning,
     newcomers: (s) => keyedPeers(membershipOf(s), configOf(s.raft), s.raft.introduced),

@@ -16,7 +16,7 @@ const violationOf = (apply: typeof kv.apply): ReturnType<KvModelCheck['judge']> 
   const [random, model] = [new Random(1), new KvModelCheck()];
   let before: KvState = kv.initial;
   for (let i = 0, timeMs = 0; i < sized(3000, 200_000) && !model.judge(); i++, timeMs += random.pick([0, 0, 1, 49])) {
-    if (i % 100 === 99) before = kv.quota.set(kv.upgraded(before), random.pick([520, 780, 1e6]));
+    if (i % 100 === 99) before = kv.quota.set(kv.upgraded(before, i < 1000 ? 5 : 6), random.pick([520, 780, 1e6]));
     const operation = operationCodec.encode(random.chance(0.02) ? { tag: 'clear' } : anyOperation(random));
     const { state: after, reply } = apply(before, operation, timeMs);
     model.observe({ before, after, operations: [operation], replies: [reply], timeMs });

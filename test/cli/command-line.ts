@@ -29,6 +29,9 @@ export interface RunOptions {
   readonly program?: string;
   /** A program that runs `node`, and its own words. */
   readonly under?: readonly string[];
+  /** The executable of Node.js. */
+  readonly node?: string;
+  readonly cwd?: string;
 }
 
 /** A command under way. */
@@ -39,9 +42,11 @@ export class Running {
   stderr = '';
   #watchers: (() => void)[] = [];
 
-  constructor(args: readonly string[], { env = {}, execArgv = [], program = bin, under = [] }: RunOptions = {}) {
-    const [command = process.execPath, ...words] = [...under, process.execPath, ...execArgv, program, ...args];
+  constructor(args: readonly string[], options: RunOptions = {}) {
+    const { env = {}, execArgv = [], program = bin, under = [], node = process.execPath, cwd } = options;
+    const [command = process.execPath, ...words] = [...under, node, ...execArgv, program, ...args];
     this.child = spawn(command, words, {
+      cwd,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env },
     });
@@ -58,8 +63,8 @@ export class Running {
   /** Resolves when `text` was printed on stdout or stderr; rejects where the command ends without. */
   async printed(text: string): Promise<void> {
     while (!this.stdout.includes(text) && !this.stderr.includes(text)) {
-      if (this.child.exitCode !== null)
-        throw new Error(`ended without printing "${text}": ${this.stdout}${this.stderr}`);
+      const end = this.child.exitCode ?? this.child.signalCode;
+      if (end !== null) throw new Error(`ended (${end}) without printing "${text}": ${this.stdout}${this.stderr}`);
       await new Promise<void>((resolve) => this.#watchers.push(resolve));
     }
   }

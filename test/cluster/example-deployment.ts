@@ -27,8 +27,8 @@ export interface Example {
 
 const read = (name: string): string => readFileSync(new URL(`../../examples/deploy/${name}`, import.meta.url), 'utf8');
 
-export const kubernetes = (): Example => {
-  const manifests = parseAllDocuments(read('kubernetes.yaml')).map((document) => document.toJS() as Manifest);
+export const kubernetes = (file = 'kubernetes.yaml'): Example => {
+  const manifests = parseAllDocuments(read(file)).map((document) => document.toJS() as Manifest);
   const ofKind = (wanted: string): Manifest => manifests.find(({ kind }) => kind === wanted) as Manifest;
   const { metadata, spec } = ofKind('StatefulSet');
   const service = manifests.find((one) => one.kind === 'Service' && one.metadata.name === spec.serviceName);

@@ -25,10 +25,10 @@ it.skipIf(!hasNamespaces()).each([
     };
     const nodes = await serveAll();
     const node = (i: number): Running => nodes[i] as Running;
-    const restart = async (i: number, meanwhile: (directory: string) => void, ...flags: readonly string[]) => {
+    const restart = async (i: number, meanwhile: (directory: string) => void) => {
       await end([node(i)], 'SIGTERM');
       meanwhile(at(id(i)));
-      nodes[i] = serve(i, ...flags);
+      nodes[i] = serve(i);
       await node(i).printed('"event":"ready"');
     };
     await ok(0, 'client', 'set', 'greeting', 'hello');
@@ -45,12 +45,12 @@ it.skipIf(!hasNamespaces()).each([
         if (placeOfFile(name) !== undefined) writeFileSync(join(directory, name), 'damaged');
     });
     expect(node(1).stderr).toContain('"event":"storageSetAside"');
-    await restart(2, (directory) => rmSync(directory, { recursive: true }), '--join');
+    await restart(2, (directory) => rmSync(directory, { recursive: true }));
 
     await end([node(2)], 'SIGKILL');
     const entry = `  - { id: ${id(3)}, address: "${host(3)}:7001", joined: true }\n`;
     bench.file('cluster.yaml', example.config.replace(`${host(2)}:7001" }\n`, `$&${entry}`));
-    nodes[3] = serve(3, '--join');
+    nodes[3] = serve(3);
     await expect.poll(() => node(3).stderr, { timeout: 60_000 }).toMatch(/"event":"(returning|waiting)"/);
     await ok(0, 'member', 'replace', id(2), id(3));
     // The other nodes know this machine only as a member, because they have not reloaded their configuration.

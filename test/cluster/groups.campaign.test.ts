@@ -162,7 +162,7 @@ it('rebalances a load between the groups', async () => {
       await Promise.all(keys.map((key) => client.get(key)));
   })();
   try {
-    const moved = expect.stringMatching(/\sg1 +g2 +\d+\nCompleted ([1-9]) of \1 moves/);
+    const moved = expect.stringMatching(/\sg1 +g2 +\d+ .* load\nCompleted ([1-9]) of \1 moves/);
     await eventually('rebalance --periods 1 --apply', { code: 0, stdout: moved });
   } finally {
     isLoading = false;

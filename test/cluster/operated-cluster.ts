@@ -79,9 +79,9 @@ export class OperatedCluster {
   }
 
   /** Lists and starts a new node, and makes it a member. With `group`, it founds that new group. */
-  async add(id: string, group?: string): Promise<StoreNode> {
+  async add(id: string, group?: string, flag = '--join'): Promise<StoreNode> {
     await this.list(id, { joined: true, ...(group !== undefined && { group }) });
-    const node = this.start(id, ['--join']);
+    const node = this.start(id, [flag]);
     await node.process.printed(this.#settings.keys ? '"event":"waiting"' : '"event":"returning"');
     const words = group === undefined ? ['member', 'add', id] : ['group', 'add', group];
     // On a busy machine, the node may miss the command's check that it runs.

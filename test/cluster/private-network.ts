@@ -22,7 +22,7 @@ export interface Machine {
   /** The words that run a program on it. */
   readonly under: readonly string[];
   /** Runs a shell command on it. Its interface is `e0`. */
-  sh(command: string): void;
+  sh(command: string): string;
 }
 
 /** The network of one test. */
@@ -78,7 +78,7 @@ export class PrivateNetwork {
     ];
     return {
       under: ['nsenter', ...enter],
-      sh: (command) => void execFileSync('nsenter', [...enter, 'sh', '-c', command]),
+      sh: (command) => execFileSync('nsenter', [...enter, 'sh', '-c', command], { encoding: 'utf8' }),
     };
   }
 }

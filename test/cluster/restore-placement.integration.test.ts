@@ -10,7 +10,7 @@ import { StoreNode } from './store-node.js';
 const quota = ['--max-memory', '64KiB'];
 const keys = ['a', 'b', 'n', 'o'];
 
-/** A backup of four keys that count 20,258 bytes each. With two hosts, the second has only the last key. */
+/** A backup of four values of 20,000 bytes. With two hosts, the second has only the last key. */
 const backedUp = async (system: string, ids: string, flags: readonly string[] = []) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
@@ -27,7 +27,9 @@ const backedUp = async (system: string, ids: string, flags: readonly string[] = 
   const expectRefusal = async (): Promise<void> => {
     expect(await clusters.restore('small', 'a', [backup, ...quota])).toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(`${4 * 20_258 - 65_536} bytes .* are missing`),
+      stderr: expect.stringMatching(
+        `${4 * (system.includes('application: kv') ? 20_177 : 20_258) - 65_536} bytes .* are missing`,
+      ),
     });
     expect(existsSync(clusters.folderOf('small', 'a'))).toBe(false);
   };

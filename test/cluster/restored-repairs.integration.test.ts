@@ -95,6 +95,7 @@ it.for([
   expect(await cluster.run('member', 'remove', 'a', '--timeout', '60000')).toMatchObject({ code: 0 });
   await first.kill();
   await expectAllKeys(added);
+  if (store !== 'ironkv') for (const id of 'ab') expect(cluster.filesOf(id).origin).not.toContain('key-1');
 });
 
 it.runIf(isCampaign)('each restored group gives a new member its own keys, and a new group gets none', async () => {
@@ -132,7 +133,7 @@ it('a restored cluster refuses other snapshots and settings, and a node takes on
 
   cluster.wipe('c');
   cluster.set({ parameters: {} });
-  truncateSync(cluster.pathOf('a', 'origin'), 50_000);
+  truncateSync(cluster.pathOf('a', 'origin'), 500);
   renameSync(cluster.pathOf('b', 'origin'), join(bench.folder, 'origin'));
   await expectRefused(cluster.start('c', ['--join']), 'b: there is no such file');
   renameSync(join(bench.folder, 'origin'), cluster.pathOf('b', 'origin'));

@@ -129,7 +129,7 @@ export class Project {
 
   /** The error of a node that must not start. */
   async refusal(id: string, config: string, flags: readonly string[] = []): Promise<string> {
-    await expect(this.start(id, config, flags)).rejects.toThrow('ended without');
+    await expect(this.start(id, config, flags)).rejects.toThrow(/ended \(\d+\) without/);
     const { code, stderr } = await this.node(id).ended;
     expect(code, stderr).toBe(2);
     return stderr;

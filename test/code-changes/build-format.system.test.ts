@@ -1,45 +1,50 @@
-/** A build as release 0.5.0 stores it. Never edit the fixture: raise the format's version, and add another. */
+/** Builds as releases store them. Never edit a fixture: raise the format's version, and add another. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
-import { buildPath, readBuild, version, writeBuild } from '../../src/system/builds/build-files.js';
-import { captureApart } from '../../src/system/builds/capture.js';
-import { importBuild } from '../../src/system/builds/stored-copy.js';
-import { importApart } from '../../src/system/modules.js';
+import {
+  buildPath,
+  readBuild,
+  readOpenBuild,
+  storedBuilds,
+  version,
+  writeBuild,
+} from '../../src/system/builds/build-files.js';
+import { loadCopy } from '../../src/system/builds/copy/stored-copy.js';
+import { textDigest } from '../../src/system/builds/tokens.js';
+import { configured, scratch } from './recorded.js';
 
 afterAll(() => noteCommonJs(false));
 
-const id = 0x4b7be4aa23a3;
-const fixture = (of: number): string => fileURLToPath(new URL(`./version-${of}/service`, import.meta.url));
-const jsonIn = (directory: string) => JSON.parse(readFileSync(buildPath(directory, id), 'utf8'));
+const fixture = (of: number, name = 'service'): string =>
+  fileURLToPath(new URL(`./version-${of}/${name}`, import.meta.url));
+const idOf = (of: number): number => storedBuilds(fixture(of))[0];
+const jsonIn = (directory: string, id: number) => JSON.parse(readFileSync(buildPath(directory, id), 'utf8'));
 
-it('a stored build of format version 1 still runs', async () => {
-  const api = await importBuild(readBuild(fixture(1), id).right, '/stored');
-  expect(api.right.apply(5, { tag: 'add' })).toEqual([7, 'ok']);
+const fromSources = () => {
+  const { modules } = jsonIn(fixture(1), idOf(1)).build;
+  const files = modules.map(({ name, source }, i) => [i < 2 ? name : `node_modules/step/${name}`, source]);
+  return configured(Object.fromEntries(files), 'sum.ts');
+};
+
+it.each([1, 2])('a stored build of format version %i still runs', async (of) => {
+  const { surroundings } = (await fromSources()).origin;
+  const { exported, enclosure } = (await loadCopy(readBuild(fixture(of), idOf(of)).right, { surroundings })).right;
+  expect(enclosure.around(() => exported.apply(5, { tag: 'add' }))).toEqual([7, 'ok']);
 });
 
-it('the same source files still give the same ID and format, and a later format is refused', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const stored = jsonIn(fixture(version));
-  for (const [i, { name, source }] of stored.build.modules.entries()) {
-    const path = join(directory, i < 2 ? '' : 'node_modules/step', name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, source);
-  }
-  await importApart(join(directory, 'sum.ts'), 'judge');
-  const { modules } = await captureApart(join(directory, 'sum.ts'), 'judge');
-  // Only later versions of Node.js offer this name.
-  const portable = modules.map((one) => ({
-    ...one,
-    exportNames: one.exportNames?.filter((name) => name !== 'module.exports'),
-  }));
-  writeBuild(directory, { modules: portable, exported: 'default' });
-  expect(jsonIn(directory)).toEqual(stored);
+it('the same source files still give the same IDs and format, and a later format is refused', async () => {
+  const { id, origin, record } = await fromSources();
+  expect([origin.former.id, id]).toEqual([idOf(1), idOf(version)]);
+  expect(readOpenBuild(fixture(version, 'open'), id).right.text).toBe(textDigest(origin.source));
+  const directory = scratch();
+  writeBuild(directory, (await record()).right.build);
+  const stored = jsonIn(fixture(version), id);
+  const fields = (file) =>
+    [file, file.build, ...file.build.modules, file.build.kept, file.build.recording].map(Object.keys);
+  expect(fields(jsonIn(directory, id))).toEqual(fields(stored));
   writeFileSync(buildPath(directory, id), JSON.stringify({ ...stored, version: version + 1 }));
   expect(readBuild(directory, id).left).toContain(`format version ${version + 1}`);
 });

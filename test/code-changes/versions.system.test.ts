@@ -9,6 +9,7 @@ import type { UserCode } from '../../src/refinement/user-code.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from '../../src/system/code-guard/code-file.js';
 import { LoadedCode } from '../../src/system/code-guard/loaded-code.js';
+import { unsampled } from '../../src/system/code-guard/sampled-code.js';
 import { subjectsOf } from '../../src/system/code-guard/subjects.js';
 import type { AnyService } from '../../src/system/service/api.js';
 import { definitionOf } from '../../src/system/service/definition.js';
@@ -46,7 +47,11 @@ const v2 = (fee = 0, factor = 1): AnyService =>
   });
 
 const sampled = <C>(code: UserCode<C, never, never>, constants: C): LoadedCode<C> =>
-  new LoadedCode(code, constants, [subjectsOf(code, constants), subjectsOf(code, constants)]);
+  new LoadedCode(code, constants, {
+    ...unsampled,
+    subjects: subjectsOf(code, constants),
+    copies: subjectsOf(code, constants),
+  });
 
 const loaded = (api: AnyService): LoadedCode<null> => sampled({ machineOf: () => machineOf(api) }, null);
 

@@ -15,6 +15,8 @@ import {
   watchResponse,
 } from '../../src/etcd/api/messages.js';
 import { type Response, WatchStream } from '../../src/etcd/gateway/watch-stream.js';
+import type { LongCall } from '../../src/etcd/server/long-call.js';
+import { Queue } from '../../src/etcd/server/queue.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
 import { deletionsVersion, isDeleting } from '../../src/etcd/store/deletions.js';
@@ -35,6 +37,8 @@ const filled = ((): EtcdState => {
   return store.state;
 })();
 
+const bypassVersion = 6;
+
 const storeAt = (version = deletionsVersion): LocalStore => {
   const store = new LocalStore();
   store.install(etcd.upgraded(filled, version));
@@ -44,12 +48,24 @@ const storeAt = (version = deletionsVersion): LocalStore => {
 const randomCommand = (random: Random, revision: number): Uint8Array => {
   const range = () => {
     const from = random.int(0, 5000);
-    return { key: keyAt(from), rangeEnd: random.pick(['', ...[-5, 5, 300, 300, 2500].map((n) => keyAt(from + n))]) };
+    return {
+      key: keyAt(from),
+      rangeEnd: random.pick(['', '\0', ...[-5, 5, 300, 300, 2500].map((n) => keyAt(from + n))]),
+    };
   };
   const id = random.pick(['1', '2']);
   const put = { key: range().key, ...random.pick([{}, { lease: id }, { ignoreLease: true }]) };
-  const read = { range: { ...range(), limit: 2, revision: random.pick([0, revision - 2]) } };
-  const success = [0, 1].map(() => random.pick([{ deleteRange: range() }, { put }, read]));
+  const read = {
+    range: {
+      ...range(),
+      limit: random.pick([2, 100]),
+      sortOrder: random.int(0, 2),
+      revision: random.pick([0, revision - 2]),
+    },
+  };
+  const success = [0, 1, 2, 3].map(() =>
+    random.pick([{ deleteRange: { ...range(), prevKv: random.chance(0.2) } }, { put }, read]),
+  );
   return random.pick([
     commandOf('put', putRequest.encode(put)),
     commandOf('deleteRange', deleteRequest.encode({ ...range(), prevKv: random.next() < 0.3 })),
@@ -71,7 +87,11 @@ test('replies and the final state are those of a store that deletes in one step'
     usedBytes,
   ];
   for (let seed = 1; seed <= sized(15, 300); seed++) {
-    const [random, store, reference] = [new Random(seed), storeAt(), storeAt(deletionsVersion - 1)];
+    const random = new Random(seed);
+    const store = storeAt(seed % 4 === 0 ? deletionsVersion : bypassVersion);
+    const reference = new LocalStore();
+    const { deletions: _, ...undeferred } = store.state;
+    reference.install(undeferred);
     for (let i = 0; i < 25; i++) {
       const command = randomCommand(random, store.state.revision);
       const [wasDeleting, reply] = [isDeleting(store.state), commandReply.decode(store.apply(command))];
@@ -155,4 +175,88 @@ test('a watch gets the whole revision before later ones, also if it begins halfw
   store.wait(1);
   store.settle();
   for (const responses of [early, late]) expect(responses.flat()).toEqual([...filled.live.keys(), 'other']);
+});
+
+test('a transaction reads, writes and deletes in its own deleted range without removing it', () => {
+  const success = [
+    { deleteRange: { key: keyAt(100), rangeEnd: keyAt(2000) } },
+    { deleteRange: { key: keyAt(70), rangeEnd: '\0' } },
+    ...[keyAt(2000), keyAt(3000), `${keyAt(2500)}x`].map((key) => ({ put: { key, prevKv: true } })),
+    ...[{}, { sortOrder: 2, limit: 5 }, { revision: filled.revision, limit: 200 }].map((more) => ({
+      range: { ...all, ...more },
+    })),
+  ];
+  const [bypassed, atOnce] = [bypassVersion, deletionsVersion].map((version) => {
+    const store = storeAt(version);
+    const { code, body } = commandReply.decode(store.run('txn', txnRequest.encode({ success })));
+    const { size } = store.state.live;
+    store.wait(1);
+    return { code, size, result: [body, store.state.live, store.state.past, store.state.changes] };
+  });
+  expect([bypassed?.code, bypassed?.size, atOnce?.size]).toEqual([0, 5001, 73]);
+  expect(equalValues(bypassed?.result, atOnce?.result)).toBe(true);
+});
+
+test('a lease that waits for a large delete holds up no other lease', () => {
+  const store = storeAt(bypassVersion);
+  store.run('grant', grantRequest.encode({ id: '3', ttl: 60 }));
+  for (let second = 0; second < 60; second++) store.tick(1000);
+  store.run('deleteRange', deleteRequest.encode(all));
+  store.tick(1);
+  expect([...store.state.leases.keys()]).toEqual(['1', '2']);
+});
+
+test.each([
+  ['deleteRange', deleteRequest.encode(all), 'other'],
+  ['revoke', leaseRequest.encode({ id: '1' }), keyAt(4998)],
+] as const)('%s holds back only the events and progress of the watches on its keys', (kind, request, other) => {
+  const store = storeAt();
+  const watchers = [keyAt(4999), other].map((key) => {
+    const seen: string[] = [];
+    const send = ({ revision, body }: Response): void => {
+      const { created, events } = watchResponse.decode(Buffer.concat(body));
+      if (!created) seen.push(`${events.length > 0 ? 'event' : 'progress'} ${revision - filled.revision}`);
+    };
+    const stream = new WatchStream(store.gateway, { isFull: false, send });
+    const ask = (fields: object): void => {
+      stream.handle(watchRequest.decode(watchRequest.encode(fields)), () => undefined);
+      store.settle();
+    };
+    ask({ create: { key, progressNotify: true } });
+    return { seen, ask, stream };
+  });
+  store.run(kind, request);
+  store.put(other);
+  for (const { ask, stream } of watchers) {
+    ask({ progress: {} });
+    stream.notify();
+  }
+  expect(watchers.map(({ seen }) => seen)).toEqual([[], ['event 2', 'progress 2']]);
+  store.wait(1);
+  store.settle();
+  expect(watchers[0]?.seen).toEqual(['event 1', 'progress 2']);
+});
+
+test('a lock passes on during a large revocation, or after it if that ends its owner', async () => {
+  const store = storeAt();
+  const call = { wait: (start: (done: unknown) => void) => new Promise(start) } as unknown as LongCall;
+  const passed: string[] = [];
+  const settle = async (): Promise<void> => {
+    do await new Promise((done) => setImmediate(done));
+    while (store.settle() > 0);
+  };
+  for (const [name, lease] of Object.entries({ revoked: '1', unrelated: '0' })) {
+    store.put(`${name}/owner`, 1, lease);
+    store.put(`${name}/next`);
+    const own = { key: `${name}/next`, createRevision: store.state.revision };
+    void new Queue(store.gateway, call, name).turnOf(own).then(() => passed.push(name));
+  }
+  await settle();
+  store.run('revoke', leaseRequest.encode({ id: '1' }));
+  store.run('deleteRange', deleteRequest.encode({ key: 'unrelated/owner' }));
+  await settle();
+  expect(passed).toEqual(['unrelated']);
+  store.wait(1);
+  await settle();
+  expect(passed).toEqual(['unrelated', 'revoked']);
 });

@@ -4,6 +4,7 @@ import { deleteRequest } from '../../src/etcd/api/messages.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandKinds } from '../../src/etcd/store/commands.js';
 import { deletionsVersion } from '../../src/etcd/store/deletions.js';
+import { packedChargesVersion } from '../../src/key-value/quota.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
 import { managedVersion } from '../../src/replication/shared/requests.js';
 import { LocalStore, sampleCommands } from './local-store.js';
@@ -61,5 +62,20 @@ export const etcdDeletionFormat = () => {
     version: deletionsVersion,
     versionIn: 'deletionsVersion, src/etcd/store/deletions.ts',
     parts: { deferred, refusal, piece: hex(etcd.piece(store.state, null, 1)?.bytes) },
+  };
+};
+
+/** What protocol version 6 adds: the packed charges. */
+export const etcdChargesFormat = () => {
+  const store = new LocalStore();
+  store.install(etcd.upgraded(store.state, packedChargesVersion));
+  for (const command of sampleCommands) store.apply(command);
+  const piece = hex(etcd.piece(store.state, null, 4096)?.bytes);
+  for (const bytes of [256, 257]) store.put('key', bytes);
+  return {
+    name: `${etcd.name}-charges`,
+    version: packedChargesVersion,
+    versionIn: 'packedChargesVersion, src/key-value/quota.ts',
+    parts: { piece, usedBytes: String(store.state.usedBytes) },
   };
 };

@@ -8,9 +8,11 @@ import { refusals } from '../../src/etcd/checks/model/refusal.js';
 import { emptyModel } from '../../src/etcd/checks/model/space.js';
 import type { EtcdMonitor } from '../../src/etcd/checks/monitor.js';
 import { Requests } from '../../src/etcd/checks/requests.js';
+import { Replica } from '../../src/etcd/gateway/replica.js';
 import { WatchStream } from '../../src/etcd/gateway/watch-stream.js';
 import { init, next, type SpecStep } from '../../src/etcd/spec.js';
 import { commandKinds, commandReply } from '../../src/etcd/store/commands.js';
+import { completeRevision } from '../../src/etcd/store/state.js';
 import { holds } from '../../src/spec/check.js';
 import { sized } from '../campaign-size.js';
 
@@ -86,4 +88,31 @@ test.each([
   const spy = plant();
   onTestFinished(() => spy.mockRestore());
   expect(run(1).judge(0)).toMatchObject(failure(rule));
+});
+
+const withLargeDelete = (seed: number): EtcdMonitor => runLocally(new Random(seed), false, undefined, true);
+
+test('watches get their events and true progress during a large delete', () => {
+  let states = 0;
+  for (let seed = 1; seed <= sized(2, 40); seed++) {
+    const monitor = withLargeDelete(seed);
+    expect(monitor.judge(0), `seed ${seed}`).toEqual(holds);
+    states += monitor.counts['large delete in progress'] ?? 0;
+  }
+  expect(states).toBeGreaterThan(0);
+});
+
+test('a gateway is reported if a large delete stops all its watches', () => {
+  const { follow } = Replica.prototype;
+  const stalling = new WeakSet<object>();
+  const spy = vi.spyOn(Replica.prototype, 'follow').mockImplementation(function (this: Replica) {
+    const { onAdvance } = this;
+    if (onAdvance !== undefined && !stalling.has(onAdvance)) {
+      this.onAdvance = () => completeRevision(this.state) === this.state.revision && onAdvance();
+      stalling.add(this.onAdvance);
+    }
+    follow.call(this);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect([1, 2, 3, 4, 5, 6].some((seed) => withLargeDelete(seed).hasFailed)).toBe(true);
 });

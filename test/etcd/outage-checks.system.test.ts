@@ -11,7 +11,7 @@ import { Replica } from '../../src/etcd/gateway/replica.js';
 import { commandOf } from '../../src/etcd/store/commands.js';
 import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
 import { CommitWait } from '../../src/node/judged-steps.js';
-import { OrderedMap } from '../../src/protocol/index.js';
+import { SharedOrderedMap } from '../../src/protocol/maps/shared-ordered-map.js';
 import { loadSystem } from '../../src/registry/systems.js';
 import type { ServiceTypes } from '../../src/replication/refinement/types.js';
 import { endPoint } from '../../src/spec/endpoint.js';
@@ -23,8 +23,8 @@ afterEach(() => void vi.restoreAllMocks());
 
 /** Stores every lease with this count of grace periods. The application itself may be frozen, so it takes no spy. */
 const miscount = (extensions: number): void => {
-  const { set } = OrderedMap.prototype;
-  vi.spyOn(OrderedMap.prototype, 'set').mockImplementation(function (this: unknown, key, value) {
+  const { set } = SharedOrderedMap.prototype;
+  vi.spyOn(SharedOrderedMap.prototype, 'set').mockImplementation(function (this: unknown, key, value) {
     return set.call(this, key, value?.endsAtMs === undefined ? value : { ...value, extensions });
   });
 };

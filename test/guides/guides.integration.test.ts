@@ -27,6 +27,8 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
     ...['backup-and-restore', 'handle-a-violation', 'deploy', 'benchmark'].flatMap(guide),
   ],
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
+  // test/proofs covers the section on liveness.
+  'proving a protocol': () => guide('prove-a-protocol').filter(({ heading }) => heading !== 'Prove liveness'),
   'validating a trace': () => guide('validate-a-trace'),
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
   'using host names': () => guide('host-names'),
@@ -45,12 +47,20 @@ it.skipIf(!isInstalled('etcdctl'))('the manual has working commands for etcdctl 
   expect(await follow(guide('use-etcd-clients'))).toEqual([]);
 });
 
+it.skipIf(!['etcd', 'etcdctl', 'redis-server', 'redis-cli'].every(isInstalled))(
+  'the manual has working commands for moving data',
+  async () => {
+    expect(await follow(guide('move-data'))).toEqual([]);
+  },
+);
+
 describe.skipIf(missing.length > 0)(`the manual${missing.map((program) => ` (no ${program})`).join('')}`, () => {
   it.for(Object.entries(sessions))(
     'has working commands for %s',
     { timeout: 300_000 },
     async ([name, stepsOf], { skip }) => {
       skip(!isCampaign && name === 'evolving a service', 'CI runs the same rollout in test/service/job-queue.');
+      skip(!isCampaign && name === 'proving a protocol', 'CI runs the same commands in test/proofs.');
       const steps = stepsOf();
       expect(steps.some(({ output }) => output !== undefined)).toBe(true);
       const problems = await follow(steps);

@@ -52,7 +52,7 @@ export const matches = ({ output, varies }: Step, actual: string): boolean => {
     text
       .replace(/\d[\d,.]*( (batch(es)?|keys?|entr(y|ies)|([KMG]i)?B)\b)?/g, '0')
       // A new cluster gets its quota a moment after it serves, and the free ports decide which node sets it.
-      .replace(/(?<=on disk) quota$| 0% of 0(, set by \w+)?$/gm, '')
+      .replace(/(?<=on disk|up leader) quota$| 0% of 0(, set by \w+)?$/gm, '')
       .replace(/(0 of 0) \w+$/gm, '$1')
       .replace(/\b(yes|no)\b/g, 'yes')
       .replace(/\b(follower|candidate|leader without quorum)\b/g, 'leader');

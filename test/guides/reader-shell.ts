@@ -11,7 +11,7 @@ import { matches, type Step } from './page-steps.js';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Pages use 7xxx for UDP, and the usual ports of etcd, Redis and Prometheus exporters for TCP. */
-const documentedPort = /\b(7\d{3}|2379|6379|6380|9464)\b/g;
+const documentedPort = /\b(7\d{3}|2379|2380|2479|6379|6380|9464)\b/g;
 const marker = '@@ end of step';
 
 const examples = (): readonly (readonly [string, string])[] =>
@@ -39,7 +39,8 @@ const scriptOf = (steps: readonly Step[]): string =>
 const prepare = (directory: string, onFreePorts: (text: string) => string): void => {
   for (const name of ['bin', 'examples', 'node_modules']) mkdirSync(join(directory, name));
   symlinkSync(join(root, 'bin/ironkeel.js'), join(directory, 'bin/ironkeel'));
-  symlinkSync(join(root, 'node_modules/etcd3'), join(directory, 'node_modules/etcd3'));
+  for (const name of ['node_modules/etcd3', 'node_modules/ioredis'])
+    symlinkSync(join(root, name), join(directory, name));
   symlinkSync(root, join(directory, 'node_modules/ironkeel'));
   for (const [name, text] of examples()) writeFileSync(join(directory, 'examples', name), onFreePorts(text));
 };

@@ -115,11 +115,13 @@ export class Client {
         ...options,
       },
       {
-        send: ([target], message) => {
-          const host = world.hosts.configuration.hosts.indexOf(target as EndPoint);
-          this.sent.push({ host, message });
-          if (host === reliableHost) world.hosts.put(host, this.me, message);
-          else world.carry({ source: this.me, target: hostAt(host), message: overTheWire(message) });
+        send: (targets, message) => {
+          for (const target of targets) {
+            const host = world.hosts.configuration.hosts.indexOf(target);
+            this.sent.push({ host, message });
+            if (host === reliableHost) world.hosts.put(host, this.me, message);
+            else world.carry({ source: this.me, target: hostAt(host), message: overTheWire(message) });
+          }
           return true;
         },
         settled: (id, settlement) => this.settled.push({ id, settlement }),

@@ -4,7 +4,6 @@ import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systemNamed } from '../../src/registry/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
-import { sized } from '../campaign-size.js';
 
 const systems = ['lock', 'lockserv', 'ironrsm', 'ironkv', 'wormspace', 'raft'];
 const declared = (await Promise.all(systems.map(async (name) => (await (await systemNamed(name)).proofs?.()) ?? [])))
@@ -14,15 +13,24 @@ const declared = (await Promise.all(systems.map(async (name) => (await (await sy
 /** For each module, an action and a condition that it needs. */
 const guards: Readonly<Record<string, readonly [action: string, guard: string]>> = {
   RingLock: ['Accept', 'm.epoch > epoch[m.node]'],
+  LockNode: ['Accept', 'm.epoch > epoch[n]'],
   LockServ: ['OnLock', 'queue = <<>>'],
   MultiPaxos: ['Promise', 'b >= maxBal[a]'],
-  Configurations: ['Install', 'Reached(c, s)'],
   Handover: ['TakeBack', 'p.seq > acked[s][d]'],
   Register: ['Accept', 'p.bal >= promised[a]'],
 };
 
 /** theorems.integration.test.ts proves these, because they are slow. */
-const theorems = ['LiveLock', 'Execution', 'Replicated', 'LivePaxos', 'LiveHandover', 'RaftCommit'];
+const theorems = [
+  'Replica',
+  'LiveLock',
+  'Execution',
+  'Replicated',
+  'LivePaxos',
+  'LiveViews',
+  'LiveHandover',
+  'RaftCommit',
+];
 const modules = declared.filter(([name]) => !theorems.includes(name));
 
 it('finds the modules that the systems declare', () => {
@@ -41,9 +49,7 @@ describe.each(modules)('%s', (name, { path, ...claims }) => {
     expect(distinct).toBeGreaterThan(50);
   });
 
-  const isSlowToRefute = name === 'Configurations';
-
-  it.runIf(sized(!isSlowToRefute, true))('has a confirmed counterexample without a guard', async () => {
+  it('has a confirmed counterexample without a guard', async () => {
     const [action, guard] = guards[name];
     const source = readFileSync(path, 'utf8');
     const at = source.indexOf(`\n${action}(`);
@@ -56,7 +62,7 @@ describe.each(modules)('%s', (name, { path, ...claims }) => {
 
 it("the guide's invariants give its two counterexamples, and then a proof", async () => {
   const guide = readFileSync(new URL('../../docs/guides/prove-a-protocol.md', import.meta.url), 'utf8');
-  const [[, { path }]] = modules;
+  const [, [, { path }]] = modules;
   const results: string[] = [];
   for (const [, invariant] of guide.matchAll(/--invariant '(.*?)'/g)) {
     const { result, counterexample } = await proveTla(path, { invariant });

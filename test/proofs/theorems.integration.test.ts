@@ -29,6 +29,20 @@ const theorems: readonly (readonly [module: string, system: string, mutations: r
     ],
   ],
   ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
+  [
+    'LiveViews',
+    'ironrsm',
+    [
+      ['the rule for the longest epoch', 'EpochMax[a] > Delay + Work', 'EpochMax[a] >= Delay + Work'],
+      ...campaignOnly<Mutation>(
+        ['doubling epochs', '2 * (IF waiting', '1 * (IF waiting'],
+        ['a quorum of suspicions', tla`\E Q \in Quorums : Q \subseteq suspectors[r]`, 'suspectors[r] # {}'],
+        ['an end to leadership transfers', tla`~Timely /\ view[r].proposer = r`, 'view[r].proposer = r'],
+        ['a bound on old heartbeats', tla`=> r # a /\ IsRecent(a)`, '=> r # a'],
+      ),
+    ],
+  ],
+  ['Replica', 'ironrsm', []],
   ['Execution', 'ironrsm', [['the check of the floor', 'q.seq >= m.floor[q.session]', 'TRUE']]],
   [
     'Replicated',

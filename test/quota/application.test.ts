@@ -87,3 +87,21 @@ it('counts a key once if one batch sets it several times', () => {
   const { state } = kv.applyMany(kv.quota.set(kv.upgraded(kv.initial), 1000), sets, 0);
   expect(state.quota?.usedBytes).toBe(2 + 7 + 256);
 });
+
+it('takes under the packed charges every command that it took before, also above the limit', () => {
+  const random = new Random(2);
+  let state = kv.upgraded(kv.initial);
+  for (let timeMs = 1; timeMs < 2000; timeMs++) {
+    state = kv.quota.set(state, random.int(0, 1500));
+    const command = drawCommand(random);
+    const [before, after] = [state, transferred(kv.upgraded(state, 6))].map((one) =>
+      kv.apply(one, operationCodec.encode(command), timeMs),
+    );
+    state = before.state;
+    if (isOutOfMemory(command, right(operationReplyCodec.decode(before.reply)))) continue;
+    expect(after.reply).toEqual(before.reply);
+    expect(kv.expiry.sweep(after.state, timeMs + 2).quota).toEqual(
+      kv.upgraded(kv.expiry.sweep(state, timeMs + 2), 6).quota,
+    );
+  }
+});

@@ -17,7 +17,13 @@ import { serviceParameterTable } from '../../src/replication/shared/configuratio
 import { joined } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { watchQuota } from '../../src/system/monitoring/quota-watch.js';
-import { memoryBudget, peerQueueBytes, queueDefaults } from '../../src/system/serve/memory-limit.js';
+import {
+  memoryBudget,
+  monitorBytesPerBatch,
+  monitorDefaults,
+  peerQueueBytes,
+  queueDefaults,
+} from '../../src/system/serve/memory-limit.js';
 import { ValueStore } from '../../systems/ironkv/host/value-store.js';
 import { ownCopy } from '../../systems/ironkv/protocol/values.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';
@@ -166,6 +172,15 @@ it("an engine's queues shrink only under a small budget", () => {
   const within = (containerBytes: number) =>
     queueDefaults(serviceParameterTable, memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes }));
   expect([within(512 * MiB), within(Infinity)]).toEqual([{ heldBytesMax: 8 * MiB, retainBytesMax: 8 * MiB }, {}]);
+});
+
+it('the retained log pays for the monitor under a small budget, and the quota does not', () => {
+  const budget = (containerBytes: number) =>
+    memoryBudget({ heapLimitBytes: 4288 * MiB, nodeOptions: '', containerBytes });
+  const { retainOpsMax = Infinity } = monitorDefaults(rsmParameters, budget(512 * MiB));
+  expect(retainOpsMax * monitorBytesPerBatch).toBeLessThanOrEqual(8 * MiB);
+  expect(Math.floor(budget(512 * MiB).storeBytes / MiB)).toBe(41);
+  expect([monitorDefaults(rsmParameters, budget(Infinity)), monitorDefaults({}, budget(512 * MiB))]).toEqual([{}, {}]);
 });
 
 it("IronRSM's queue for a peer follows the budget, and still holds a promise with all votes", () => {

@@ -5,6 +5,7 @@ import type { ProcessCluster } from '../../src/harness/processes/process-cluster
 import { command } from '../../src/vitest/contract/command.js';
 import { redis } from '../../src/vitest/contract/redis.js';
 import { expectHealthy, patiently, refuses, startStore } from './processes.js';
+import { asIn512MiB } from './resident.js';
 
 const restarted = async (cluster: ProcessCluster, id: string, memoryBytesMax: number): Promise<NodeProcess> => {
   await cluster.node(id).end('SIGKILL');
@@ -42,4 +43,22 @@ it.each([
   expect(await redis(node, 'DEL x1 x2')).toBe(':2');
   await move('a', 'b');
   expectHealthy(cluster.nodes);
+});
+
+it('raises the default quota only with protocol version 6, which ends rollbacks', async () => {
+  const cluster = await startStore({
+    system: 'raft',
+    application: 'kv',
+    nodes: 1,
+    holdVersion: 5,
+    execArgv: asIn512MiB,
+  });
+  const mebibytes = (): number => {
+    const log = cluster.node('r1').log();
+    return Math.floor(Number(log.findLast(({ event }) => event === 'quota')?.limitBytes) / 2 ** 20);
+  };
+  await expect.poll(mebibytes, patiently).toBe(41);
+  await cluster.node('r1').end('SIGTERM');
+  await cluster.restart(cluster.node('r1'), { holdVersion: undefined });
+  await expect.poll(mebibytes, patiently).toBeGreaterThan(41);
 });

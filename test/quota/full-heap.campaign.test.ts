@@ -17,7 +17,7 @@ it.each([
   const cluster = await startStore({ ...options, nodes: 3, joined: 1, execArgv: ['--max-old-space-size=256'] });
   const ask = (id: string, request: string): Promise<string> => redis(cluster.node(id), request);
   let batches = 0;
-  while (batches < 1000 && (await ask('r1', write(batches))) === '+OK') batches++;
+  while (batches < 2000 && (await ask('r1', write(batches))) === '+OK') batches++;
   expect(await ask('r1', write(batches))).toMatch(/^-OOM /);
   const size = await ask('r1', 'DBSIZE');
   expect(Number(size.slice(1))).toBeGreaterThan(120_000);

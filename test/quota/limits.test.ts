@@ -59,6 +59,24 @@ it('derives the default from the old generation of the heap, or from the contain
   expect([512, 65_536].map((container) => mebibytes(4288, '', container))).toEqual([41, 809]);
 });
 
+it.each([
+  [128, 256, 16],
+  [246, 492, 67],
+  [256, 512, 72],
+  [4096, 512, 72],
+  [512, 1024, 200],
+  [640, 1024, 250],
+  [4096, 1024, 250],
+  [2048, 4096, 799],
+])('gives a shared store with a heap of %i MiB in a container of %i a quota of %i', (heap, container, quota) => {
+  const limits = {
+    heapLimitBytes: Infinity,
+    nodeOptions: `--max-old-space-size=${heap}`,
+    containerBytes: container * MiB,
+  };
+  expect(memoryBudget(limits).sharedStoreBytes).toBe(quota * MiB);
+});
+
 /**
  * The quota after a newly started leader has run for a while. Like the real ones, the store counts only under a quota.
  */

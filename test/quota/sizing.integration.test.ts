@@ -1,7 +1,7 @@
 /** The deployment guide's example of sizing, on a real node that believes it is in that container. */
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { entryBytes } from '../../src/key-value/quota.js';
+import { packedBytes } from '../../src/replication/shared/applications/kv-quota.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
 import { expectHealthy, patiently, startStore } from './processes.js';
 import { peakMebibytes } from './resident.js';
@@ -14,8 +14,8 @@ const [keys, keyBytes, valueBytes, counted, container] = /^For example, .* need 
   .map(Number);
 
 it.runIf(process.platform === 'linux')("the guide's container holds its keys, and not many more", async () => {
-  expect(Math.ceil((keys * entryBytes({ length: keyBytes }, { length: valueBytes })) / 2 ** 20)).toBe(counted);
-  expect(container).toBe(10 * counted + 100);
+  expect(Math.ceil((keys * packedBytes({ length: keyBytes }, { length: valueBytes })) / 2 ** 20)).toBe(counted);
+  expect(container).toBe(Math.max(5.2 * counted, 4 * counted + 224));
   const { nodes } = await startStore({
     system: 'ironrsm',
     application: 'kv',
@@ -23,6 +23,7 @@ it.runIf(process.platform === 'linux')("the guide's container holds its keys, an
     // The heap that Node chooses in that container, and the limit that it reports there.
     execArgv: [
       `--max-old-space-size=${container / 2}`,
+      '--max-semi-space-size=1',
       `--import=data:text/javascript,process.constrainedMemory=()=>${container}*2**20`,
     ],
   });

@@ -20,9 +20,9 @@ const ask = (node: NodeProcess, ...words: Words): Promise<Value> => {
 
 const lastQuota = (node: NodeProcess): unknown => node.log().findLast(({ event }) => event === 'quota');
 
-// 0.2.0 had no quota, so its store is above today's default of 41 MiB. That of 0.3.0 is half full.
+// 0.2.0 had no quota, so its store is above today's default of 72 MiB. That of 0.3.0 is half full.
 const stores = [
-  { release: '0.2.0', values: 1000, level: 'warn' },
+  { release: '0.2.0', values: 1600, level: 'warn' },
   { release: '0.3.0', values: 430, level: 'info' },
 ] as const;
 
@@ -68,7 +68,9 @@ it.for(stores.flatMap((store) => ['ironrsm', 'raft', 'ironkv'].map((system) => (
       await expect.poll(() => acknowledged().length, patiently).toBeGreaterThan(before + 30);
     };
     for (const node of cluster.nodes) await restart(node, 'SIGTERM');
-    await expect.poll(() => lastQuota(first()), patiently).toMatchObject({ level });
+    // The default of `kv` rises a moment after the switch.
+    const raised = level === 'info' && system !== 'ironkv' && { limitBytes: 72 * 2 ** 20 };
+    await expect.poll(() => lastQuota(first()), patiently).toMatchObject({ level, ...raised });
     const { limitBytes } = lastQuota(first()) as { limitBytes: number };
     await write('new', 100);
     const status = async (): Promise<{ id: string; role: string; quota: unknown }[]> =>

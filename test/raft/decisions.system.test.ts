@@ -70,7 +70,7 @@ const mistakes: Mistakes<RaftStep> = {
 
 const system = await raftSystem.simulated();
 
-describe('the decision checks of Raft', () => decisionCases(system, [0, 3, 9, 12], mistakes));
+describe('the decision checks of Raft', () => decisionCases(system, [0, 2, 3, 4, 6, 9, 12], mistakes));
 
 it('a probe finds a server that votes for a shorter log after a compaction, without an election', async () => {
   const { protocol } = system.definition.refinement;

@@ -29,7 +29,7 @@ describe('the names of commands', () => {
   });
 
   it('are lowercase', () => {
-    for (const name of ['', 'Get', 'a-b', 'a1'])
+    for (const name of ['', 'Get', 'a b', 'a1'])
       expect(() => new CommandNames([name])).toThrow('cannot name a command');
   });
 });

@@ -362,21 +362,16 @@ describe('a gateway whose cluster has a dead host', () => {
     const order = { lo: Buffer.from('m'), hi: null, recipient: hosts.configuration.hosts[1] as EndPoint };
     expect(E.isRight(await administrator.shard(order, 10_000))).toBe(true);
     const raw = client(gateway.port);
-    const send = async (...commands: readonly string[]): Promise<void> => {
-      const expected = taken + commands.length;
-      raw.socket.write(commands.join(''));
-      while (taken < expected) await setImmediate();
-    };
     await raw.says(command('SET', 'z', '1') + command('SET', 'a', '1'), '+OK\r\n+OK\r\n');
     await hosts.started[1]?.node.close();
-    await send(command('INCR', 'z'), command('INCR', 'a'));
-    // Those that come later wait for it too, but their own time is not over then: they go on in another session.
-    await pass(700);
-    await send(command('INCR', 'a'), command('GET', 'a'));
-    await pass(1000);
+    raw.socket.write(command('INCR', 'z') + command('INCR', 'a') + command('INCR', 'z') + command('GET', 'a'));
+    while (taken < 3) await setImmediate();
+    await pass(1700);
     expect(await raw.line()).toMatch(/^-ERR no answer within 1500 ms; .* unknown$/);
-    expect(await raw.line()).toMatch(/^-ERR no answer within 1500 ms; .* not be executed$/);
-    await raw.says('', ':2\r\n$1\r\n2\r\n');
+    expect(await raw.line()).toBe(':2');
+    // It has waited for the same host, and gets no timeout of its own.
+    expect(await raw.line()).toMatch(/^-ERR OVERLOADED: .* was not sent/);
+    await raw.says('', '$1\r\n2\r\n');
     await raw.says(command('DEL', 'a'), ':1\r\n');
   });
 });

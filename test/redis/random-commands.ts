@@ -2,6 +2,7 @@
  * Generates sequences of valid and invalid Redis commands for several connections. It avoids only the differences
  * that docs/redis.md lists, and replies that depend on timing: a TTL has either ended or lasts for hours.
  */
+import { payloadOf } from '../../src/checks/redis/model/payloads.js';
 import type { Random } from '../../src/checks/simulator/random.js';
 import type { Words } from './pipelined-client.js';
 
@@ -177,7 +178,17 @@ export class SequenceGenerator {
     };
     const copyOption = (): Words =>
       this.#random.chance(0.6) ? ['REPLACE'] : ['DB', this.#random.pick(['0', this.#integer()])];
+    const restoreOption = (): Words =>
+      this.#random.chance(0.7) ? ['REPLACE'] : [this.#random.pick(['IDLETIME', 'FREQ']), this.#integer()];
+    const restore = (): Words => {
+      const isDate = this.#random.chance(0.3);
+      const time = this.#random.chance(0.3) ? '0' : this.#time(isDate ? 'PXAT' : 'PX', false);
+      const payload = this.#random.chance(0.9) ? payloadOf(this.#value()) : this.#value();
+      return [key(), time, payload, ...(isDate ? ['ABSTTL'] : []), ...this.#some(0, 3, restoreOption).flat()];
+    };
     return {
+      DUMP: () => [key()],
+      'RESTORE RESTORE-ASKING': restore,
       EXPIRE: expire('EX'),
       PEXPIRE: expire('PX'),
       EXPIREAT: expire('EXAT'),
@@ -225,6 +236,8 @@ export class SequenceGenerator {
   #damaged(words: Words): Words {
     // A long value that moves into the place of a key would exceed the store's limit on keys.
     if (words.some((word) => word.length > 1000)) return words;
+    // Without ABSTTL, a date in 1970 would become a TTL that ends during the sequence.
+    if (words.includes('ABSTTL')) return words;
     const at = this.#random.int(1, words.length);
     // Without its first argument, WAIT or COMMAND could become one of the listed differences.
     if (this.#random.chance(0.5) && !/^(?:wait|command)$/i.test(words[0] as string)) return words.toSpliced(at, 1);

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { ttlMsMax } from '../../src/key-value/commands.js';
+import { decodePayload } from '../../src/redis/dump/payload.js';
 import type { Value, Words } from './pipelined-client.js';
 
 /** A command, and the replies of Redis and of a gateway. */
@@ -34,6 +35,12 @@ const withoutQuota = (value: Value): Value => {
   if (typeof value === 'string') return value;
   const isQuota = (i: number): boolean => /^\$maxmemory,\$\d+$/i.test(`${value.items[i - 1]},${value.items[i]}`);
   return { type: value.type, items: value.items.map((item, i) => (isQuota(i) ? shape(item) : item)) };
+};
+
+/** DUMP's reply without its encoding and version. */
+const dumped = (value: Value): Value => {
+  const decoded = decodePayload(Buffer.from(String(value).slice(1), 'latin1'));
+  return 'tag' in decoded ? value : Buffer.from(decoded).toString('hex');
 };
 
 const unitsMs = new Map(Object.entries({ ttl: 1000, pttl: 1, expiretime: 1000, pexpiretime: 1 }));
@@ -83,6 +90,7 @@ export class ReplyComparison {
     if (unitMs !== undefined) return isSameTime(String(expected), String(actual), unitMs, this.#elapsedMs);
     if (name === 'keys' || name === 'scan') return same(sorted);
     if (name === 'randomkey') return this.#lastKeys.includes(actual);
+    if (name === 'dump') return same(dumped);
     if (name === 'hello') return same(anonymous);
     if (name === 'config') return same(withoutQuota);
     const isAboutServer =

@@ -50,7 +50,13 @@ describe('a transaction', () => {
 
   it.each([
     [4, { tag: 'outcomes', outcomes: null }],
-    [5, { tag: 'failed', error: { message: expect.stringContaining('exceed the limits of one request') } }],
+    [
+      5,
+      {
+        tag: 'failed',
+        error: { known: 'not executed', message: expect.stringContaining('exceed the limits of one request') },
+      },
+    ],
   ])('lets IronKV compare at most four values of the maximum size: %i', async (count, ending) => {
     const value = new Uint8Array(1 << 24);
     const request = ({ tag }: Command, settled: (settlement: Settlement) => void): void => {

@@ -1,7 +1,9 @@
-/** The packets of a read may leave before their step is on disk, if the durable state justifies them. */
+/** The packets of a read, and heartbeats, may leave before their sync, if the durable state justifies them. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { simulationNamed } from '../../src/registry/systems.js';
+import { Repetition } from '../../src/replication/host/repetition.js';
+import { GroupCommit } from '../../src/storage/group-commit.js';
 import { isCampaign } from '../campaign-size.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -28,8 +30,8 @@ const withPowerLoss = async (system: string, seed: number, nodes = 3) =>
   });
 
 it.each([
-  ['ironrsm', ['answer', 'confirmed', 'reply']],
-  ['raft', ['answer', 'reply']],
+  ['ironrsm', ['answer', 'confirmed', 'reply', 'heartbeat']],
+  ['raft', ['answer', 'reply', 'append', 'appended']],
 ])('%s stays linearizable under power loss while it sends %s early', async (system, tags) => {
   const send = vi.spyOn(PhasedStepIo.prototype, 'send');
   const unseen = (): string[] =>
@@ -53,4 +55,37 @@ it('reports a lone replica that answers before its own vote is on disk', async (
   for (let seed = 1; seed <= 12 && code === undefined; seed++)
     code = (await withPowerLoss('ironrsm', 5 * seed, 1)).found?.code;
   expect(code).toBe('LEFT_TOO_EARLY');
+});
+
+it.each(['ironrsm', 'raft'])('reports a heartbeat of %s that leaves early and is no copy', async (system) => {
+  vi.spyOn(Repetition.prototype, 'isSettled').mockReturnValue(true);
+  let code: string | undefined;
+  for (let seed = 1; seed <= 12 && code === undefined; seed++)
+    code = (await withPowerLoss(system, 5 * seed)).found?.code;
+  expect(code).toBe('LEFT_TOO_EARLY');
+});
+
+it('repeats a heartbeat only after it has left, and falls silent if the disk hangs', () => {
+  const repetition = new Repetition();
+  let syncedMs = -1;
+  const isSettledAt = (nowMs: number) => repetition.isSettled([7], nowMs, () => () => syncedMs >= nowMs);
+  expect([0, 100].map(isSettledAt)).toEqual([false, false]);
+  syncedMs = 100;
+  expect([200, 1100, 1200, 1300].map(isSettledAt)).toEqual([true, true, false, false]);
+});
+
+it('repeats no heartbeat after a slow sync, until many fast ones have followed', () => {
+  let [nowMs, syncMs] = [0, 0];
+  const sync = (done: (error: undefined) => void): void => {
+    nowMs += syncMs;
+    done(undefined);
+  };
+  const gate = new GroupCommit({ sync }, { afterStep: (run) => run(), nowMs: () => nowMs, waits: false }, vi.fn());
+  const { durability } = new PhasedStepIo({ durableStep: () => 1, recentSyncMs: () => gate.recentSyncMs } as never);
+  const repetition = new Repetition();
+  const repeatsAfter = (durationsMs: readonly number[]): boolean => {
+    for (syncMs of durationsMs) gate.hold(() => undefined);
+    return repetition.isSettled([7], nowMs, durability);
+  };
+  expect([[], [1], [200], [1], Array(30).fill(1)].map(repeatsAfter)).toEqual([false, true, false, false, true]);
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
-import { putRequest, putResponse } from '../../src/etcd/api/messages.js';
+import { grantRequest, putRequest, putResponse } from '../../src/etcd/api/messages.js';
 import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
 import type { EtcdState } from '../../src/etcd/store/state.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
@@ -12,7 +12,7 @@ import { SharedOrderedMap } from '../../src/protocol/maps/shared-ordered-map.js'
 import { loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
 import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { Executor } from '../../src/replication/host/executor.js';
-import type { KvState } from '../../src/replication/shared/applications/kv.js';
+import { type KvState, operationCodec } from '../../src/replication/shared/applications/kv.js';
 import { E } from '../../src/spec/prelude.js';
 import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
 import type { RefusedStep } from '../../src/system/serve/serve.js';
@@ -116,6 +116,42 @@ it.each(Object.entries(faults).flatMap(([name, fault]) => [8, 2000].map((length)
     expect(refused).toEqual(['STATE_MISMATCH']);
   },
 );
+
+it('keeps one map of TTLs for host and judge, and refuses a step with a wrong one', async () => {
+  const adopt = vi.spyOn(BytesMap, 'adoptCompanion');
+  const refused = await withNode('ironrsm', async (_, client) => {
+    const set = { tag: 'setWithTtl', key: Buffer.from('k'), value: bytesOf(1, 1), when: 'always' } as const;
+    must(await client.request(operationCodec.encode({ ...set, ttlMs: 1e6 }), patient));
+    const [ofHost, ofJudge] = adopt.mock.lastCall ?? fail('no call');
+    expect([ofJudge.size, ofHost === ofJudge]).toEqual([1, false]);
+    expect(Reflect.get(ofHost, 'trie')).toBe(Reflect.get(ofJudge, 'trie'));
+    const { execute } = Executor.prototype;
+    vi.spyOn(Executor.prototype, 'execute').mockImplementation(function (this: Executor, ...given) {
+      const { ends } = this.app as KvState;
+      const requests = execute.apply(this, given);
+      const after = this.app as KvState;
+      if (after.ends !== ends) this.app = { ...after, ends: ends.set('k', 1) };
+      return requests;
+    });
+    must(await client.request(operationCodec.encode({ ...set, ttlMs: 2e6 }), patient));
+  });
+  expect(refused).toEqual(['STATE_MISMATCH']);
+});
+
+it('keeps one copy of the leases for host and judge, also after a restart', async () => {
+  const adopt = vi.spyOn(SharedOrderedMap.prototype, 'adoptIfEqual');
+  for (const id of ['1', '2']) {
+    const use = async (_: KvClient, client: RsmClient): Promise<void> => {
+      must(await client.request(commandOf('grant', grantRequest.encode({ id, ttl: 600 })), patient));
+      must(await client.request(commandOf('put', putRequest.encode({ key: id, lease: id })), patient));
+    };
+    expect(await withNode('raft', use, 'etcd')).toEqual([]);
+    const shared = adopt.mock.calls.flatMap(([map], i) => (map.isSharedWith(adopt.mock.contexts[i]) ? [...map] : []));
+    expect(shared).toContainEqual([id, expect.objectContaining({ ttl: 600 })]);
+    expect(shared).toContainEqual([expect.any(String), id]);
+    expect(shared).toContainEqual([`${id} ${id}`, true]);
+  }
+});
 
 /** Puts a one-byte value, and returns the previous one. */
 type Swap = (key: string, byte: number) => Promise<number | undefined>;

@@ -263,6 +263,7 @@ const breaches = [
   ['a host imports the package by its name', 'systems/x/host/c.ts', imports('small'), 'source-never-imports-the-build'],
   ['a system imports its tools eagerly', 'systems/x/system.ts', imports('./tools/tools.js'), 'tools-load-on-use'],
   ['a system imports its proofs eagerly', 'systems/x/core.ts', imports('./proof/link.js'), 'proofs-load-on-use'],
+  ['a monitor imports a proof', 'systems/x/proof/monitor.ts', imports('./link.js'), 'monitors-load-no-compiler'],
   [
     'a client imports the harness',
     'systems/lock/client.ts',

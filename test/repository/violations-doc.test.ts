@@ -15,7 +15,7 @@ const sourcesUnder = (dir: string): readonly string[] =>
 const codesIn = (source: string): readonly string[] =>
   [...source.matchAll(/(?:violated\(\s*|code: |code = )'([A-Z][A-Z_]+)'/g)]
     .map((m) => m[1] as string)
-    .filter((code) => !Object.hasOwn(constants.errno, code) && code !== 'MODULE_NOT_FOUND');
+    .filter((code) => !Object.hasOwn(constants.errno, code) && !code.endsWith('MODULE_NOT_FOUND'));
 
 const listed = new Set(
   [...readFileSync(join(root, 'docs/violations.md'), 'utf8').matchAll(/^\| (.*?) \|/gm)].flatMap((row) =>

@@ -1,5 +1,5 @@
 /** Nodes inside this process, and clients that watch them. */
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
@@ -33,11 +33,11 @@ const kept = async <A extends Pick<EmbeddedNode, 'close'>>(opening: Promise<A>):
 const clusterOf = (count: number, system = 'ironrsm'): Promise<string> =>
   bench.cluster(count, `system: ${system}\napplication: ${gauge}\n`);
 
-const start = (config: string, node: string, joins = false): Promise<EmbeddedNode> =>
+const start = (config: string, node: string, how: { join?: true; autoJoin?: true } = {}): Promise<EmbeddedNode> =>
   kept(
     serve(config, {
       node,
-      join: joins,
+      ...how,
       dataDir: join(bench.folder, node),
       traceDir: bench.folder,
       onEvent: () => undefined,
@@ -128,7 +128,7 @@ nodes:
       const levels = watch(client, 'below', { limit: 9, note: 'x'.repeat(2000) });
       await levels.next();
       appendFileSync(config, `  - { id: b, address: ${b}, key: ${key('b')}, joined: true }\n`);
-      await start(config, 'b', true);
+      await start(config, 'b', { join: true });
       const member = async (...words: readonly string[]): Promise<void> =>
         expect(await bench.run('member', ...words, '--config', config, '--key', keyFile('ops'))).toMatchObject({
           code: 0,
@@ -170,3 +170,23 @@ nodes:
     expect((await last).done).toBe(true);
   });
 });
+
+it.each(['ironrsm', ...sized([], ['raft'])])(
+  'autoJoin bootstraps a service on %s, rejoins and resumes',
+  async (system) => {
+    const config = await clusterOf(3, system);
+    const ready = async (id: string): Promise<EmbeddedNode> => {
+      const node = await start(config, id, { autoJoin: true });
+      await node.ready;
+      return node;
+    };
+    const [a, b] = await Promise.all([ready('a'), ready('b'), ready('c')]);
+    await a.close();
+    rmSync(join(bench.folder, 'a'), { recursive: true });
+    await (await ready('a')).close();
+    await ready('a');
+    await b.close();
+    const client = await kept(connect(config, { api, timeoutMs }));
+    expect(await watch(client, 'below', { limit: 9, note: '' }).next()).toMatchObject({ done: false });
+  },
+);

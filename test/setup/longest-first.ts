@@ -3,15 +3,21 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** From the list that .ci/run prints. */
 const longest = [
+  'code-changes/libraries.integration',
   'contract/processes.integration',
   'web/pages.integration',
   'guides/guides.integration',
   'upgrade/rolling.integration',
   'code-changes/nodes.integration',
   'proofs/theorems.integration',
+  'code-changes/open-builds.integration',
+  'code-changes/builds.integration',
+  'cli/simulate.integration',
+  'service/versions.integration',
   'upgrade/programs.integration',
   'service/job-queue.package',
   'package/tutorial.package',
+  'code-changes/deployments.package',
   'upgrade/switchover.integration',
   'plants/share.integration',
   'package/consumers.package',

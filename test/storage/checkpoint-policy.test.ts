@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { isCheckpointDue, recordBytesDefault } from '../../src/storage/checkpoint-policy.js';
+import {
+  checkpointPace,
+  isCheckpointDue,
+  mayAwaitTransfer,
+  recordBytesDefault,
+} from '../../src/storage/checkpoint-policy.js';
 
 const mib = 1024 * 1024;
 
@@ -16,4 +21,28 @@ test.each([
   expect(isCheckpointDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(
     isDue,
   );
+});
+
+/** The largest directory over several checkpoints of `nextBytes`, if clients write as fast as the policy allows. */
+const peakBytes = (quotaBytes: number, nextBytes: number, isInTransfer: boolean): number => {
+  const peaks = [0, 0.25, 0.5, 0.75, 1].map((share) => {
+    const since = { stateBytes: share * nextBytes, recordBytes: 0, passedMs: 0, quotaBytes };
+    while (!isCheckpointDue(since, recordBytesDefault) || (isInTransfer && mayAwaitTransfer(since, recordBytesDefault)))
+      since.recordBytes += quotaBytes / 1000;
+    return since.stateBytes + since.recordBytes + nextBytes + nextBytes / checkpointPace(since);
+  });
+  return Math.max(...peaks);
+};
+
+test.each([20, 256, 4096])('the files of a full store of %i MiB keep to the disk rule', (quotaMiB) => {
+  const quota = quotaMiB * mib;
+  const full = (5 / 3) * quota;
+  expect(peakBytes(quota, full, false)).toBeLessThan(5.01 * quota);
+  expect(peakBytes(quota, 2 * full, true)).toBeLessThan(10.01 * quota + 128 * mib);
+  const repliesAndVotes = (4 / 3) * 128 * mib;
+  expect(peakBytes(quota, full + repliesAndVotes, true)).toBeLessThan(10 * quota + 512 * mib);
+});
+
+test('a checkpoint outpaces overwrites even if the disk has room', () => {
+  expect(checkpointPace({ stateBytes: mib, recordBytes: 0, passedMs: 0, quotaBytes: 200 * mib })).toBe(4);
 });

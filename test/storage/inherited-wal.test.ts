@@ -2,10 +2,11 @@
 import { expect, it } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
-import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
+import { E, endPoint, type HostTypes, PersistentMap, type SystemDefinition } from '../../src/index.js';
 import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
 import { currentReplay } from '../../src/storage/replay.js';
+import { noteWalExtent } from '../../src/storage/wal-extent.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
 
 type Kept = DurableNode<HostTypes>;
@@ -138,4 +139,38 @@ it.each<[string, (disk: SimulatedDisk) => void, string]>([
   for (const timeMs of [20, 30]) takeStep(start(disk), 1, timeMs);
   damage(disk);
   expect(() => recover(disk)).toThrow(finding);
+});
+
+it('a reader reports a WAL file that its replay did not reach, unless the node has just created it', () => {
+  const { disk } = usedDisk();
+  const note = () => noteWalExtent({ disk, directory: '/node', owner }, 1);
+  const replayed = { position: { start: 1, step: 1 } };
+  const early = note();
+  for (const timeMs of [20, 30]) takeStep(start(disk), 1, timeMs);
+  disk.remove('/node/a.2.000001.journal');
+  expect(early(replayed)).toBeUndefined();
+  expect(note()(replayed)).toBe('a file before /node/a.3.000001.journal is missing');
+});
+
+it.each([
+  [2 ** 20, true],
+  [undefined, false],
+])('with a quota of %s, the files stay within 5 MiB under fast writes: %s', (quotaBytes, isWithin) => {
+  const disk = new SimulatedDisk();
+  const data = PersistentMap.of(Array.from({ length: 120 }, (_, i) => [i, new Uint8Array(10_000)]));
+  const pending: (() => void)[] = [];
+  const soon = (callback: () => void): number => pending.push(callback);
+  const keeper = keeperOf({ ...initial, executor: { ...initial.executor, log: data } });
+  const kept = right(recover(disk, { keeper, soon, recordBytesMax: 2 ** 20, quotaOf: () => quotaBytes }).begin());
+  let peak = 0;
+  for (let step = 1; step <= 200; step++) {
+    kept.keep({ step, events: [{ tag: 'receive', source: me, bytes: new Uint8Array(40_000) }], actions: [] });
+    kept.flush();
+    pending.shift()?.();
+    peak = Math.max(
+      peak,
+      disk.names('/node').reduce((sum, name) => sum + disk.size(disk.open(`/node/${name}`, 'r')), 0),
+    );
+  }
+  expect(peak <= 5 * 2 ** 20).toBe(isWithin);
 });

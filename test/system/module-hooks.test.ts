@@ -54,6 +54,7 @@ describe('registration', () => {
 
   it.each([
     ['24.0.0', 1, 0],
+    ['24.12.0', 0, 1],
     ['26.0.0', 0, 1],
   ])('on Node %s uses the interface that is not deprecated', (version, asynchronous, synchronous) => {
     const [register, registerHooks] = [vi.fn(), vi.fn()];

@@ -79,3 +79,48 @@ it('proves a claim only if it holds for the algorithm too', async () => {
   expect(await prove(broken)).toMatchObject({ result: 'counterexample', warnings: aboutAlgorithm });
   expect(await prove(broken, true)).toMatchObject({ result: 'proved', warnings: aboutStored });
 });
+
+const workers = (first: string, fairness: string, label = 'a', options = '', second = ''): string =>
+  fileOf(tla`(* ${options} *)
+(* --algorithm Two { variable x = 0; process (P \in {1}) { ${first} } ${second} process (Q = 2) { b: skip } } *)
+\* BEGIN TRANSLATION
+VARIABLES x, pc
+vars == <<x, pc>>
+Init == x = 0 /\ pc = <<"${label}", "b">>
+P(self) == pc[self] = "${label}" /\ x' = 1 /\ pc' = [pc EXCEPT ![self] = "Done"]
+Q == pc[2] = "b" /\ x' = x /\ pc' = [pc EXCEPT ![2] = "Done"]
+Next == P(1) \/ Q \/ (pc = <<"Done", "Done">> /\ UNCHANGED vars)
+Spec == Init /\ [][Next]_vars /\ ${fairness}
+\* END TRANSLATION
+Sets == <>(x = 1)`);
+
+const live = { configText: 'SPECIFICATION Spec PROPERTY Sets' };
+
+it.each([
+  ['-wfNext', 'a:', 'WF_vars(Next)', 'a'],
+  ['-wf', 'a:', tla`(\A self \in {1} : WF_vars(P(self))) /\ WF_vars(Q)`, 'a'],
+  ['-sf', 'a:', tla`(\A self \in {1} : SF_vars(P(self))) /\ SF_vars(Q)`, 'a'],
+  ['-wfNext and -label', '', 'WF_vars(Next)', 'Lbl_1'],
+])('takes %s from the stored translation, and still checks an edit', async (flags, written, fairness, label) => {
+  expect(await checkTla(workers(`${written} x := 1`, fairness, label), live)).toMatchObject({
+    violations: [],
+    warnings: [expect.stringContaining(`checked with ${flags},`)],
+  });
+  expect((await checkTla(workers(`${written} x := 2`, fairness, label), live)).violations).toHaveLength(1);
+});
+
+it('assumes no flag for the fairness of a single process, or against written options', async () => {
+  expect((await checkTla(workers('a: x := 1', 'WF_vars(P(1))'), live)).violations).toHaveLength(1);
+  const edited = workers('a: x := 1', tla`WF_vars(P(1)) /\ WF_vars(Q)`, 'a', '', 'fair');
+  expect((await checkTla(edited, live)).violations).toHaveLength(1);
+  const unfair = workers('a: x := 1', 'WF_vars(Next)', 'a', 'PlusCal options (nof)');
+  expect((await checkTla(unfair, live)).violations).toHaveLength(1);
+});
+
+it('reports that an algorithm no longer terminates after an edit that removes pc', async () => {
+  const endless = bank('pay: while (TRUE) { balance := 1 }')
+    .replace('[][Next]_vars', '[][Next]_vars /\\ WF_vars(Next)\nTermination == <>(pc = "Done")')
+    .replace(/Inv ==.*/, '');
+  const result = await checkTla(fileOf(endless), { configText: 'SPECIFICATION Spec PROPERTY Termination' });
+  expect(result.violations).toMatchObject([{ rule: 'Termination' }]);
+});

@@ -35,7 +35,9 @@ const formatsOf = (path: string): readonly string[] => {
     const system = identity.terms.some((term) => term.name.startsWith('spec:')) ? 'deployed-spec' : identity.system;
     const { version = 1, protocolVersion = 1 } = firstLineIn(path).head;
     const isEtcd = identity.terms.some(({ name, value }) => name === 'application' && value.startsWith('etcd'));
-    const ofEtcd = isEtcd ? ['outages', 'deletions'].map((part) => `etcd-v3-${part} ${protocolVersion}`) : [];
+    const ofEtcd = isEtcd
+      ? ['outages', 'deletions', 'charges'].map((part) => `etcd-v3-${part} ${protocolVersion}`)
+      : [];
     return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`, ...ofEtcd];
   }
   if (name === 'node.json') {

@@ -8,7 +8,7 @@ import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { bootstrapSchema } from '../../src/bootstrap/messages.js';
 import { witnessSchema } from '../../src/bootstrap/rollback-witness.js';
 import { campaignFormat } from '../../src/campaign/records.js';
-import { counterexampleVersionWithEpisodes } from '../../src/checks/counterexamples/counterexample.js';
+import { counterexampleVersionWithTime } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
@@ -28,7 +28,7 @@ import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
-import { etcdDeletionFormat, etcdFormat, etcdOutageFormat } from '../etcd/format.js';
+import { etcdChargesFormat, etcdDeletionFormat, etcdFormat, etcdOutageFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 import { serviceFormat } from './service-format.js';
@@ -129,7 +129,7 @@ const checkerFormats = (stored: Forms): readonly Format[] => {
     { name: 'trace', version: nodeTraceVersion, versionIn: 'nodeTraceVersion', parts: { trace } },
     {
       name: 'counterexample',
-      version: counterexampleVersionWithEpisodes,
+      version: counterexampleVersionWithTime,
       versionIn: 'src/checks/counterexamples/counterexample.ts',
       parts: { counterexample },
     },
@@ -203,6 +203,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     etcdFormat(),
     etcdOutageFormat(),
     etcdDeletionFormat(),
+    etcdChargesFormat(),
     serviceFormat(),
     ...unnumberedFormats(),
   ];

@@ -53,6 +53,11 @@ export class RecoveredCluster {
     return this.#nodes.reduce((sum, node) => sum + node.stats().stepsChecked, 0);
   }
 
+  /** The status of each node's monitor. */
+  get monitors() {
+    return this.#nodes.map((node) => node.observed().monitor);
+  }
+
   #start(id: string, dataDir: string): Promise<void> {
     const { config, system } = asNode(this.loaded, { config: this.#file, node: id }, () => undefined);
     return new Promise((resolve, reject) => {
@@ -72,6 +77,7 @@ export class RecoveredCluster {
         onExcluded: fail,
         onOtherBirth: fail,
         onStateNotWritten: fail,
+        onMonitorWarning: fail,
         onReturning: () => undefined,
         onWaiting: () => undefined,
       } as const;

@@ -11,11 +11,13 @@ const allBut = (excluded: string) => upgradedSystems.filter((system) => system !
 
 /** CI upgrades every system from the latest release, and one from each older release. */
 const upgrades = [
-  ...from('0.4.0', upgradedSystems),
+  ...from('0.5.0', upgradedSystems),
+  ...from('0.4.0', ['ironrsm']),
   ...from('0.3.0', ['ironkv']),
   ...from('0.2.0', ['raft']),
   ...from('4e1366ef', ['ironrsm']),
   ...campaignOnly(
+    ...from('0.4.0', allBut('ironrsm')),
     ...from('0.3.0', allBut('ironkv')),
     ...from('0.2.0', allBut('raft')),
     ...from('4e1366ef', ['ironkv']),

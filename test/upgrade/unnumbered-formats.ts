@@ -12,17 +12,21 @@ import { encodeRelayMessage } from '../../src/network/relay/relay-messages.js';
 import { MemoryQuota } from '../../src/node/memory-quota.js';
 import { ServiceRollout } from '../../src/node/service-rollout.js';
 import { bytesOfValue } from '../../src/protocol/values/footprint.js';
+import { adoptionCauses, resumed, storedOf, toAdopt, unstarted } from '../../src/refinement/monitor/history.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
+import { refusedFile } from '../../src/storage/set-aside.js';
 import { answerQuery } from '../../src/system/code-guard/exchange.js';
 import { readKeyFile } from '../../src/system/key-file.js';
 import { pageBytes } from '../../src/system/monitoring/report-messages.js';
 import { writeIncarnation } from '../../src/system/serve/incarnation-file.js';
 import { formerNameSettings, formerNamesFile, writeFormerNames } from '../../src/system/snapshots/former-names.js';
 import { encodeWatchMessage, replyDigest } from '../../src/system/watch/messages.js';
+import { lockMonitor } from '../../systems/lock/proof/monitor.js';
+import { lockProtocol } from '../../systems/lock/protocol.js';
 import type { Format } from './formats.js';
 
 const [a, b] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1')];
@@ -167,6 +171,21 @@ const smallFiles = () => {
   }
 };
 
+/** The field `monitor` of a checkpoint's header. The digest of the module is the version of `variables`. */
+const storedMonitors = () => {
+  const link = { ...lockMonitor, module: { ...lockMonitor.module, digest: 'digest' } };
+  const constants = { nodes: [a, b], parameters: { holdMs: 1, resendMs: 1 } };
+  const node = { constants, me: a, state: lockProtocol.init(constants, a) };
+  const { variables: _, ...adopted } = storedOf(resumed(link, node, toAdopt('restored', 7), { start: 2, step: 3 }));
+  return {
+    running: JSON.stringify(adopted),
+    unstarted: JSON.stringify(unstarted(link, 7)),
+    'to adopt': JSON.stringify(toAdopt('refused', 7)),
+    causes: Object.keys(adoptionCauses).join(' '),
+    mark: refusedFile,
+  };
+};
+
 const counterForms = () => ({ reply: hex(counter.apply(256).reply), piece: hex(counter.piece(257, null, 64).bytes) });
 
 export const unnumberedFormats = (): readonly Format[] =>
@@ -176,6 +195,7 @@ export const unnumberedFormats = (): readonly Format[] =>
     'control-messages': controlMessages(),
     'small-files': smallFiles(),
     counter: counterForms(),
+    monitor: storedMonitors(),
   }).map(([name, parts]) => ({
     name: `unnumbered-${name}`,
     version: 1,

@@ -1,5 +1,5 @@
 /** Figures as short text. A missing figure is a dash. */
-import type { Amount } from '../../src/system/monitoring/cluster-view.js';
+import type { Amount, NodeView } from '../../src/system/monitoring/cluster-view.js';
 import { formatCount } from '../shared/page.js';
 
 const orDash =
@@ -17,6 +17,9 @@ export const bytes = orDash((size: number) => {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(size, 1)) / 10));
   return `${twoDigits(size / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 });
+
+export const fill = ({ usedBytes, limitBytes }: NonNullable<NodeView['quota']>): string =>
+  `${Math.floor((100 * usedBytes) / limitBytes)} % of ${bytes(limitBytes)}`;
 
 export const amount = orDash(({ value, unit }: Amount) => {
   if (unit === 'bytes') return bytes(value);

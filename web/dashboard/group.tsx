@@ -1,7 +1,7 @@
 /** A replicated group: its health, its leader and its load, above the cards of its nodes. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { GroupView } from '../../src/system/monitoring/cluster-view.js';
-import { amount, count } from './format.js';
+import { amount, count, fill } from './format.js';
 
 const tones: Readonly<Record<GroupView['state'], string>> = {
   healthy: 'good',
@@ -16,10 +16,12 @@ interface GroupProps {
   readonly children: ComponentChildren;
 }
 
-export const Group = ({ group: { name, state, leader, size, requestsPerSecond }, children }: GroupProps): VNode => {
+export const Group = ({ group, children }: GroupProps): VNode => {
+  const { name, state, leader, size, quota, requestsPerSecond } = group;
   const facts = [
     leader !== undefined && `led by ${leader}`,
     size && amount(size),
+    quota && `${fill(quota)} used`,
     requestsPerSecond !== undefined && `${count(requestsPerSecond)} requests per second`,
   ];
   return (

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import type { Control } from '../../src/cli/dashboard/model.js';
 import type { NodeState, NodeView } from '../../src/system/monitoring/cluster-view.js';
 import { capitalized, classes } from '../shared/page.js';
-import { amount, bytes, count, milliseconds } from './format.js';
+import { amount, bytes, count, fill, milliseconds } from './format.js';
 
 /** `undefined` if the page has no token. */
 export type Act = ((control: Control) => void) | undefined;
@@ -41,6 +41,7 @@ const figuresOf = (node: NodeView): readonly (readonly [string, string])[] => {
     ['Steps checked', node.stepsChecked !== undefined && count(node.stepsChecked)],
     ['Disk sync', node.latency?.sync && milliseconds(node.latency.sync.meanMs)],
     ['Holds', node.size && amount(node.size)],
+    ['Quota', node.quota && fill(node.quota)],
     ['Revision', revision !== undefined && count(revision)],
     ['Leases', leases !== undefined && count(leases)],
     ['Watchers', watchers !== undefined && count(watchers)],

@@ -1,7 +1,7 @@
 /** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
 
 import { existsSync } from 'node:fs';
-import { type Hunt, kindOf, type Plant } from '../../checks/plants/plant.js';
+import { type Hunt, kindOf, type Plant, steeredHunt } from '../../checks/plants/plant.js';
 import type { CheckKind } from '../../spec/check.js';
 import type { LocatedPlant } from './located-plant.js';
 import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
@@ -47,7 +47,12 @@ const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promi
   const missing = located.patchedFiles.find((file) => !existsSync(file));
   const answer =
     missing === undefined
-      ? await tryInChild({ registry: located.registry, system: located.system, steering: located.bug.hunt, ...seeds })
+      ? await tryInChild({
+          registry: located.registry,
+          system: located.system,
+          steering: steeredHunt(located.bug),
+          ...seeds,
+        })
       : { failure: `a patch names the file ${missing}, which does not exist` };
   return { asExpected: isAsExpected(plant, answer), answer, seed: seeds.seed };
 };
@@ -79,7 +84,7 @@ export const search = async (located: LocatedPlant, seed: number, thorough = fal
 };
 
 /** More runs than any CPU limit allows. */
-const defaultHunt: Hunt = { runs: 1e9, steps: 1000, mixed: true };
+const defaultHunt: Hunt = { runs: 1e9, steps: 1000, mixed: true, monitored: true };
 
 /** Searches as `ironkeel simulate` does, without the plant's hunt. Any check may report the bug, unless it crashed. */
 export const searchWithDefaults = async (

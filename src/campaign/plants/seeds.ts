@@ -131,5 +131,7 @@ export const hasChanged = (located: LocatedPlant): boolean => {
 /** Whether the plant's seed replays an earlier simulator, and so cannot show that today's still finds the bug. */
 export const isOutdated = (located: LocatedPlant): boolean => {
   const recorded = recordedSeedOf(located);
-  return recorded !== undefined && (recorded.scope.simulatorVersion ?? 1) < currentSimulatorVersion;
+  // Without monitors, a seed of version 3 gives the same run as one of version 4.
+  const oldest = located.bug.hunt.monitored === true ? currentSimulatorVersion : 3;
+  return recorded !== undefined && (recorded.scope.simulatorVersion ?? 1) < oldest;
 };

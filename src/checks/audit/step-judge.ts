@@ -1,6 +1,6 @@
 /**
  * Judges the steps of a merged behavior, one atomic step after the other: first each host by its protocol, then the
- * whole cluster.
+ * whole cluster, and last each host by its monitor.
  */
 import type { StepRecord } from '../../host/step/step-io.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
@@ -8,6 +8,8 @@ import type { HostRefinement } from '../../refinement/host/host-refinement.js';
 import { type Judged, refineStep } from '../../refinement/host/macro-step.js';
 import type { OnSame } from '../../refinement/host/sends.js';
 import type { Transition } from '../../refinement/host/transition.js';
+import { unstarted } from '../../refinement/monitor/history.js';
+import { linkFor, Monitor } from '../../refinement/monitor/monitor.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
@@ -47,6 +49,7 @@ export class StepJudge<T extends SystemTypes> {
   readonly #parts: StepJudgeParts<T>;
   readonly #cluster: ClusterJudge<T>;
   readonly #states: Map<EndPoint, T['state']>;
+  readonly #monitors = new Map<EndPoint, Monitor<T>>();
   /** The system's refinement, with a codec that records each message's digest to avoid encoding it again. */
   readonly #refinement: HostRefinement<T>;
   readonly #onSame: OnSame<T['message']>;
@@ -117,7 +120,7 @@ export class StepJudge<T extends SystemTypes> {
    * took steps.
    */
   start(me: EndPoint, constants: T['constants'], start: Start, isRestart: boolean): void {
-    const { refinement, returning } = this.#parts.system.definition;
+    const { refinement, returning, monitor } = this.#parts.system.definition;
     const { protocol, trace } = refinement;
     let state = protocol.init(constants, me);
     // Combine the stored state with the current constants, as a real node does. The configuration may have gained
@@ -128,6 +131,11 @@ export class StepJudge<T extends SystemTypes> {
     if (start.tag === 'returned') state = returning?.from(state, start.life) ?? state;
     this.#states.set(me, state);
     if (isRestart && start.tag === 'returned') this.#cluster.returns(me, state);
+    const link = linkFor(monitor, protocol);
+    if (link === undefined) return;
+    const life = start.tag === 'returned' ? start.life : 0;
+    const saved = start.tag === 'recovered' ? this.#monitors.get(me)?.save() : unstarted(link, life);
+    this.#monitors.set(me, new Monitor(link, constants, me, state, saved));
   }
 
   /** Judges the next step of the merged behavior. */
@@ -135,17 +143,23 @@ export class StepJudge<T extends SystemTypes> {
     const taken: Transition<T>[] = [];
     const before = this.#cluster.spec;
     const verdict = this.#refine(me, head, taken);
-    const violation = E.isLeft(verdict) ? verdict.left : this.#observe(verdict.right);
+    const violation = E.isLeft(verdict) ? verdict.left : (this.#observe(verdict.right) ?? this.#monitor(me, taken));
     this.#parts.onStep?.({ ...this.#audited(me, head.record, taken), spec: { before, after: this.#cluster.spec } });
     return violation;
   }
 
-  /** Host refinement alone, which needs no order between the hosts. */
+  /** Host refinement and the monitor alone, which need no order between the hosts. */
   refine(me: EndPoint, head: Pick<Head<T['action']>, 'record' | 'needs'>): E.Either<Violation, Judged<T>> {
     const taken: Transition<T>[] = [];
     const verdict = this.#refine(me, head, taken);
     this.#parts.onStep?.(this.#audited(me, head.record, taken));
-    return verdict;
+    const refusal = E.isLeft(verdict) ? undefined : this.#monitor(me, taken);
+    return refusal === undefined ? verdict : E.left(refusal);
+  }
+
+  #monitor(me: EndPoint, taken: readonly Transition<T>[]): Violation | undefined {
+    const check = this.#monitors.get(me)?.follow(taken, this.#refinement.protocol.consumes);
+    return check !== undefined && E.isLeft(check) ? check.left : undefined;
   }
 
   #audited(node: EndPoint, record: StepRecord<unknown>, taken: readonly Transition<T>[]): AuditedStep {

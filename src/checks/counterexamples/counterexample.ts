@@ -22,6 +22,8 @@ export const counterexampleVersionWithOptions = 3;
 export const counterexampleVersionWithTier = 4;
 /** Adds `run.episodes` and `run.link`. Only runs with one of them use it, because an older reader would ignore them. */
 export const counterexampleVersionWithEpisodes = 5;
+/** Adds `run.healed` and the `instant` of a step. Without them, an older reader would find no violation. */
+export const counterexampleVersionWithTime = 6;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
 
@@ -38,7 +40,7 @@ const scheduledStep = t.intersection([
     timeMs: t.number,
     receives: t.array(t.type({ source: t.string, message: t.unknown })),
   }),
-  t.partial({ life: wholeNumber(0) }),
+  t.partial({ life: wholeNumber(0), instant: t.type({ realMs: t.number, clocksMs: t.record(t.string, t.number) }) }),
 ]);
 
 const body = t.type({
@@ -65,6 +67,8 @@ const body = t.type({
       episodes: t.type({
         requests: t.array(t.type({ client: t.string, seqno: t.number, asked: t.string, transmission: t.number })),
       }),
+      /** For a stall that the episode search found: the steps before the faults healed, and the nodes that ran on. */
+      healed: t.type({ after: wholeNumber(0), running: t.array(t.string), forMs: t.number }),
       changes: t.boolean,
       handOvers: t.boolean,
       /** For a whole run: whether sends marked as settled could leave before their step was durable. */
@@ -119,7 +123,8 @@ const digestOf = (counterexample: Counterexample): string =>
   createHash('sha256').update(JSON.stringify(counterexample)).digest('hex');
 
 /** The version of the file. The public type keeps its two versions, so a light run has version 3 in memory. */
-export const fileVersionOf = ({ version, run }: Counterexample): number => {
+export const fileVersionOf = ({ version, run, schedule }: Counterexample): number => {
+  if (run.healed !== undefined || schedule?.some(({ instant }) => instant)) return counterexampleVersionWithTime;
   if (run.episodes !== undefined || run.link !== undefined) return counterexampleVersionWithEpisodes;
   return run.tier === undefined ? version : counterexampleVersionWithTier;
 };
@@ -157,11 +162,15 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
     return E.left(`is not in the ${counterexampleFormat} format`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
-  const isLater = rest.version === counterexampleVersionWithTier || rest.version === counterexampleVersionWithEpisodes;
+  const isLater = [
+    counterexampleVersionWithTier,
+    counterexampleVersionWithEpisodes,
+    counterexampleVersionWithTime,
+  ].some((later) => later === rest.version);
   const version = isLater ? counterexampleVersionWithOptions : rest.version;
   if (!body.props.version.is(version))
     return E.left(
-      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithEpisodes}`,
+      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithTime}`,
     );
   const decoded = body.decode({ ...rest, version });
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);

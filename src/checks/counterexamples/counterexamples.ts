@@ -17,6 +17,7 @@ import {
   type ShownExecution,
   shownIn,
 } from './counterexample-results.js';
+import { executeHealed, windowOf } from './healed-run.js';
 import type { PlainConstants } from './plain-constants.js';
 import { clusterOf, headOf, plainSchedule, readSchedule, runOptionsOf, violationOf } from './plain-form.js';
 import { protocolOnly } from './protocol-only.js';
@@ -42,6 +43,7 @@ export type {
   ShownExecution,
 } from './counterexample-results.js';
 
+import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { lacksLinks } from './hints.js';
 
@@ -147,7 +149,8 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (read.right === undefined) return this.#wholeRuns.replay(file);
     const { cluster, schedule, clients } = read.right;
     const system = await this.#systemOf(file);
-    const [one, two] = [0, 1].map(() => execute(system, cluster, schedule, { clients })) as [Execution, Execution];
+    const options = { clients, healed: file.run.healed, traceHash: file.traceHash };
+    const [one, two] = [0, 1].map(() => executeHealed(system, cluster, schedule, options)) as [Execution, Execution];
     return E.right({
       found: one.found,
       steps: one.happened.length,
@@ -164,12 +167,16 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { cluster, schedule, clients } = read.right;
     const system = await this.#systemOf(file);
     const steps: ExecutedStep<T>[] = [];
-    const { found } = execute(system, cluster, schedule, {
+    const { healed } = file.run;
+    const { found } = executeHealed(system, cluster, schedule, {
+      healed,
+      traceHash: file.traceHash,
       clients,
       sidesFrom: schedule.length - stepsWithSidesMax,
       onStep: (step) => steps.push(step),
     });
-    return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
+    const shown = shownIn(this.#system, cluster, steps);
+    return E.right({ ...shown, window: healed && windowOf(shown, healed), found });
   }
 
   async #systemOf({ run, violation }: Counterexample): Promise<ScheduledSystem<T>> {
@@ -178,10 +185,11 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     return { ...(await this.#systemFor(violation)), lacksLinks: E.isRight(options) && lacksLinks(options.right) };
   }
 
-  /** Returns the system, with the check of its proved modules or decision rules enabled if `code` needs that check. */
+  /** Returns the system, with its proved modules, decision rules or monitors enabled if `code` needs them. */
   async #systemFor({ code, rule }: { readonly code: string; readonly rule: string }): Promise<ScheduledSystem<T>> {
     if (decisionCodes.includes(code))
       return { ...this.#system, checksDecisions: true, probesDecisions: rule.endsWith(probeSuffix) };
+    if (code === monitorRefused) return { ...this.#system, isMonitored: true };
     const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;
     return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }

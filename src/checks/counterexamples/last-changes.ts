@@ -2,9 +2,14 @@
 import { kindIfAny } from '../../protocol/values/kind.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { equalValues, UnsupportedValue } from '../../refinement/values/index.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { versionSource } from '../../spec/version-source.js';
+import { stranger } from '../simulator/users/environment.js';
+import { packetKey } from './schedule.js';
 import type { ExecutedStep } from './scheduled-run.js';
 
 const changesMax = 12;
+const idleRequestsMax = 3;
 
 /** Fields that change on every retry: timers, and the seed of the random backoff. */
 const isTimerField = (name: string): boolean => name.endsWith('Ms') || name === 'seed';
@@ -28,16 +33,42 @@ const differsBeyondTimers = (before: unknown, after: unknown): boolean => {
   );
 };
 
-/** The last steps of an execution that changed more of a node's state than its timers. */
+/** `number` counts all steps, from 1. */
+interface NumberedStep<T extends SystemTypes> {
+  readonly number: number;
+  readonly step: ExecutedStep<T>;
+}
+
+/** The last steps of an execution that took a new request, or changed more of a node's state than its timers. */
 export class LastChanges<T extends SystemTypes> {
-  /** `number` counts all steps, from 1. */
-  readonly changes: { readonly number: number; readonly step: ExecutedStep<T> }[] = [];
+  readonly #hosts: readonly EndPoint[];
+  readonly #seen = new Set<string>();
+  /** Each kind has its own limit, so that gossip and retries do not crowd out the requests. */
+  readonly #kept: Record<'changes' | 'requests' | 'idleRequests', NumberedStep<T>[]> = {
+    changes: [],
+    requests: [],
+    idleRequests: [],
+  };
   #count = 0;
+
+  constructor(hosts: readonly EndPoint[]) {
+    this.#hosts = hosts;
+  }
+
+  get changes(): readonly NumberedStep<T>[] {
+    const { changes, requests, idleRequests } = this.#kept;
+    return [...changes, ...requests, ...idleRequests.slice(-idleRequestsMax)].sort((a, b) => a.number - b.number);
+  }
 
   add(step: ExecutedStep<T>): void {
     this.#count++;
-    if (!differsBeyondTimers(step.before, step.after)) return;
-    this.changes.push({ number: this.#count, step });
-    if (this.changes.length > changesMax) this.changes.shift();
+    const known = this.#seen.size;
+    for (const { source, bytes } of step.scheduled.receives)
+      if (!this.#hosts.includes(source) && source !== versionSource && source !== stranger)
+        this.#seen.add(packetKey(source, step.scheduled.node, bytes));
+    const [isRequest, changes] = [this.#seen.size > known, differsBeyondTimers(step.before, step.after)];
+    if (!isRequest && !changes) return;
+    const kept = this.#kept[!isRequest ? 'changes' : changes ? 'requests' : 'idleRequests'];
+    if (kept.push({ number: this.#count, step }) > changesMax) kept.shift();
   }
 }

@@ -97,10 +97,11 @@ type PlainStep = NonNullable<Counterexample['schedule']>[number];
 
 /** Serializes a schedule with decoded messages. Origins are omitted: an executed schedule has the exact packets. */
 export const plainSchedule = <M>(schedule: Schedule, codec: Codec<M>): PlainStep[] =>
-  schedule.map(({ node, timeMs, receives, life }) => ({
+  schedule.map(({ node, timeMs, receives, life, instant }) => ({
     node,
     timeMs,
     ...(life !== undefined && { life }),
+    ...(instant && { instant }),
     receives: receives.map(({ source, bytes }) => {
       const message = codec.decode(bytes);
       return { source, message: E.isRight(message) ? toPlain(message.right) : null };
@@ -110,14 +111,21 @@ export const plainSchedule = <M>(schedule: Schedule, codec: Codec<M>): PlainStep
 /** The inverse of `plainSchedule`. `Left` if a message does not fit `codec`. */
 export const readSchedule = <M>(steps: readonly PlainStep[], codec: Codec<M>): E.Either<string, Schedule> => {
   const schedule: ScheduledStep[] = [];
-  for (const [id, { node, timeMs, receives, life }] of steps.entries()) {
+  for (const [id, { node, timeMs, receives, life, instant }] of steps.entries()) {
     const received: Received[] = [];
     for (const { source, message } of receives) {
       const bytes = encoded(message, codec);
       if (E.isLeft(bytes)) return E.left(`step ${id + 1} receives ${bytes.left}`);
       received.push({ source: source as EndPoint, bytes: bytes.right });
     }
-    schedule.push({ id, node: node as EndPoint, timeMs, receives: received, ...(life !== undefined && { life }) });
+    schedule.push({
+      id,
+      node: node as EndPoint,
+      timeMs,
+      receives: received,
+      ...(life !== undefined && { life }),
+      ...(instant && { instant }),
+    });
   }
   return E.right(schedule);
 };

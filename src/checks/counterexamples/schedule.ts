@@ -4,6 +4,8 @@
  * 2015, section 3.2). Loss, delay, reordering and duplication are choices of which packets a step receives. A crashed
  * or paused host simply takes no steps.
  */
+
+import type { ClusterTime } from '../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
 /** Identifies a send by the ID of its step, and its index among that step's packets to the same target. */
@@ -22,6 +24,18 @@ export interface Received {
   readonly origin?: Origin;
 }
 
+/** The real time, and the reading of each node's clock. */
+export interface Instant {
+  readonly realMs: number;
+  readonly clocksMs: Readonly<Record<string, number>>;
+}
+
+/** An instant as invariants read it. */
+export const timeAt = ({ realMs, clocksMs }: Instant): ClusterTime => ({
+  realMs,
+  clockOf: (node) => clocksMs[node] ?? 0,
+});
+
 /** One step of one host. */
 export interface ScheduledStep {
   /** Identifies the step within its schedule. It is stable when other steps are removed. */
@@ -32,6 +46,8 @@ export interface ScheduledStep {
   readonly receives: readonly Received[];
   /** The new incarnation ID, if this is the host's first step after it lost its state. */
   readonly life?: number;
+  /** Recorded by the episode search, for a system with timed invariants. */
+  readonly instant?: Instant;
 }
 
 /** Steps in the order in which they happen. */

@@ -9,6 +9,7 @@ import type { SystemDefinition } from '../../refinement/definition.js';
 import { HostJudge, type Thoroughness } from '../../refinement/host/host-judge.js';
 import { refineStep } from '../../refinement/host/macro-step.js';
 import type { Transition } from '../../refinement/host/transition.js';
+import { linkFor, Monitor } from '../../refinement/monitor/monitor.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -23,6 +24,8 @@ export interface ScheduledNodeParts<T extends HostTypes> {
   readonly me: EndPoint;
   readonly thoroughness: Thoroughness;
   readonly lacksLinks?: boolean | undefined;
+  /** Whether the node runs its monitor. After a restart, that adopts the node's state. */
+  readonly isMonitored?: boolean | undefined;
   /** Called with every step. Execution is faster without it. */
   readonly onStep: ((step: WatchedStep<T['action']>) => void) | undefined;
   readonly onTransition: (transition: Transition<T>) => Check;
@@ -64,6 +67,10 @@ export class ScheduledNode<T extends HostTypes> {
       definition.restore?.(host, state);
       this.#judge.resume(state);
     }
+    const { protocol } = definition.refinement;
+    const link = parts.isMonitored === true ? linkFor(definition.monitor, protocol) : undefined;
+    const monitor = link && new Monitor(link, constants, me, this.state, state === undefined ? 'initial' : undefined);
+    this.#judge.lastCheck = monitor && ((record, taken) => monitor.check(record.events, taken, definition.refinement));
     const links = parts.lacksLinks ? undefined : replayingLinks(() => this.#hints);
     this.#loop = new MainLoop({
       host: this.#host,

@@ -20,7 +20,7 @@ import { type Pace, Watchdog } from '../simulator/watchdog.js';
 import type { Hints } from './hints.js';
 import { PacketsOfRun } from './packets-of-run.js';
 import type { DrawnCluster, Restart } from './recorder.js';
-import { packetKey, type Received, type Schedule, type ScheduledStep } from './schedule.js';
+import { packetKey, type Received, type Schedule, type ScheduledStep, timeAt } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { ScheduledNode } from './scheduled-node.js';
 import type { Sides } from './sides.js';
@@ -108,6 +108,7 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   /** Off by default, so that a schedule which was saved with another violation still reaches it. */
   readonly checksDecisions?: boolean;
   readonly probesDecisions?: boolean;
+  readonly isMonitored?: boolean;
   /** See `lacksLinks` in hints.ts. */
   readonly lacksLinks?: boolean;
 };
@@ -182,6 +183,7 @@ class Run<T extends SystemTypes> {
       definition,
       constants,
       lacksLinks: this.#system.lacksLinks,
+      isMonitored: this.#system.isMonitored,
       thoroughness: judged === 'everything' ? ('full' as const) : ('changed' as const),
       onStep:
         judged === 'everything' || options.onStep !== undefined
@@ -250,9 +252,14 @@ class Run<T extends SystemTypes> {
       this.#clientReceives(step);
       return;
     }
+    if (step.instant) this.#judge?.setTime(timeAt(step.instant));
     const receives = this.#arrivals(step);
-    if (this.#found !== undefined) return;
     const scheduled = { ...step, receives };
+    if (this.#found !== undefined) {
+      this.#found = { ...this.#found, at: this.#happened.length };
+      this.#refuseArrival(scheduled, last.state);
+      return;
+    }
     this.#step = scheduled;
     this.#released = 0;
     this.#transitions = [];
@@ -262,6 +269,7 @@ class Run<T extends SystemTypes> {
     const node = this.#restarted(step) ?? (step.life === undefined ? last : this.#comesBack(step.node, step.life));
     const sides = this.#happened.length > (this.#options.sidesFrom ?? Infinity) ? node.sides : undefined;
     node.step(step.timeMs, receives, this.#options.hints?.get(step.id));
+    if (step.instant && this.#transitions.length === 0) this.#check(step.node, this.#judge?.checkTimed() ?? holds);
     this.#idle.push(this.#released === 0 && node.state === before && this.#found === undefined);
     this.#hashes.push(this.#hash.digest());
     this.#options.onStep?.({
@@ -274,6 +282,15 @@ class Run<T extends SystemTypes> {
       refused: this.#found !== undefined,
       ...(sides && { sides: { before: sides, after: node.sides } }),
     });
+  }
+
+  /** A packet from outside broke a rule by being sent. Its node takes no step, but a replay needs the packet. */
+  #refuseArrival(scheduled: ScheduledStep, state: T['state']): void {
+    this.#happened.push(scheduled);
+    this.#idle.push(false);
+    this.#hashes.push(this.#hash.digest());
+    const unchanged = { before: state, after: state, spec: this.#judge?.spec };
+    this.#options.onStep?.({ scheduled, ...unchanged, transitions: [], watched: undefined, refused: true });
   }
 
   #restarted({ id, node: me }: ScheduledStep): ScheduledNode<T> | undefined {

@@ -18,6 +18,8 @@ export interface Subject<K> {
   readonly without: (cluster: K, host: EndPoint) => K | undefined;
   /** Whether the system bounds clock drift. A schedule with changed readings could then fail a correct system. */
   readonly keepsClocks?: boolean;
+  /** Whether steps stay apart, because each has a single cause. */
+  readonly keepsSteps?: boolean;
   /** The kind of a message. */
   readonly tagOf: (message: Uint8Array) => string;
   /** Messages of the same kind that are simpler, the simplest first. */

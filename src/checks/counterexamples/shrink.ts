@@ -39,7 +39,7 @@ export const shrink = <K>(
     dropSteps(search);
     dropReceives(search);
     dropIdle(search);
-    if (!subject.keepsClocks) joinSteps(search);
+    if (!subject.keepsClocks && !subject.keepsSteps) joinSteps(search);
     fewerIncarnations(search);
     fewerHosts(search);
     fewerClients(search);

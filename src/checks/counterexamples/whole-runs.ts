@@ -127,7 +127,7 @@ export class WholeRuns<T extends SystemTypes> {
       how: ExecutionOptions<T>,
     ): { readonly window: Window<T>; readonly last: LastChanges<T>; readonly execution: Execution } | undefined => {
       const window = new Window<T>(windowSteps);
-      const last = new LastChanges<T>();
+      const last = new LastChanges<T>(cluster.hosts);
       const execution = execute({ ...this.#system, lacksLinks: lacksLinks(options.right) }, cluster, schedule, {
         ...how,
         hints: recorder.hints,

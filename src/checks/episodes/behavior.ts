@@ -10,10 +10,13 @@ import { Random } from '../simulator/random.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { EpisodeClients, type Requests } from './clients.js';
-import { Clocks } from './clocks.js';
+import { Clocks, waitMsMax } from './clocks.js';
 import { OverLimit, ProtocolCluster } from './cluster.js';
+import { Expiry } from './expiry.js';
+import { type Convergence, Healing } from './healing.js';
 import { EpisodeNetwork } from './network.js';
-import type { Plan, PlannedEvent, Tolerated } from './plan.js';
+import { type Plan, type PlannedEvent, shuffled } from './plan.js';
+import type { Stage } from './stage.js';
 
 /** What the behaviors of one seed share. `run` is the simulated run that has the same cluster. */
 export interface Setting<T extends SystemTypes> {
@@ -21,7 +24,6 @@ export interface Setting<T extends SystemTypes> {
   readonly run: RunOptions;
   readonly cluster: DrawnCluster<T['constants']>;
   readonly requests: Requests<T['message']> | undefined;
-  readonly may: Tolerated;
 }
 
 /** The packets that are delivered in a row before the nodes count as sending for ever. */
@@ -33,9 +35,6 @@ const usualStepsMax = 500;
 /** A protocol may count this many ticks of its timer before it acts. */
 const silentTimersMax = 40;
 
-/** A later timer stands for "never". Clock readings near the largest integer would overflow in a correct protocol. */
-const waitMsMax = 2 ** 32;
-
 export class Behavior<T extends SystemTypes> {
   readonly plan: Plan;
   readonly cluster: ProtocolCluster<T>;
@@ -43,6 +42,10 @@ export class Behavior<T extends SystemTypes> {
   /** Whether the nodes were still sending at a limit. */
   isCutShort = false;
   verdict: HistoryVerdict | undefined;
+  /** Set once the network has healed. */
+  convergence: Convergence | undefined;
+  readonly expiry: Expiry<T>;
+  readonly #stage: Stage<T>;
   readonly #setting: Setting<T>;
   readonly #network: EpisodeNetwork<T['message']>;
   readonly #clocks: Clocks;
@@ -53,12 +56,23 @@ export class Behavior<T extends SystemTypes> {
   constructor(setting: Setting<T>, plan: Plan) {
     const { system, cluster, requests } = setting;
     this.plan = plan;
-    this.cluster = new ProtocolCluster(system, cluster, plan.checkedAfter !== 'step');
     this.clients = requests && new EpisodeClients(requests, plan, (packet, onTaken) => this.#offer(packet, onTaken));
     this.#setting = setting;
     this.#random = new Random(plan.seed);
     this.#network = new EpisodeNetwork(plan, cluster.hosts);
     this.#clocks = new Clocks(cluster.hosts, system.claims.clocks, this.#random);
+    this.cluster = new ProtocolCluster(system, cluster, this.#clocks, plan.checkedAfter !== 'step');
+    this.#stage = {
+      ...cluster,
+      system,
+      cluster: this.cluster,
+      clocks: this.#clocks,
+      network: this.#network,
+      clients: this.clients,
+      step: (node, packet) => this.#step(node, packet),
+      flow: () => this.#flow(Infinity, 0),
+    };
+    this.expiry = new Expiry(this.#stage);
   }
 
   /** Returns the rule that seems broken, or the message of an exception. Only a replay can confirm it. */
@@ -69,9 +83,11 @@ export class Behavior<T extends SystemTypes> {
         if (this.cluster.stepCount > usualStepsMax && !goesOn()) break;
         this.#take(event);
       }
+      this.#heal(goesOn);
       this.cluster.checkAll();
       this.verdict = this.clients?.history.judge();
-      return this.verdict?.answer === 'not' ? this.verdict.violation.rule : undefined;
+      if (this.verdict?.answer === 'not') return this.verdict.violation.rule;
+      return typeof this.convergence === 'object' ? 'eventually' : undefined;
     } catch (error) {
       if (!(error instanceof OverLimit)) return error instanceof Error ? error.message : String(error);
       this.isCutShort = true;
@@ -88,9 +104,20 @@ export class Behavior<T extends SystemTypes> {
     if (this.#random.chance(0.5)) this.#flow(Infinity);
   }
 
+  #heal(goesOn: () => boolean): void {
+    const { healing } = this.plan;
+    const { system, constants, cluster } = this.#stage;
+    if (healing === undefined || system.eventually === undefined) return;
+    cluster.checkDeferred();
+    // This also turns off the faults of `#step`, and stays if a limit ends the behavior.
+    this.convergence = 'undecided';
+    const goal = system.eventually(constants, { running: healing.running, stateOf: cluster.stateOf });
+    this.convergence = new Healing(this.#stage, healing, goal).run(goesOn);
+  }
+
   #take(event: PlannedEvent): void {
     const { episode, seed, deliveries } = event;
-    const { may } = this.#setting;
+    const { may } = this.plan;
     const random = new Random(seed);
     const resumes = random.chance(may.loss ? 0.05 : 0.7) || !may.reorder;
     const isNew = episode !== this.#network.episode;
@@ -108,6 +135,8 @@ export class Behavior<T extends SystemTypes> {
     const node = random.pick(connected);
     if (kind === 'timer') this.#fireTimer(node);
     else if (kind === 'wait') this.#wait(connected);
+    else if (kind === 'tick') this.#tick(connected);
+    else if (kind === 'expire') this.expiry.expire(position, connected, random);
     else if (kind === 'restart') for (const one of random.chance(0.15) ? connected : [node]) this.#boot(one);
     else if (kind === 'release') this.#network.releaseSome(random);
     else if (kind === 'read') this.clients?.read(connected, random);
@@ -134,25 +163,29 @@ export class Behavior<T extends SystemTypes> {
     this.#step(target, message && { source: bootSource, target, message });
   }
 
-  #msUntilTimer(node: EndPoint): number {
-    return this.#clocks.msUntil(node, this.cluster.wakeAtMs(node));
-  }
-
   /** Without a bound on drift, the other clocks stand still, so a deposed leader does not notice its timeout. */
   #pass(ms: number, nodes: readonly EndPoint[]): void {
-    if (this.#setting.may.jump) for (const node of nodes) this.#clocks.jump(node, ms);
+    if (this.plan.may.jump) for (const node of nodes) this.#clocks.jump(node, ms);
     else this.#clocks.advance(ms);
   }
 
   /** Fires the timers of one node until it sends. A late timer lets a periodic check find its peers overdue. */
   #fireTimer(node: EndPoint): void {
-    const lateness = this.#random.pick([1, 1, 1, 1, 4, 30]);
+    // Clocks that end minutes apart could keep a correct protocol from converging within its bound.
+    const lateness = this.#random.pick([1, 1, 1, 1, 4, this.plan.healing ? 4 : 30]);
     for (let fired = 0; fired < silentTimersMax; fired++) {
-      const ms = this.#msUntilTimer(node) * lateness;
+      const ms = this.cluster.msUntilTimer(node) * lateness;
       if (!(ms < waitMsMax)) return;
       this.#pass(ms, [node]);
       if (this.#step(node) > 0) return;
     }
+  }
+
+  /** Fires the next timer, and all that are overdue. */
+  #tick(connected: readonly EndPoint[]): void {
+    const ms = Math.min(...connected.map((node) => this.cluster.msUntilTimer(node)));
+    if (ms < waitMsMax) this.#clocks.advance(ms);
+    for (const node of shuffled(this.#random, connected)) if (this.cluster.isDue(node)) this.#step(node);
   }
 
   /** Lets the connected nodes run normally for a while, so that a failure detector suspects only the others. */
@@ -160,19 +193,21 @@ export class Behavior<T extends SystemTypes> {
     const stride = this.#random.pick([1, 1, 3]);
     for (let rounds = this.#random.pick([2, 5, 12]); rounds > 0; rounds--) {
       this.#flow(Infinity);
-      const waitsMs = connected.map((node) => this.#msUntilTimer(node)).filter((ms) => ms < waitMsMax);
+      const waitsMs = connected.map((node) => this.cluster.msUntilTimer(node)).filter((ms) => ms < waitMsMax);
       // A lease may expire without any timer.
       const ms = waitsMs.length === 0 ? this.#random.pick([10, 100, 1000]) : Math.min(...waitsMs) * stride;
       this.#pass(ms, connected);
-      for (const node of connected) if (this.cluster.wakeAtMs(node) <= this.#clocks.read(node)) this.#step(node);
+      for (const node of connected) if (this.cluster.isDue(node)) this.#step(node);
     }
   }
 
-  #flow(deliveries: number): void {
+  #flow(deliveries: number, delayShare = this.plan.delayShare): void {
     for (let left = Math.min(deliveries, deliveriesMax); left > 0; left--) {
       const packet = this.#network.next(this.#random);
       if (packet === undefined) return;
       this.#network.mayDuplicate(packet, this.#random);
+      if (delayShare > 0 && this.#random.chance(0.3))
+        this.#clocks.advance(this.#random.between(0, delayShare * this.expiry.scaleMs));
       this.#step(packet.target, packet);
       if (this.plan.staleChance > 0) this.#network.remember(packet);
     }
@@ -181,7 +216,7 @@ export class Behavior<T extends SystemTypes> {
 
   /** Returns the number of packets sent. */
   #step(node: EndPoint, packet?: Packet<T['message']>): number {
-    const sends = this.cluster.step(node, this.#clocks.read(node), packet) ?? [];
+    const sends = this.cluster.step(node, packet) ?? [];
     this.#route(sends);
     if (sends.length > 1) this.#deliverOld(node);
     return sends.length;
@@ -189,13 +224,13 @@ export class Behavior<T extends SystemTypes> {
 
   /** A node that has just asked its peers for something is the most likely to mistake an old packet for an answer. */
   #deliverOld(node: EndPoint): void {
-    if (!this.#random.chance(this.plan.staleChance)) return;
+    if (!this.#strikes(this.plan.staleChance)) return;
     for (const packet of this.#network.oldPackets(node, this.#random))
-      this.#route(this.cluster.step(node, this.#clocks.read(node), packet, true) ?? []);
+      this.#route(this.cluster.step(node, packet, true) ?? []);
   }
 
   #offer(packet: Packet<T['message']>, onTaken: () => void): boolean {
-    const sends = this.cluster.step(packet.target, this.#clocks.read(packet.target), packet, true);
+    const sends = this.cluster.step(packet.target, packet, true);
     if (sends === undefined) return false;
     onTaken();
     if (sends.some(({ target }) => this.cluster.has(target))) this.#passedOn++;
@@ -205,11 +240,24 @@ export class Behavior<T extends SystemTypes> {
     return true;
   }
 
+  #strikes(chance: number): boolean {
+    return this.convergence === undefined && this.#random.chance(chance);
+  }
+
+  /** The targets of a broadcast that its sender does not need for a majority. */
+  #beyondMajority(sends: readonly Packet<T['message']>[]): readonly EndPoint[] {
+    const { hosts } = this.#stage;
+    const peers = hosts.filter((host) => sends.some(({ target }) => target === host));
+    return shuffled(this.#random, peers).slice(hosts.length >> 1);
+  }
+
   /** A reply arrives at once or never. The shorter a request takes, the fewer orders can explain its reply. */
   #route(sends: readonly Packet<T['message']>[]): void {
+    const late = this.plan.splitsBroadcasts ? this.#beyondMajority(sends) : undefined;
     for (const packet of sends) {
-      if (this.cluster.has(packet.target)) this.#network.send(packet);
-      else if (!this.#random.chance(this.plan.holdChance) && this.clients?.history.receives(packet))
+      if (late?.includes(packet.target)) this.#network.hold(packet);
+      else if (this.cluster.has(packet.target)) this.#network.send(packet);
+      else if (!this.#strikes(this.plan.holdChance) && this.clients?.history.receives(packet))
         this.cluster.clientStep(packet);
     }
   }

@@ -70,8 +70,7 @@ export class EpisodeClients<M> {
   read(connected: readonly EndPoint[], random: Random): void {
     const { reads } = this.#requests;
     if (reads.length === 0) return;
-    const [, ...written] = wordsOf(this.#written.at(-random.int(1, random.pick([2, this.#written.length]))) ?? '');
-    const related = reads.filter((read) => written.some((word) => read.endsWith(` ${word}`)));
+    const related = this.#readsAfter(this.#written.at(-random.int(1, random.pick([2, this.#written.length]))));
     const asked = random.pick(related.length > 0 && random.chance(0.8) ? related : reads);
     for (let left = random.int(1, 2); left > 0; left--)
       this.#submit(asked, this.#targets(connected, random, 0.5), random);
@@ -82,6 +81,43 @@ export class EpisodeClients<M> {
     if (waiting.length === 0) return;
     const request = random.pick(waiting);
     this.#send(request, this.#isPinned(request) ? [this.#nodeOf(request)] : this.#targets(connected, random, 0.85));
+  }
+
+  /** Reads from exactly this node. It prefers a read that can see the last write. */
+  readAt(node: EndPoint, random: Random): void {
+    const { reads, writes, words } = this.#requests;
+    if (!words.targets.includes(node)) return;
+    const related = this.#readsAfter(this.#written.at(-1));
+    const choices = [related, reads].find(({ length }) => length > 0);
+    if (choices !== undefined || this.#waiting.length < this.#plan.openWritesMax)
+      this.#submit(random.pick(choices ?? writes), [node], random, [node]);
+  }
+
+  /**
+   * Retries every unanswered request on a healed network, because a protocol may leave retransmission to its clients.
+   * Sends each kind of write that has had no reply, because a goal such as "a value is chosen" needs one.
+   */
+  persist(running: readonly EndPoint[], random: Random): void {
+    const targets = shuffled(
+      random,
+      this.#requests.words.targets.filter((node) => running.includes(node)),
+    );
+    const isStuck = (request: SentRequest): boolean =>
+      this.#isPinned(request) && !running.includes(this.#nodeOf(request));
+    const waiting = this.#waiting;
+    for (const request of this.#plan.retries ? waiting : [])
+      if (!isStuck(request)) this.#send(request, this.#isPinned(request) ? [this.#nodeOf(request)] : targets, running);
+    const isOpen = ({ client, seqno }: SentRequest): boolean =>
+      waiting.some((one) => one.client === client && one.seqno === seqno);
+    const answered = new Set(this.sent.filter((request) => !isOpen(request)).map(({ asked }) => wordsOf(asked)[0]));
+    const missing = this.#requests.writes.filter((asked) => !answered.has(wordsOf(asked)[0]));
+    if (missing.length > 0 && waiting.length < this.#plan.openWritesMax)
+      this.#submit(random.pick(missing), targets, random, running);
+  }
+
+  #readsAfter(write = ''): readonly string[] {
+    const [, ...written] = wordsOf(write);
+    return this.#requests.reads.filter((read) => written.some((word) => read.endsWith(` ${word}`)));
   }
 
   #isPinned({ asked }: SentRequest): boolean {
@@ -109,7 +145,7 @@ export class EpisodeClients<M> {
   }
 
   #submit(asked: string, targets: readonly EndPoint[], random: Random, reachable?: readonly EndPoint[]): void {
-    const [abandons, isNew] = [random.chance(0.1), random.chance(0.3)];
+    const [abandons, isNew] = [random.chance(0.1) && this.#plan.healing === undefined, random.chance(0.3)];
     const { latest } = this.history;
     const free = [...latest.values()].filter(({ isAnswered }) => isAnswered !== abandons);
     const last = isNew || free.length === 0 ? undefined : random.pick(free).request;

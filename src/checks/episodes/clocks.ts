@@ -1,7 +1,9 @@
 /** The clocks of one behavior. They keep the system's bound on drift, unless the caller makes one jump. */
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { Instant } from '../counterexamples/schedule.js';
 import { boundedRate, type ClockBound } from '../simulator/clock-bound.js';
 import type { Random } from '../simulator/random.js';
+import { shuffled } from './plan.js';
 
 interface Clock {
   readingMs: number;
@@ -11,14 +13,32 @@ interface Clock {
 /** Makes up for rounding errors, which could leave a clock just short of its timer. */
 const marginMs = 1e-3;
 
+/** A later timer stands for "never". Clock readings near the largest integer would overflow in a correct protocol. */
+export const waitMsMax = 2 ** 32;
+
 export class Clocks {
   readonly #clocks: ReadonlyMap<EndPoint, Clock>;
+  #realMs = 0;
 
   constructor(hosts: readonly EndPoint[], bound: ClockBound | undefined, random: Random) {
     const offsetMsMax = random.pick([0, 10_000]);
     // A safety margin that is too small fails only at the slowest and the fastest rate.
-    const rate = (): number => (bound ? boundedRate(random.pick([0, Infinity]), bound) : 1);
-    this.#clocks = new Map(hosts.map((host) => [host, { readingMs: random.int(0, offsetMsMax), rate: rate() }]));
+    const [slowest, fastest] = bound ? shuffled(random, hosts) : [];
+    const wanted = (host: EndPoint): number =>
+      host !== slowest && (host === fastest || random.chance(0.5)) ? Infinity : 0;
+    const rate = (host: EndPoint): number => (bound ? boundedRate(wanted(host), bound) : 1);
+    this.#clocks = new Map(hosts.map((host) => [host, { readingMs: random.int(0, offsetMsMax), rate: rate(host) }]));
+  }
+
+  get realMs(): number {
+    return this.#realMs;
+  }
+
+  get instant(): Instant {
+    return {
+      realMs: this.#realMs,
+      clocksMs: Object.fromEntries([...this.#clocks.keys()].map((node) => [node, this.read(node)])),
+    };
   }
 
   read(node: EndPoint): number {
@@ -33,6 +53,7 @@ export class Clocks {
 
   /** Lets real time pass. */
   advance(ms: number): void {
+    this.#realMs += ms;
     for (const clock of this.#clocks.values()) clock.readingMs += ms * clock.rate;
   }
 

@@ -15,8 +15,9 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { newRunner, type RunnerOf } from '../counterexamples/protocol-only.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
-import type { Schedule } from '../counterexamples/schedule.js';
+import { type Instant, type Schedule, timeAt } from '../counterexamples/schedule.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
+import type { Clocks } from './clocks.js';
 import { LazySentPackets } from './sent.js';
 
 /** Ends a behavior whose nodes keep sending, or whose messages keep growing. */
@@ -36,20 +37,34 @@ export class ProtocolCluster<T extends SystemTypes> {
   readonly #runners: ReadonlyMap<EndPoint, RunnerOf<T>>;
   readonly #judge: ClusterJudge<T>;
   readonly #deferred: ModelOf<T>['invariants'];
-  readonly #steps: { node: EndPoint; timeMs: number; packet: Packet<T['message']> | undefined }[] = [];
+  readonly #steps: {
+    node: EndPoint;
+    timeMs: number;
+    packet: Packet<T['message']> | undefined;
+    instant?: Instant | undefined;
+  }[] = [];
+  readonly #clocks: Clocks;
   readonly #sent: LazySentPackets<T['message']>;
   readonly #fromOutside = new Set<Packet<T['message']>>();
   readonly #spent = { packets: 0, bytes: 0 };
   #hasChanged = false;
 
   /** With `defers`, the invariants that have no incremental check wait for `checkDeferred`. */
-  constructor(system: SimulatedSystem<T>, { constants, hosts }: DrawnCluster<T['constants']>, defers: boolean) {
+  constructor(
+    system: SimulatedSystem<T>,
+    { constants, hosts }: DrawnCluster<T['constants']>,
+    clocks: Clocks,
+    defers: boolean,
+  ) {
     const { protocol, codec } = system.definition.refinement;
     const model = system.model(constants);
     this.#sent = new LazySentPackets(codec.encode);
     this.#system = system;
+    this.#clocks = clocks;
     this.#runners = new Map(hosts.map((me) => [me, newRunner(system, constants, me)]));
-    this.#deferred = model.invariants.filter(({ check, checkChange }) => defers && check === checkChange);
+    this.#deferred = model.invariants.filter(
+      ({ check, checkChange, isTimed }) => defers && !isTimed && check === checkChange,
+    );
     const invariants = model.invariants.filter((invariant) => !this.#deferred.includes(invariant));
     this.#judge = new ClusterJudge<T>({ ...model, invariants }, protocol, constants, hosts, codec.encode, this.#sent);
     // Ghost history and a spec must see each packet once, so they need to know which packets are new.
@@ -62,16 +77,38 @@ export class ProtocolCluster<T extends SystemTypes> {
 
   get schedule(): Schedule {
     const { encode } = this.#system.definition.refinement.codec;
-    return this.#steps.map(({ node, timeMs, packet }, id) => ({
+    return this.#steps.map(({ node, timeMs, packet, instant }, id) => ({
       id,
       node,
       timeMs,
+      ...(instant && { instant }),
       receives: packet ? [{ source: packet.source, bytes: encode(packet.message) }] : [],
     }));
   }
 
   has(node: EndPoint): boolean {
     return this.#runners.has(node);
+  }
+
+  readonly stateOf = (node: EndPoint): T['state'] => (this.#runners.get(node) as RunnerOf<T>).state;
+
+  /** The clock readings at which `node` has stepped. */
+  readingsOf(node: EndPoint): ReadonlySet<number> {
+    return new Set(this.#steps.filter((step) => step.node === node).map(({ timeMs }) => timeMs));
+  }
+
+  /** Raises the limit on packets. */
+  allow(packets: number): void {
+    this.#spent.packets -= packets;
+  }
+
+  /** The real time until the next timer of `node`. */
+  msUntilTimer(node: EndPoint): number {
+    return this.#clocks.msUntil(node, this.wakeAtMs(node));
+  }
+
+  isDue(node: EndPoint): boolean {
+    return this.wakeAtMs(node) <= this.#clocks.read(node);
   }
 
   wakeAtMs(node: EndPoint): number {
@@ -84,13 +121,14 @@ export class ProtocolCluster<T extends SystemTypes> {
    */
   step(
     node: EndPoint,
-    timeMs: number,
     packet?: Packet<T['message']>,
     isTentative = false,
   ): readonly Packet<T['message']>[] | undefined {
     if (this.#spent.packets > limits.packets || this.#spent.bytes > limits.bytes) throw new OverLimit();
     const runner = this.#runners.get(node) as RunnerOf<T>;
     const before = runner.state;
+    const timeMs = this.#clocks.read(node);
+    const instant = this.#judge.isTimed ? this.#clocks.instant : undefined;
     const io: Partial<StepIo<T['message'], ActionRecord>> = {
       receiveAll: () => (packet ? [packet] : []),
       clock: () => timeMs,
@@ -99,12 +137,13 @@ export class ProtocolCluster<T extends SystemTypes> {
       touch: nothing,
       deliverToSelf: nothing,
     };
-    this.#steps.push({ node, timeMs, packet });
+    this.#steps.push({ node, timeMs, packet, instant });
     runner.next(io as StepIo<T['message'], ActionRecord>);
     const sends: Packet<T['message']>[] = [];
     for (const taken of runner.taken) for (const sent of taken.sends) if (sent.target !== node) sends.push(sent);
     if (runner.state !== before || sends.length > 0) this.#hasChanged = true;
     else if (isTentative) return void this.#steps.pop();
+    if (instant) this.#judge.setTime(timeAt(instant));
     for (const { message } of sends) this.#measure(message);
     if (packet && !this.has(packet.source) && !this.#fromOutside.has(packet)) {
       this.#fromOutside.add(packet);
@@ -115,6 +154,7 @@ export class ProtocolCluster<T extends SystemTypes> {
       assertHolds(checkStepInvariants(stepInvariants, taken.before, taken.after));
       assertHolds(this.#judge.observe(taken as Transition<T>));
     }
+    if (instant && runner.taken.length === 0) assertHolds(this.#judge.checkTimed());
     return sends;
   }
 

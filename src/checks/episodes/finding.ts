@@ -3,6 +3,7 @@ import { withoutPurityChecks } from '../../protocol/purity/pure.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { bootSource } from '../../spec/boot.js';
 import type { Made } from '../counterexamples/counterexample-results.js';
+import { executeHealed, type HealedEnd } from '../counterexamples/healed-run.js';
 import type { PlainConstants } from '../counterexamples/plain-constants.js';
 import { clusterOf, headOf, plainSchedule, violationOf } from '../counterexamples/plain-form.js';
 import { protocolOnly } from '../counterexamples/protocol-only.js';
@@ -25,17 +26,21 @@ export interface Confirmed<T extends SystemTypes> {
   readonly requests: readonly SentRequest[];
   readonly execution: Execution;
   readonly found: FoundInSchedule;
+  /** Present for a stall. */
+  readonly healed: HealedEnd | undefined;
 }
 
 export const confirm = <T extends SystemTypes>(
   setting: Setting<T>,
-  { plan, cluster, clients }: Behavior<T>,
+  { plan, cluster, clients, convergence }: Behavior<T>,
   stepMsMax = stepMsMaxDefault,
 ): Confirmed<T> | undefined => {
   const requests = clients?.sent ?? [];
   const system = protocolOnly(setting.system, requests);
-  const execution = execute(system, setting.cluster, cluster.schedule, { clients: true, stepMsMax });
-  return execution.found && { setting, plan, requests, execution, found: execution.found };
+  const healed = typeof convergence === 'object' ? convergence : undefined;
+  const execution = executeHealed(system, setting.cluster, cluster.schedule, { clients: true, stepMsMax, healed });
+  const { found } = execution;
+  return found && { setting, plan, requests, execution, found, healed: found.check === 'LIVE' ? healed : undefined };
 };
 
 /** Removing events is fast, and the rest is still a behavior that the system's claims allow. */
@@ -76,7 +81,8 @@ const withFewerSteps = <T extends SystemTypes>(
   const run: typeof subject.run = (of, schedule, judged) =>
     subject.run(of, !boots || bootsFirst(schedule, of.hosts) ? schedule : [], judged, true);
   const start = { cluster, schedule: execution.happened, execution };
-  const small = shrink({ ...subject, run, simpler: () => [] }, start, found, limits);
+  const keepsClocks = subject.keepsClocks === true || start.schedule.some(({ instant }) => instant);
+  const small = shrink({ ...subject, keepsClocks, run, keepsSteps: true, simpler: () => [] }, start, found, limits);
   const last = execute(replayed, small.cluster, small.schedule, { clients: true });
   return last.found && { ...small, execution: last };
 };
@@ -87,12 +93,13 @@ export const counterexampleOf = <T extends SystemTypes>(
   plain: PlainConstants<T['constants']> | undefined,
   limits: SearchLimits | undefined,
 ): Made => {
-  const { system, cluster, run, may } = first.setting;
+  const { system, cluster, run } = first.setting;
+  const { may } = first.plan;
   const { definition, workloadVersion } = system;
   const endMs = limits === undefined ? 0 : limits.nowMs() + limits.msMax;
   const short = limits ? withFewerEvents(first, () => limits.nowMs() < endMs) : first;
-  // The shrinker of schedules drops, repeats and reorders packets.
-  const mayDropSteps = may.loss && may.duplicate && may.reorder;
+  // The shrinker of schedules drops, repeats and reorders packets. Any protocol stalls without its packets.
+  const mayDropSteps = may.loss && may.duplicate && may.reorder && short.healed === undefined;
   const small =
     limits && mayDropSteps ? withFewerSteps(short, plain, { ...limits, msMax: endMs - limits.nowMs() }) : undefined;
   const { happened, traceHash, found = short.found } = (small ?? short).execution;
@@ -101,7 +108,7 @@ export const counterexampleOf = <T extends SystemTypes>(
   return {
     counterexample: {
       ...head,
-      run: { ...head.run, episodes: { requests: [...short.requests] } },
+      run: { ...head.run, episodes: { requests: [...short.requests] }, ...(short.healed && { healed: short.healed }) },
       cluster: clusterOf(plain?.describe((small?.cluster ?? cluster).constants)),
       schedule: plainSchedule(happened, definition.refinement.codec),
       violation: violationOf(found),
@@ -111,7 +118,7 @@ export const counterexampleOf = <T extends SystemTypes>(
     kept: sizeOf(happened),
     attempts: small?.attempts ?? 0,
     minimal: limits !== undefined && limits.nowMs() < endMs,
-    healedAfter: undefined,
+    healedAfter: short.healed?.after,
     deterministic: true,
   };
 };

@@ -1,4 +1,4 @@
-/** The packets of one behavior. None is discarded: to a safety check, a packet that is held for ever is lost. */
+/** The packets of one behavior. To a safety check, a packet that is held for ever is lost. */
 import { listed } from '../../protocol/sent-packets.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -42,6 +42,26 @@ export class EpisodeNetwork<M extends Tagged> {
 
   send(packet: Packet<M>): void {
     (this.#passes(packet) ? this.#flying : this.#held).push(packet);
+  }
+
+  get inFlight(): number {
+    return this.#flying.length;
+  }
+
+  /** Keeps a packet back although its link may be up. */
+  hold(packet: Packet<M>): void {
+    this.#held.push(packet);
+  }
+
+  /** Connects `running` for good. Each packet that has not arrived yet is lost with `lossChance`. */
+  heal(running: readonly EndPoint[], lossChance: number, random: Random): void {
+    this.#held = [...this.#held, ...this.#flying.splice(0)].filter(() => !random.chance(lossChance));
+    this.connect({ connected: running, filter: 0, restarted: [] }, true);
+  }
+
+  /** Takes the oldest packet in flight. */
+  oldest(): Packet<M> | undefined {
+    return this.#flying.shift();
   }
 
   /** Sometimes keeps a copy of a delivered packet, for `releaseSome`. */

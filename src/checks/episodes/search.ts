@@ -12,10 +12,11 @@ import { Random } from '../simulator/random.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import { drawSetup } from '../simulator/run-setup.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
+import { type Aimed, aimsOf } from './aims.js';
 import { Behavior, type Setting } from './behavior.js';
 import { drawRequests } from './clients.js';
 import { type Confirmed, confirm } from './finding.js';
-import { drawPlan, type Tolerated } from './plan.js';
+import { drawPlan } from './plan.js';
 
 export interface EpisodeCounts {
   behaviors: number;
@@ -28,6 +29,14 @@ export interface EpisodeCounts {
   undecided: number;
   /** Behaviors that failed, but whose replay passed. */
   unconfirmed: number;
+  /** The deadlines to which time moved. */
+  deadlines: number;
+  /** Behaviors with a state that was too large to search for all of its deadlines. */
+  largeStates: number;
+  /** Behaviors in which `eventually` was false, and came to hold on a healed network. */
+  converged: number;
+  /** Behaviors that met a limit of the search while they waited for `eventually`. */
+  unsettled: number;
 }
 
 export interface EpisodeOptions {
@@ -41,8 +50,6 @@ export interface EpisodeResult<T extends SystemTypes> {
   /** A search from `seed` finds it within its first behaviors. */
   readonly finding?: Confirmed<T> & { readonly seed: number };
 }
-
-const behaviorsPerSeed = 12;
 
 const faultsUsed: readonly FaultName[] = ['loss', 'duplicate', 'reorder', 'restart', 'jump'];
 
@@ -64,21 +71,38 @@ export const whyNoEpisodes = <T extends SystemTypes>(system: SimulatedSystem<T>)
   return undefined;
 };
 
-const drawSetting = <T extends SystemTypes>(system: SimulatedSystem<T>, random: Random): Setting<T> => {
+export const hasTimedInvariant = <T extends SystemTypes>(system: SimulatedSystem<T>): boolean =>
+  system.model(drawCluster(system, 1).cluster.constants).invariants.some(({ isTimed }) => isTimed);
+
+const drawSetting = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  random: Random,
+): Setting<T> & { readonly aims: readonly Aimed[] } => {
   // Most bugs show in the smallest cluster, where each of them is far more likely.
   const { run, cluster } = Array.from({ length: random.pick([1, 6, 6, 6, 6]) }, () =>
     drawCluster(system, random.int(0, 2 ** 31 - 1)),
   ).reduce((a, b) => (b.cluster.hosts.length < a.cluster.hosts.length ? b : a));
   const { constants, hosts } = cluster;
   const service = system.askedService?.(constants);
-  const claimed = Object.fromEntries(faultsUsed.map((fault) => [fault, run.faults.includes(fault)])) as Tolerated;
-  const may = { ...claimed, restart: claimed.restart && system.definition.refinement.protocol.boot !== undefined };
-  return { system, run, cluster: { constants, hosts }, requests: service && drawRequests(service, random), may };
+  return {
+    system,
+    run,
+    cluster: { constants, hosts },
+    requests: service && drawRequests(service, random),
+    aims: aimsOf(system, cluster),
+  };
 };
 
-const count = <T extends SystemTypes>(counts: EpisodeCounts, { cluster, isCutShort, verdict }: Behavior<T>): void => {
+const count = <T extends SystemTypes>(
+  counts: EpisodeCounts,
+  { cluster, isCutShort, verdict, expiry, convergence }: Behavior<T>,
+): void => {
   counts.behaviors++;
   counts.steps += cluster.stepCount;
+  counts.deadlines += expiry.reached;
+  if (expiry.isPartial) counts.largeStates++;
+  if (convergence === 'converged') counts.converged++;
+  if (convergence === 'undecided') counts.unsettled++;
   if (isCutShort) counts.cutShort++;
   if (verdict?.answer === 'unknown') counts.undecided++;
   if (verdict?.answer === 'linearizable' && verdict.model !== uncheckedModel.name)
@@ -90,16 +114,28 @@ export const searchEpisodes = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   { seed: first, goesOn, stepMsMax = stepMsMaxDefault }: EpisodeOptions,
 ): EpisodeResult<T> => {
-  const counts = { behaviors: 0, steps: 0, replies: 0, cutShort: 0, undecided: 0, unconfirmed: 0 };
+  const counts = {
+    behaviors: 0,
+    steps: 0,
+    replies: 0,
+    cutShort: 0,
+    undecided: 0,
+    unconfirmed: 0,
+    deadlines: 0,
+    largeStates: 0,
+    converged: 0,
+    unsettled: 0,
+  };
   for (let seed = first; goesOn(counts); ) {
     const random = new Random(seed);
     const setting = drawSetting(system, random.fork());
-    const { cluster, requests, may } = setting;
+    const { cluster, requests, aims } = setting;
     let suspect: Behavior<T> | undefined;
     const runBehaviors = (): void => {
-      for (let i = 0; i < behaviorsPerSeed && suspect === undefined && goesOn(counts); i++) {
+      for (const [aim, may] of aims) {
+        if (!goesOn(counts)) return;
         // It stays the suspect if one of its steps never ends.
-        suspect = new Behavior(setting, drawPlan(random.fork(), cluster.hosts, requests !== undefined, may));
+        suspect = new Behavior(setting, drawPlan(random.fork(), cluster.hosts, requests !== undefined, may, aim));
         if (suspect.run(() => goesOn(counts)) !== undefined) return;
         count(counts, suspect);
         suspect = undefined;

@@ -168,10 +168,11 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
       actions: (protocol as { readonly names?: readonly string[] }).names?.filter((name) => name !== ignoring),
       requests: this.#requests?.labels.checked,
       unlisted: [
-        ...cluster.invariants.map(({ name }) => byChange(name)),
+        ...cluster.invariants.filter(({ isTimed }) => !isTimed).map(({ name }) => byChange(name)),
         ...(service.unspecified === true ? [justifiedRule, refinesRule(service.name)] : []),
       ],
       notChecked: [
+        ...cluster.invariants.filter(({ isTimed }) => isTimed).map(({ name }) => `${name} (a model has no real time)`),
         ...(this.#requests?.labels.unchecked ?? []).map((label) => `the reply to ${label} (no client sends it)`),
         ...(service.unspecified === true ? ['refinement (the system has no spec of packets)'] : []),
         ...(clients !== undefined && this.#requests?.model === undefined ? [`linearizability (${whyNot})`] : []),
@@ -188,7 +189,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
   #initial(): ExploredCluster<S, M, G> {
     const { protocol, constants, hosts, clientPackets = [], cluster, network, rebootsMax = 1 } = this.#parts;
     const system = systemInit(protocol, constants, hosts);
-    const history = cluster.history(new Map(system.hosts));
+    const history = cluster.history(this.#inOrder(system.hosts));
     // A restart loses queued packets and may repeat others. As in the simulator, nodes therefore reboot only if the
     // network may both drop and duplicate.
     const rebootsLeft = network === undefined || (network.drops && network.duplicates) ? rebootsMax : 0;
@@ -304,7 +305,12 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
   }
 
   #clusterOf({ hosts, sent, history }: ExploredCluster<S, M, G>): Cluster<S, M, G> {
-    return { hosts: new Map(hosts), sent: new ExploredPackets(sent, this.#keyOf), history };
+    return { hosts: this.#inOrder(hosts), sent: new ExploredPackets(sent, this.#keyOf), history };
+  }
+
+  /** A predicate may take the nodes by position, so it gets them in the configuration's order, as in the simulator. */
+  #inOrder(states: ExploredCluster<S, M, G>['hosts']): Map<EndPoint, S> {
+    return new Map(this.#parts.hosts.map((host) => [host, states.get(host) as S]));
   }
 
   #viewOf(state: ExploredCluster<S, M, G>): View<S, M, G, Spec> {
@@ -317,7 +323,8 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
   }
 
   #judges(): readonly Property<ExploredCluster<S, M, G>, HostStep<Step>>[] {
-    const { invariants, refinement } = this.#parts.cluster;
+    const { refinement } = this.#parts.cluster;
+    const invariants = this.#parts.cluster.invariants.filter(({ isTimed }) => !isTimed);
     return [
       ...invariants.map(({ name, check }) =>
         always<ExploredCluster<S, M, G>>(name, (state) => check(this.#viewOf(state).cluster)),

@@ -76,6 +76,12 @@ export type PlantKind = 'bug' | 'control' | 'check fault';
 export const kindOf = ({ checks, breaks }: Plant): PlantKind =>
   breaks !== undefined ? 'check fault' : checks.length === 0 ? 'control' : 'bug';
 
+/** The hunt as it steers a simulation. A control must pass with monitors too. */
+export const steeredHunt = (plant: Plant): Hunt => ({
+  ...plant.hunt,
+  monitored: plant.hunt.monitored ?? kindOf(plant) === 'control',
+});
+
 /**
  * Whether the bug is confined to host code, so that the protocol can take over. Durability bugs are excluded, since the
  * protocol does not replace storage. Patches to checks are ignored: they only make the bug appear sooner.

@@ -25,6 +25,9 @@ const malformed = ['*a\r\n', '*99999999\r\n', '*1\r\n+a\r\n', '*1\r\n$-1\r\n', '
 /** Pauses end at multiples of this, so that connections often send in the same turn and share requests. */
 const pauseUnitMs = 4;
 
+/** A refusal takes no host step, so clients that did not back off would spend a whole outage on them. */
+const outagePauseMs = 400;
+
 /** A client that records its commands and their replies for the search. */
 export class RedisClient implements Peer {
   readonly operations: Operation[] = [];
@@ -44,12 +47,13 @@ export class RedisClient implements Peer {
   #input = '';
   #isClosing = false;
   #finalReads = 0;
+  #backOffMs = 0;
 
   constructor(parts: ClientParts, name: string) {
     const { random, scope, loop } = parts;
     this.#parts = parts;
     this.#commands = new RedisCommands(random, scope, name);
-    this.#depthMax = random.pick(scope.isContended ? [1, 4, 8] : [1, 8, 40, 40]);
+    this.#depthMax = scope.hasBursts ? 12 : random.pick(scope.isContended ? [1, 4, 8] : [1, 8, 40, 40]);
     this.#unsent = [...this.#commands.login()];
     this.socket = new MemorySocket(loop, random, this);
     this.#pause();
@@ -87,6 +91,7 @@ export class RedisClient implements Peer {
     if (pending.reply === undefined) return;
     pending.answered = this.#parts.nextEvent();
     this.isInDoubt ||= outcomeOf(pending, this.#parts.scope.isSharded) === 'unknown';
+    if (typeof page === 'string' && page.startsWith('-CLUSTERDOWN')) this.#backOffMs = outagePauseMs;
     this.#scanned.clear();
     if (++this.#answered === this.operations.length) this.#pause();
   }
@@ -104,17 +109,18 @@ export class RedisClient implements Peer {
   #pause(): void {
     const { loop, random } = this.#parts;
     const units = this.#finalReads > 0 && this.isInDoubt ? 10 : random.pick([1, 1, 1, 3]);
-    loop.setTimeout(() => this.#act(), units * pauseUnitMs - (loop.nowMs() % pauseUnitMs));
+    loop.setTimeout(() => this.#act(), this.#backOffMs + units * pauseUnitMs - (loop.nowMs() % pauseUnitMs));
+    this.#backOffMs = 0;
   }
 
   #act(): void {
-    const { random, goesOn } = this.#parts;
+    const { random, goesOn, scope } = this.#parts;
     if (this.#isClosing || this.socket.destroyed) return;
     if (!goesOn()) {
       this.#finish();
       return;
     }
-    const depth = random.int(1, this.#depthMax);
+    const depth = random.int(scope.hasBursts ? 6 : 1, this.#depthMax);
     while (this.#unsent.length < depth) this.#unsent.push(...this.#commands.next());
     const afterScan = this.#unsent.slice(0, depth).findIndex(([name]) => name === 'scan') + 1;
     this.#send(this.#unsent.splice(0, afterScan || depth));

@@ -52,6 +52,7 @@ export class RedisCommands {
 
   /** A few commands that leave the connection logged in, on database 0 and outside a transaction. */
   next(): readonly Words[] {
+    if (this.#scope.hasBursts && this.#random.chance(0.85)) return this.#burst();
     return this.#random.pick(this.#kinds)();
   }
 
@@ -79,6 +80,33 @@ export class RedisCommands {
 
   #getOrSet(): Words {
     return this.#random.chance(0.5) ? ['get', this.#keyed.key()] : ['set', this.#keyed.key(), this.#keyed.value()];
+  }
+
+  /** Values rarely repeat, so that replies reveal the order of execution. */
+  #burst(): readonly Words[] {
+    const [random, keyed, { keys, isContended }] = [this.#random, this.#keyed, this.#scope];
+    const value = (): string => String(random.int(0, 9999)).padEnd(random.pick([0, 150, 150]), 'v');
+    const readAll = isContended
+      ? []
+      : [
+          ['strlen', keyed.key()],
+          ['mget', ...keys],
+        ];
+    const read = (): Words => (random.chance(0.7) ? ['get', keyed.key()] : ['mget', ...keyed.someKeys()]);
+    const write = (): Words => (random.chance(0.8) ? ['set', keyed.key(), value()] : ['append', keyed.key(), '1']);
+    // Each reply gives a write's position on its key. If two connections take the keys in opposite orders, a command
+    // that overtakes one on another key closes a cycle.
+    if (isContended && random.chance(0.6)) {
+      const inTurn = random.chance(0.5) ? keys : keys.toReversed();
+      return inTurn.flatMap((key) => this.#times(2, 3, () => ['append', key, '1']));
+    }
+    return random.pick([
+      () => this.#times(3, 6, read),
+      () => this.#times(2, 4, write),
+      // SETRANGE makes the values larger than the gateway expects.
+      () => [...keys.map((key) => ['setrange', key, '4200', 'v']), ...readAll, ...this.#times(2, 3, read)],
+      () => this.#times(3, 5, read).flatMap((words) => [words, write()]),
+    ])();
   }
 
   #mistake(): Words {

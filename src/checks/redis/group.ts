@@ -18,6 +18,7 @@ const eventsMax = 300;
 export class Group {
   readonly clients: RedisClient[] = [];
   readonly #parts: GroupParts;
+  readonly #keyOrdered = new Set<number>();
   #events = 0;
 
   constructor(parts: GroupParts) {
@@ -45,9 +46,11 @@ export class Group {
 
   judge(): SearchResult {
     for (const { socket } of this.clients) socket.flush();
+    const { scope } = this.#parts;
     return explain(
       this.clients.map(({ operations }) => operations),
-      this.#parts.scope,
+      scope,
+      { connections: this.#keyOrdered, keys: scope.keys },
     );
   }
 
@@ -59,8 +62,11 @@ export class Group {
     const { random, gateways, scope } = this.#parts;
     const own = { nextEvent: () => this.#events++, goesOn: () => this.#goesOn(), onClose: () => this.#onClose() };
     const client = new RedisClient({ ...this.#parts, ...own }, scope.prefix + this.clients.length);
+    const gateway = random.pick(gateways);
+    // Only another connection can observe the order of different keys.
+    if (gateway.order === 'key' && scope.isContended) this.#keyOrdered.add(this.clients.length);
     this.clients.push(client);
-    random.pick(gateways).accept(client);
+    gateway.accept(client);
   }
 
   /** An exact clock advances only while no command is in flight, so that each command has one date. */
@@ -70,7 +76,15 @@ export class Group {
     if (scope.slackMs === 0 && this.clients.every(({ pending }) => pending === undefined))
       loop.date += random.pick([0, 0, 1, 499, 500, 1000]);
     if (random.chance(0.003)) loop.setTimeout(() => random.pick(gateways).drain(), 1);
+    if (scope.hasBursts && random.chance(0.4)) this.#crowd(random.pick(gateways));
     return true;
+  }
+
+  /** A value is dropped only if memory runs out while it is in flight, so the shortage comes and goes. */
+  #crowd(gateway: SimulatedGateway): void {
+    const { random, loop } = this.#parts;
+    const periodMs = random.int(3, 12);
+    for (let i = 1; i <= 16; i++) loop.setTimeout(() => gateway.setCrowded(i % 2 === 1), i * periodMs);
   }
 
   #onClose(): void {

@@ -18,7 +18,7 @@ export type Outcome = 'answered' | 'refused' | 'unknown';
 export const outcomeOf = ({ words, reply }: Operation, isSharded: boolean): Outcome => {
   if (reply === undefined) return 'unknown';
   if (typeof reply !== 'string' || !reply.startsWith('-')) return 'answered';
-  if (/^-LOADING|the script was not run|cannot be counted/.test(reply)) return 'refused';
+  if (/^-LOADING|^-CLUSTERDOWN|the script was not run|cannot be counted/.test(reply)) return 'refused';
   // A sharded store executes MSET key by key, and some keys may have fitted.
   if (reply.startsWith('-OOM')) return isSharded && nameOf(words) === 'mset' ? 'unknown' : 'refused';
   if (reply.includes('is unknown')) return 'unknown';

@@ -1,5 +1,6 @@
 /** Generates the Redis commands on named keys, with every option, valid and invalid. */
 import type { Random } from '../simulator/random.js';
+import { payloadOf } from './model/payloads.js';
 import type { Setting } from './model/state.js';
 import type { Words } from './wire.js';
 
@@ -11,6 +12,10 @@ export interface Scope extends Setting {
   readonly isAlone: boolean;
   /** Before protocol version 2, transactions only compare values, so they can miss a rewrite or an expiry. */
   readonly hasVersions: () => boolean;
+  /** Whether most commands come in the bursts that a sharded store's gateway sends in few rounds. */
+  readonly hasBursts?: boolean;
+  /** Whether to send DUMP and RESTORE. Their model needs an exact clock. */
+  readonly hasDumps?: boolean;
   readonly dateMs: () => number;
 }
 
@@ -49,6 +54,7 @@ export class KeyCommands {
   }
 
   next(): Words {
+    if (this.#scope.hasDumps && this.#random.chance(0.2)) return this.#dumpOrRestore();
     const names = this.#random.pick(this.#names);
     const name = this.#random.pick(names.split(' '));
     const words = [this.#anyCase(name), ...(this.#arguments[names]?.(name) ?? [])];
@@ -70,6 +76,16 @@ export class KeyCommands {
     const random = this.#random;
     if (random.chance(0.01)) return 'v'.repeat(random.pick([1100, 4200]));
     return random.chance(0.25) ? random.pick(oddValues) : String(random.int(0, random.pick([2, 99])));
+  }
+
+  #dumpOrRestore(): Words {
+    const random = this.#random;
+    const name = random.pick(['dump', 'restore', 'restore-asking']);
+    if (name === 'dump') return [name, this.key()];
+    const options = random.chance(0.3) ? ['absttl'] : [];
+    const time = random.chance(0.3) ? '0' : this.#time(options.length > 0 ? 'pxat' : 'px');
+    const payload = payloadOf(this.value()) + (random.chance(0.1) ? 'x' : '');
+    return [name, this.key(), time, payload, ...options, ...this.#options('replace')];
   }
 
   #anyCase(word: string): string {

@@ -17,7 +17,7 @@ export class MemorySocket extends EventEmitter {
   writableNeedDrain = false;
   destroyed = false;
   readonly #loop: EventLoop;
-  readonly #random: Random;
+  readonly #random: Random | undefined;
   readonly #peer: Peer;
   readonly #isSlow: boolean;
   #input = '';
@@ -26,12 +26,13 @@ export class MemorySocket extends EventEmitter {
   #isReading = false;
   #endsInput = false;
 
-  constructor(loop: EventLoop, random: Random, peer: Peer) {
+  /** Without `random`, input is not split, and the client reads at once. */
+  constructor(loop: EventLoop, random: Random | undefined, peer: Peer) {
     super();
     this.#loop = loop;
     this.#random = random;
     this.#peer = peer;
-    this.#isSlow = random.chance(0.25);
+    this.#isSlow = random?.chance(0.25) ?? false;
   }
 
   get readableLength(): number {
@@ -98,7 +99,7 @@ export class MemorySocket extends EventEmitter {
   uncork(): void {}
 
   #soon(callback: () => void): void {
-    if (this.#isSlow && this.#random.chance(0.3)) this.#loop.setTimeout(callback, this.#random.int(1, 5));
+    if (this.#isSlow && this.#random?.chance(0.3)) this.#loop.setTimeout(callback, this.#random.int(1, 5));
     else this.#loop.setImmediate(callback);
   }
 
@@ -119,7 +120,9 @@ export class MemorySocket extends EventEmitter {
     const { readableLength } = this;
     // The gateway counts the size of a chunk's whole underlying buffer. With a slice of Node's shared pool, that count
     // would depend on earlier runs, so allocate a separate buffer.
-    const chunk = Buffer.alloc(this.#random.chance(0.5) ? readableLength : this.#random.int(1, readableLength));
+    const chunk = Buffer.alloc(
+      this.#random?.chance(0.5) === false ? this.#random.int(1, readableLength) : readableLength,
+    );
     this.#input = this.#input.slice(chunk.write(this.#input, 'latin1'));
     this.bytesRead += chunk.length;
     this.emit('data', chunk);

@@ -64,6 +64,13 @@ export class SimulatedLoop implements EventLoop {
     return () => cancel();
   }
 
+  /** A pause only skips the calls, so that it leaves a seed's schedule unchanged. */
+  setPausableInterval(callback: () => void, ms: number): ReturnType<EventLoop['setPausableInterval']> {
+    let isPaused = false;
+    const cancel = this.setInterval(() => isPaused || callback(), ms);
+    return { pause: () => (isPaused = true), resume: () => (isPaused = false), cancel };
+  }
+
   nowMs(): number {
     return this.#io.nowMs();
   }

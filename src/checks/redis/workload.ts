@@ -1,4 +1,5 @@
 /** The Redis gateways and clients of one store, and the verdict on their replies. */
+import { isSharded as hasShards } from '../../redis/sharded/shards.js';
 import type { RespStore } from '../../redis/store.js';
 import type { Violation } from '../../spec/check.js';
 import { Random } from '../simulator/random.js';
@@ -13,6 +14,7 @@ export interface WorkloadParts {
   /** One for each gateway. */
   readonly stores: readonly RespStore[];
   readonly hasVersions: () => boolean;
+  readonly hasDumps?: boolean;
   /** Once it is true, each group ends after the store has answered it. */
   readonly isResting: () => boolean;
   /** Whether the store's clock is the loop's date. The workload then has one group, which advances that date. */
@@ -27,9 +29,12 @@ const keyNames = ['k2', 'k*', '', 'k\r\n\0\xff', `k${'3'.repeat(130)}`];
 /** Places at which a sharded store should split its ranges: most between groups, and some inside one. */
 export const redisSplitPoints: readonly string[] = ['', 'a1:', 'b', 'b1:k2', 'c', 'k2'];
 
+/** The same, with one more between the keys of the first contended group, whose commands then have two owners. */
+export const contendedSplitPoints: readonly string[] = [...redisSplitPoints, 'a0:k2'].sort();
+
 /** Keeps some groups of connections busy, and replaces each group that ends. */
 export class RedisWorkload {
-  readonly counts = { compared: 0, outOfBudget: 0 };
+  readonly counts = { compared: 0, outOfBudget: 0, reordered: 0 };
   readonly #parts: WorkloadParts;
   readonly #hasUsers: boolean;
   readonly #gateways: readonly SimulatedGateway[];
@@ -82,6 +87,7 @@ export class RedisWorkload {
       if (result.tag === 'wrong') this.fail(rule, result.evidence);
       else this.counts.compared += result.compared;
       if (result.tag === 'out of budget') this.counts.outOfBudget++;
+      if (result.tag === 'reordered') this.counts.reordered++;
     }
     for (const { leakedBytes } of this.#gateways)
       if (leakedBytes !== 0) this.fail('closed Redis connections hold no memory', { leakedBytes });
@@ -98,10 +104,16 @@ export class RedisWorkload {
     const { keyBytesMax, valueBytesMax, apart: isSharded = false } = stores[0] as RespStore;
     const prefix = isAlone ? '' : `${letter}${this.#groups.length}:`;
     const isContended = !isAlone && (hasExactClock || letter === 'a' || random.chance(0.3));
-    const names = ['k1', ...keyNames.filter(() => random.chance(isContended ? 0.2 : 0.35))];
+    const hasBursts = stores.some(hasShards) && random.chance(0.5);
+    const names = [
+      'k1',
+      ...keyNames.filter((name) => random.chance(isContended ? 0.2 : 0.35) || (hasBursts && name === 'k2')),
+    ];
     const scope = {
       ...{ prefix, keys: names.map((name) => prefix + name), isAlone, isContended, isSharded, hasVersions },
+      hasDumps: this.#parts.hasDumps === true,
       ...{ keyBytesMax, valueBytesMax, hasUsers: this.#hasUsers, slackMs: hasExactClock ? 0 : runMsMax },
+      hasBursts,
       dateMs: () => loop.date,
     };
     // Without key versions, another connection's change to a TTL can go unnoticed.

@@ -1,15 +1,18 @@
-/** `ironkeel compile`: writes the TypeScript that nodes run for a Modular PlusCal spec. */
+/** `ironkeel compile`: writes the code that nodes run for a Modular PlusCal spec, or the monitor of a local module. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
 import { configBeside, readDeployment, withSpecErrors } from '../../registry/deployed.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { describeMonitor, generateMonitor } from './compile/monitor.js';
 
 interface CompileFlags {
-  readonly out: string;
+  readonly out?: string;
+  readonly monitor?: boolean;
+  readonly library?: readonly string[];
   readonly config?: string;
   readonly json?: boolean;
 }
@@ -37,7 +40,21 @@ const write = (directory: string, path: string, code: string): void => {
   }
 };
 
+const compileMonitor = async (file: string, flags: CompileFlags): Promise<void> => {
+  if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a local TLA+ module.`);
+  if (flags.config !== undefined) throw new UsageError('--config does not apply to a monitor. Remove it.');
+  const { path, monitor } = await withSpecErrors(file, () => generateMonitor(file, flags.out, flags.library));
+  const { code, version, ...names } = monitor;
+  write(dirname(path), path, code);
+  const json = flags.json === true;
+  if (!json) process.stdout.write(describeMonitor(path, monitor));
+  conclude({ command: 'compile', exitCode: exitCodes.ok, json, fields: { file: path, ...names } });
+};
+
 const compile = async (file: string, flags: CompileFlags): Promise<void> => {
+  if (flags.monitor === true) return compileMonitor(file, flags);
+  if (flags.out === undefined) throw new UsageError('Name the directory for the generated file with --out.');
+  if (flags.library !== undefined) throw new UsageError('--library applies only with --monitor. Remove it.');
   if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a spec with an "--mpcal" block.`);
   const config = flags.config ?? configBeside(file);
   const lowered = await withSpecErrors(config ?? file, () => lower(file, config));
@@ -61,9 +78,15 @@ const compile = async (file: string, flags: CompileFlags): Promise<void> => {
 export const registerCompile = (program: Command): void => {
   program
     .command('compile')
-    .description('Write the TypeScript that nodes run for a Modular PlusCal spec, one function per label.')
-    .argument('<file>', 'a .tla file with an --mpcal block')
-    .requiredOption('--out <dir>', 'directory for the generated file')
+    .description('Write the code that nodes run for a Modular PlusCal spec, or the monitor of a TLA+ module.')
+    .argument('<file>', 'a .tla file with an --mpcal block, or a local module with --monitor')
+    .option('--out <dir>', "directory for the generated file (required without --monitor; default: the module's)")
+    .option('--monitor', 'write the monitor with which each node checks its steps against the module')
+    .option(
+      '--library <dir>',
+      'with --monitor: a directory with other modules (repeatable)',
+      (dir, dirs: string[] = []) => [...dirs, dir],
+    )
     .option(
       '--config <file>',
       "cluster configuration with the spec's deployment section (default: cluster.yaml beside it)",

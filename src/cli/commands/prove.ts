@@ -6,6 +6,7 @@ import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
 import { systemNamed } from '../../registry/systems.js';
 import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
+import type { System } from '../../system/define-system.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
@@ -26,7 +27,7 @@ interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>
   readonly json?: boolean;
 }
 
-type Job = TlaProofOptions & { readonly path: string };
+type Job = TlaProofOptions & { readonly path: string; readonly monitor?: System['monitoredModule'] };
 
 /** From worst to best. A system's result is the worst among its modules. */
 const outcomes = [
@@ -49,10 +50,20 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
   }
   const misplaced = claimFlags.find((name) => flags[name] !== undefined);
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to a .tla file. Remove it.`);
-  const modules = (await (await systemNamed(subject)).proofs?.()) ?? [];
+  const system = await systemNamed(subject);
+  const modules = (await system.proofs?.()) ?? [];
+  const monitor = system.monitoredModule;
+  // A monitor runs the behavior `Spec`, so a proof about another one says nothing about it.
+  if (
+    monitor &&
+    !modules.some(({ path, spec = 'Spec' }) => basename(path) === `${monitor.name}.tla` && spec === 'Spec')
+  )
+    throw new UsageError(
+      `${subject} has a monitor of ${monitor.name}.tla, but no proof of its Spec. Add one to "proofs".`,
+    );
   if (modules.length === 0)
     throw new UsageError(`${subject} declares no proved module. See docs/guides/prove-a-protocol.md.`);
-  return modules.map((module) => ({ ...module, path: relative('.', module.path) }));
+  return modules.map((module) => ({ ...module, monitor, path: relative('.', module.path) }));
 };
 
 /** Prints the results of one action, with a line for each kind of result. */
@@ -86,7 +97,7 @@ const saveTrace = (directory: string, module: string, itf: string): string | und
   return path;
 };
 
-const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaProofResult, 'result'>> => {
+const run = async ({ path, monitor, ...options }: Job, traces: string): Promise<Pick<TlaProofResult, 'result'>> => {
   const { proveTla } = await import('../../tla/prove/prove.js');
   const progress = new ProgressLine();
   const pending: TlaObligation[] = [];
@@ -109,9 +120,14 @@ const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaP
     for (const warning of proof.warnings) say(`warning: ${warning}`);
   } else say(text);
   const trace = counterexample && saveTrace(traces, path, counterexample.itf);
+  // The check comes last, so that an author can work on a proof without compiling each attempt.
+  const { staleMonitorOf } = await import('../../tla/monitor/stale.js');
+  const stale = proof.result === 'proved' ? staleMonitorOf(path, options.libraries ?? [], monitor) : undefined;
+  if (stale !== undefined) process.stderr.write(`ironkeel: ${printableLines(stale)}\n`);
   const fields = {
     file: path,
     ...proof,
+    ...(stale !== undefined && { result: 'refused' as const, reason: stale }),
     counterexample: counterexample && { ...counterexample, itf: undefined, trace },
   };
   return fields;

@@ -1,6 +1,6 @@
 /** `ironkeel serve`: runs one node of a cluster until a signal or its judge stops it. */
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { Parent } from '../../harness/processes/parent.js';
 import { reportsResourceFault } from '../../host/directories.js';
 import { runInMemory } from '../../protocol/purity/pure.js';
@@ -61,6 +61,12 @@ const serve = async (flags: ServeFlags): Promise<void> => {
   process.exitCode = await run(processOwner(flags)).catch(resourceFaultAtStart);
 };
 
+const respOrderOption = (): Option =>
+  new Option(
+    '--resp-order <scope>',
+    'IronKV: keep the order of all commands of a Redis connection, or only of those on one key (default: connection)',
+  ).choices(['connection', 'key']);
+
 /** Adds `serve` to the command line. */
 export const registerServe = (program: Command): void => {
   program
@@ -78,6 +84,7 @@ export const registerServe = (program: Command): void => {
     .option('--trust-network', 'allow unauthenticated access on non-loopback addresses')
     .option('--in-memory', 'keep the state in memory only; it is lost when the process exits')
     .option('--forget', 'with --in-memory: discard the record of an earlier run, to bootstrap a new, empty cluster')
+    .option('--auto-join', 'resume if the node has state, join if its cluster is running, and otherwise bootstrap')
     .option('--join', 'join a running cluster as a new node, or rejoin after losing the data directory')
     .option(
       '--hold-version <n>',
@@ -89,7 +96,10 @@ export const registerServe = (program: Command): void => {
       'run your changed service or handlers at once, without a switch or a refusal; this can make replicas differ, and after a crash it can change acknowledged data',
     )
     .option('--switch-with-majority', 'switch to this build of the service without the members that are down')
-    .option('--repair', "after STATE_DIFFERS: set this node's data aside, and copy the state of the majority")
+    .option(
+      '--repair',
+      "after STATE_DIFFERS or MONITOR_REFUSED: set this node's data aside, and copy the state of the majority",
+    )
     .addOption(maxMemoryOption())
     .option('--run <who>', runHelp)
     .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
@@ -98,12 +108,17 @@ export const registerServe = (program: Command): void => {
       'after a bug in the host code: let the protocol take over (understudy), or exit (stop)',
       'understudy',
     )
+    .option(
+      '--monitor <mode>',
+      "if a step breaks the system's proved module: exit (stop, the default), log it and go on (warn), or do not check (off)",
+    )
     .option('--resp <port>', 'serve the Redis protocol on this loopback port, or on ADDRESS:PORT')
     .option(
       '--resp-timeout <ms>',
       `fail a Redis command after this long without a reply; its outcome is then unknown (default: ${respTimeoutMsDefault})`,
       wholeFlag('--resp-timeout', 1),
     )
+    .addOption(respOrderOption())
     .option('--resp-cert <file>', 'require TLS on the Redis port, with this certificate chain (PEM)')
     .option('--resp-key <file>', 'private key of --resp-cert (PEM)')
     .option('--resp-ca <file>', 'accept only Redis clients with a certificate from these authorities (PEM)')

@@ -12,6 +12,7 @@ import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/o
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { assertClientKey } from '../refused-key.js';
 import { maxMemoryOption } from './serve/max-memory.js';
+import { checkEtcdSnapshots, printImport, readImport } from './snapshot-import.js';
 
 interface Flags {
   readonly json?: boolean;
@@ -93,7 +94,9 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
     if (!removed) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
   if (!json) {
     for (const { file, facts, bytes } of saved)
-      process.stdout.write(`${file}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes.\n`);
+      process.stdout.write(
+        `${file}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes${facts.dataIn ? ' (log only)' : ''}.\n`,
+      );
     if (lacks === undefined)
       process.stdout.write(`${path} has every write that was acknowledged before the backup began.\n`);
     printReport(path, made.right);
@@ -110,13 +113,14 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
 const saveNode = async (path: string, directory: string, flags: SaveFlags): Promise<void> => {
   const name = orNot('saved', (await door()).systemAt(directory));
   const system = await systemOf(name, flags.system, `${directory} is`);
-  const { facts, bytes } = orNot('saved', await (await snapshotsOf(system)).save(directory, path));
+  const { facts, bytes, warning } = orNot('saved', await (await snapshotsOf(system)).save(directory, path));
   const json = flags.json === true;
   if (!json) process.stdout.write(`${path}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes.\n`);
+  if (warning !== undefined) process.stderr.write(`ironkeel: warning: ${warning}.\n`);
   const { system: of, cluster, node, holds } = facts;
   conclude({
     ...{ command: 'snapshot save', exitCode: exitCodes.ok, json },
-    fields: { file: path, system: of, cluster, node, holds, bytes },
+    fields: { file: path, system: of, cluster, node, holds, bytes, ...(warning && { warning }) },
   });
 };
 
@@ -142,19 +146,30 @@ const exitingOnSignals = (work: () => Promise<void>): Promise<void> => {
 };
 
 const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
-  const { readSnapshotsAt } = await door();
+  const { readSnapshotsAt, withDataFiles } = await door();
   const json = flags.json === true;
-  const read = paths.map(readSnapshotsAt);
+  const ofEtcd = await checkEtcdSnapshots(paths);
+  const etcdFiles = [...ofEtcd].flatMap(([file, holds]) => (E.isRight(holds) ? [{ file, holds: holds.right }] : []));
+  if (!json)
+    for (const { file, holds } of etcdFiles) process.stdout.write(`${file} is intact: a snapshot of etcd, ${holds}.\n`);
+  const read = paths.filter((path) => !ofEtcd.has(path)).map(readSnapshotsAt);
   const whole = read.flatMap((file) => (E.isRight(file) ? file.right : []));
   if (!json)
     for (const { path, facts } of whole)
       process.stdout.write(`${path} is intact: ${ofWhom(facts)}, ${facts.holds}, saved ${facts.savedAt}.\n`);
-  const mistakes = read.flatMap((file) => (E.isLeft(file) ? [`${file.left}.`] : []));
+  const mistakes = [...ofEtcd.values(), ...read].flatMap((file) => (E.isLeft(file) ? [`${file.left}.`] : []));
+  const complete = withDataFiles(whole);
+  if (E.isLeft(complete)) mistakes.push(`${complete.left}.`);
   if (mistakes.length > 0) throw new UsageError(...mistakes);
   const files = whole.map(({ path, facts: { system, cluster, node, holds, savedAt } }) => ({
     ...{ file: path, system, cluster, node, holds, savedAt },
   }));
-  conclude({ command: 'snapshot check', exitCode: exitCodes.ok, json, fields: { files } });
+  conclude({
+    command: 'snapshot check',
+    exitCode: exitCodes.ok,
+    json,
+    fields: { files, ...(etcdFiles.length > 0 && { etcdFiles }) },
+  });
 };
 
 /** How to read snapshots that another system saved; `undefined` if that is unknown, or they are not portable. */
@@ -177,6 +192,9 @@ const bumpMax = 10 ** 12;
 const bumpWarning =
   "the revision goes back to the snapshot's, so watchers that resume can miss events, and fencing tokens repeat. Restore every node with --bump-revision 1000000000, or restart all etcd clients";
 
+const importWarning =
+  'if etcd took writes after this snapshot, their revisions will be used again. In that case, restore every node with --bump-revision 1000000000';
+
 const bootstrapWarning =
   'the restored cluster cannot start while its configuration says "bootstrap: false". Remove that setting until all nodes are ready';
 
@@ -184,9 +202,10 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
   const { readSnapshotsAt } = await door();
-  const snapshots = paths.flatMap((path) => orNot('restored', readSnapshotsAt(path)));
+  const imported = orNot('restored', await readImport(paths, config, flags));
+  const snapshots = imported?.snapshots ?? paths.flatMap((path) => orNot('restored', readSnapshotsAt(path)));
   const directory = dataDirOf(flags, config.cluster);
-  const source = await otherSource(snapshots, system, flags);
+  const source = imported?.source ?? (await otherSource(snapshots, system, flags));
   const report = orNot(
     'restored',
     await (await snapshotsOf(system)).restore(config, {
@@ -201,9 +220,10 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
     }),
   );
   const json = flags.json === true;
-  const from = snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
+  const from = imported ? 'a snapshot of etcd' : snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
   if (!json)
     process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
+  if (imported) printImport(imported.report, json);
   if (!json) printReport('The restored state', report);
   const { lacks, staleRanges, placement, warning } = report;
   if (warning !== undefined) process.stderr.write(`ironkeel: warning: ${warning}.\n`);
@@ -212,12 +232,13 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
       'The ranges were divided by size (--placement spread), so keys that shared a host may now be apart.\n',
     );
   if (config.application === 'etcd' && flags.bumpRevision === undefined)
-    process.stderr.write(`ironkeel: warning: ${bumpWarning}.\n`);
+    process.stderr.write(`ironkeel: warning: ${imported ? importWarning : bumpWarning}.\n`);
   if (config.bootstrap === false) process.stderr.write(`ironkeel: warning: ${bootstrapWarning}.\n`);
   const fields = {
     cluster: config.cluster,
     node: node.id,
     dataDir: directory,
+    ...(imported && { imported: imported.report }),
     ...(placement && { placement }),
     ...(lacks && { lacks, staleRanges }),
   };
@@ -258,7 +279,7 @@ export const registerSnapshot = (program: Command): void => {
     )
     .argument(
       '<snapshot...>',
-      'a backup directory or snapshot files, the same for every node; IronKV needs one from each old host, or from a majority of each group',
+      'a backup directory, snapshot files or the file of etcdctl snapshot save, the same for every node; IronKV needs one from each old host, or from a majority of each group',
     )
     .requiredOption('--config <file>', 'configuration file of the new cluster (YAML)')
     .requiredOption('--node <id>', 'ID of this node in the configuration')

@@ -11,6 +11,7 @@ import type { ClusterStatus } from '../../system/tools/cluster-status.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { groupTable } from './status/group-table.js';
+import { monitorLines } from './status/monitor-lines.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
 import { divergenceWords, serviceWords } from './status/service-words.js';
 
@@ -121,6 +122,7 @@ const commonFields = (view: NodeView) => {
     quota,
     service,
     transfer: view.transfer,
+    monitor: view.monitor,
   };
 };
 
@@ -151,6 +153,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     const below =
       (text === '' || text.endsWith('\n') ? text : `${text}\n`) +
       rows.map(understudyWords).join('') +
+      monitorLines(cluster.nodes) +
       serviceWords(cluster.nodes) +
       divergenceWords(loaded, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);

@@ -128,7 +128,10 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   ],
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
   'ironkeel prove': ['ironkeel prove lock', 'ironkeel prove Lock.tla --invariant Inv --safety Mutex'],
-  'ironkeel compile': ['ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated'],
+  'ironkeel compile': [
+    'ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated',
+    'ironkeel compile LockNode.tla --monitor',
+  ],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
   'ironkeel config parameters': ['ironkeel config parameters raft'],
   'ironkeel new': ['ironkeel new tickets', 'ironkeel new bank --template replicated'],

@@ -12,6 +12,7 @@ import { E } from '../../spec/prelude.js';
 import { Gateway } from '../gateway/gateway.js';
 import { type EtcdState, initialState } from '../store/state.js';
 import { startApiClients } from './api-clients.js';
+import { startLargeDeletes } from './large-deletes.js';
 import { EtcdMonitor } from './monitor.js';
 import { tracedEtcd } from './traced.js';
 
@@ -25,6 +26,7 @@ export const runLocally = (
   random: Random,
   hasLargeValues: boolean,
   session: LocalSession = (command, execute) => execute(command),
+  hasLargeDeletes = false,
 ): EtcdMonitor => {
   const [time, monitor] = [new VirtualTime(), new EtcdMonitor()];
   const after = (ms: number, callback: () => void): void => void time.after(ms, callback);
@@ -52,22 +54,31 @@ export const runLocally = (
   const gateways = [1, 2].map(() => new Gateway({ request, state: () => state }, steps, turns));
   const tick = (): void => {
     install(tracedEtcd.expiry?.sweep(state, time.nowMs));
-    if (!hasLargeValues && random.chance(0.03)) install(tracedEtcd.quota?.set(state, random.pick([8000, 30_000, 1e9])));
-    after(10, tick);
+    if (!hasLargeValues && !hasLargeDeletes && random.chance(0.03))
+      install(tracedEtcd.quota?.set(state, random.pick([8000, 30_000, 1e9])));
+    // A large delete must outlast several polls of the watching clients.
+    after(hasLargeDeletes ? 200 : 10, tick);
   };
   install(tracedEtcd.upgraded?.(state, Infinity));
   tick();
   const world = { random, monitor, after, nowMs: () => time.nowMs, pickGateway: () => random.pick(gateways) };
-  startApiClients({ ...world, hasLeases: () => true, isHealed: () => false }, hasLargeValues);
+  const clients = { ...world, hasLeases: () => true, isHealed: () => false };
+  startApiClients(clients, hasLargeValues);
+  if (hasLargeDeletes) after(210, () => startLargeDeletes(clients));
   while (time.nowMs < (hasLargeValues ? 250 : 1000) && !monitor.hasFailed) time.runNext();
   return monitor;
 };
 
-/** In one seed of four, the verdict on `cluster` includes such a run. */
-export const withLocalRun = <T extends HostTypes>(cluster: SimulatedCluster<T>, random: Random): typeof cluster => ({
+/** In one seed of four, and with large deletes, the verdict on `cluster` includes such a run. */
+export const withLocalRun = <T extends HostTypes>(
+  cluster: SimulatedCluster<T>,
+  random: Random,
+  hasLargeDeletes = false,
+): typeof cluster => ({
   ...cluster,
   judgeTiming: (clockGainMs, runMs) => {
     const verdict = cluster.judgeTiming?.(clockGainMs, runMs) ?? holds;
+    if (E.isRight(verdict) && hasLargeDeletes) return runLocally(random, false, undefined, true).judge(0);
     return E.isRight(verdict) && random.chance(0.25) ? runLocally(random, random.chance(0.25)).judge(0) : verdict;
   },
 });

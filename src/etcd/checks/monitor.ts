@@ -13,6 +13,7 @@ import { LeaseChecker } from './lease-checker.js';
 import { expectedOf, isExpected, mismatchOf } from './model/calls.js';
 import { emptyModel, type Model, usedBytesOf, withBackground } from './model/space.js';
 import { type Origin, origins } from './traced.js';
+import { UnpackedStore } from './unpacked-store.js';
 
 /** What a campaign must reach. */
 export const etcdGoals = [
@@ -58,6 +59,7 @@ export class EtcdMonitor {
   #verdict: Check = holds;
   #sequence = 0;
   #model = emptyModel;
+  readonly #unpacked = new UnpackedStore();
   /** By lease, in simulated time. */
   readonly #promisedMs = new Map<string, number>();
   readonly #expiredMs = new Map<string, number>();
@@ -93,6 +95,8 @@ export class EtcdMonitor {
       this.count('lease kept after an outage');
     if (isDeleting(state)) this.count('large delete in progress');
     this.#compare(state, steps);
+    const difference = this.#unpacked.follow(origin, state);
+    if (difference) this.fail('SPEC_MISMATCH', 'the packed store equals an unpacked one', difference);
     this.calls.committed(this.#model, state, origin.executed?.command);
   }
 

@@ -6,9 +6,9 @@ import type { EtcdMonitor } from './monitor.js';
 import { NodeGateways } from './node-gateways.js';
 import { type Origin, origins } from './traced.js';
 
-const stateFrom = (sequence: number, origin: Omit<Origin, 'before'>): EtcdState => {
+const stateFrom = (sequence: number, origin: Omit<Origin, 'before' | 'repeat'>): EtcdState => {
   const state = { ...initialState, sequence };
-  origins.set(state, { before: initialState, ...origin });
+  origins.set(state, { before: initialState, repeat: () => ({ state, ...origin.executed }), ...origin });
   return state;
 };
 

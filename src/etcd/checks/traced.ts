@@ -13,6 +13,8 @@ export interface Origin {
   readonly before: EtcdState;
   /** Absent for a tick, and for a change of the quota or the protocol version. */
   readonly executed?: { readonly command: Uint8Array; readonly reply: Uint8Array };
+  /** Takes the same step from another state. */
+  readonly repeat: (from: EtcdState) => { readonly state: EtcdState; readonly reply?: Uint8Array };
   readonly timeMs: number;
   /** Only for a tick: how long the application's clock has paused so far. */
   readonly pausedMs?: number;
@@ -26,17 +28,21 @@ const traced = (after: EtcdState, origin: Origin): EtcdState => {
   return after;
 };
 
+const stepped = (step: (from: EtcdState) => EtcdState, origin: Omit<Origin, 'repeat'>): EtcdState =>
+  traced(step(origin.before), { ...origin, repeat: (from) => ({ state: step(from) }) });
+
 /** The application. Its `requests` are for the engine's own simulated clients, which use no gateway. */
 export const tracedEtcd: AnyApplication = {
   ...etcd,
   requests: [commandOf('barrier'), commandOf('clock'), commandOf('put', putRequest.encode({ key: 'd' }))],
   apply: (before: EtcdState, command, logMs) => {
     const timeMs = logMs * speedUp;
-    const applied = etcd.apply(before, command, timeMs);
-    traced(applied.state, { before, executed: { command, reply: applied.reply }, timeMs });
+    const repeat = (from: EtcdState) => etcd.apply(from, command, timeMs);
+    const applied = repeat(before);
+    traced(applied.state, { before, repeat, executed: { command, reply: applied.reply }, timeMs });
     return applied;
   },
-  upgraded: (before: EtcdState, version) => traced(etcd.upgraded(before, version), { before, timeMs: 0 }),
+  upgraded: (before: EtcdState, version) => stepped((from) => etcd.upgraded(from, version), { before, timeMs: 0 }),
   expiry: {
     isPending: etcd.expiry.isPending,
     hasBacklog: (state: EtcdState, logMs) => etcd.expiry.hasBacklog(state, logMs * speedUp),
@@ -44,11 +50,11 @@ export const tracedEtcd: AnyApplication = {
     sweep: (before: EtcdState, logMs, logPausedMs = 0) => {
       const timeMs = logMs * speedUp;
       const pausedMs = logPausedMs * speedUp;
-      return traced(etcd.expiry.sweep(before, timeMs, pausedMs), { before, timeMs, pausedMs });
+      return stepped((from) => etcd.expiry.sweep(from, timeMs, pausedMs), { before, timeMs, pausedMs });
     },
   },
   quota: {
-    of: etcd.quota.of,
-    set: (before: EtcdState, limitBytes) => traced(etcd.quota.set(before, limitBytes), { before, timeMs: 0 }),
+    ...etcd.quota,
+    set: (before: EtcdState, limitBytes) => stepped((from) => etcd.quota.set(from, limitBytes), { before, timeMs: 0 }),
   },
 };

@@ -7,9 +7,9 @@ import type { KeyRange, KeyValue } from '../api/messages.js';
 import type { Gateway } from '../gateway/gateway.js';
 import type { Done } from '../gateway/replica.js';
 import { type Cursor, watchesMax } from '../gateway/watch-hub.js';
-import { isDeletingIn } from '../store/deletions.js';
+import { completeRevisionIn, isDeletingIn } from '../store/deletions.js';
 import { endOf, liveIn } from '../store/history.js';
-import { completeRevision, type EtcdState, pastPrefix, position } from '../store/state.js';
+import { type EtcdState, pastPrefix, position } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
 import type { LongCall } from './long-call.js';
 
@@ -121,13 +121,15 @@ export class Queue {
   async #until(ranges: readonly KeyRange[], holds: (state: EtcdState) => boolean): Promise<void> {
     const { hub, replica } = this.#gateway;
     while (!holds(replica.state)) {
-      const last = completeRevision(replica.state);
+      const last = replica.state.revision;
       let cursors: readonly Cursor[] = [];
       try {
         await this.#call.wait<void>((wake) => {
           cursors = ranges.map((range) => ({ key: range.key, end: endOf(range), next: last + 1, last, wake }));
           if (!cursors.every((cursor) => hub.add(cursor)))
             throw overLimit(`this node has reached its limit of ${watchesMax} watches`);
+          // A large delete has taken its revision already, so the removal of its keys marks no cursor.
+          for (const cursor of cursors) if (completeRevisionIn(replica.state, cursor) < last) hub.hold(cursor);
         });
       } finally {
         for (const cursor of cursors) hub.remove(cursor);

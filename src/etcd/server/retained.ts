@@ -1,8 +1,9 @@
 /** Charges a slow reader for the versions that only its unsent response keeps in memory. */
 import { type Parts, Slice } from '../api/slices.js';
 import type { Gateway } from '../gateway/gateway.js';
+import { versionBytes } from '../store/charges.js';
 import { versionsIn } from '../store/history.js';
-import { type EtcdState, versionBytes } from '../store/state.js';
+import type { EtcdState } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
 import type { ServerCall } from '../transport/call.js';
 
@@ -15,8 +16,9 @@ function* retainedBytes(state: EtcdState, slices: readonly Slice[]): Work<number
     for (const kv of kvs) {
       const { key, modRevision } = kv;
       const isStored =
-        state.live.get(key) === kv || versionsIn(state, { key, rangeEnd: '' }, modRevision).next().value === kv;
-      if (!isStored) bytes += versionBytes(kv);
+        state.live.get(key)?.modRevision === modRevision ||
+        versionsIn(state, { key, rangeEnd: '' }, modRevision).next().value?.modRevision === modRevision;
+      if (!isStored) bytes += versionBytes(state, kv);
       if (budget.visit()) yield;
     }
   }

@@ -1,4 +1,6 @@
 /** `application: etcd`: etcd's data model as a deterministic state machine. */
+
+import { packedChargesVersion } from '../../key-value/quota.js';
 import type { AnyApplication, Application, Applied } from '../../replication/shared/application.js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
 import {
@@ -13,6 +15,7 @@ import {
 import type { Chunks } from '../api/protobuf.js';
 import { chunksOf } from '../api/slices.js';
 import { operationIn } from '../api/validate.js';
+import { withPackedCharges } from './charges.js';
 import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
 import { bumpRevision, compact, isPurgeDue, isPurged, purge } from './compaction.js';
 import { deletionsVersion, isDeleting, removeDeleted } from './deletions.js';
@@ -88,7 +91,9 @@ const hasBacklog = (state: EtcdState, timeMs: number): boolean =>
   isDeleting(state) || firstExpired(state, timeMs) !== undefined || isPurgeDue(state, timeMs);
 
 const upgraded = (before: EtcdState, protocolVersion: number): EtcdState => {
-  const state = withOutages(before, protocolVersion);
+  let state = withOutages(before, protocolVersion);
+  if (protocolVersion >= packedChargesVersion && !state.hasPackedCharges)
+    state = { ...withPackedCharges(state), sequence: before.sequence + 1 };
   if (protocolVersion < deletionsVersion || state.deletions !== undefined) return state;
   return { ...state, sequence: before.sequence + 1, deletions: { pending: [] } };
 };
@@ -128,6 +133,7 @@ export const etcd = {
     },
   },
   quota: {
+    isShared: true,
     of: ({ limitBytes, usedBytes }: EtcdState) => (limitBytes < 0 ? undefined : { limitBytes, usedBytes }),
     set: (state: EtcdState, limitBytes: number): EtcdState => {
       const isRelieved = limitBytes > state.limitBytes && state.alarm === alarms.refusedWrite;

@@ -1,16 +1,7 @@
 /** A compaction takes effect at once. The log's ticks then purge the history in bounded steps. */
 import { errors } from '../api/errors.js';
-import {
-  alarms,
-  changeBytes,
-  completeRevision,
-  type Draft,
-  draftOf,
-  type EtcdState,
-  pastPrefix,
-  position,
-  versionBytes,
-} from './state.js';
+import { changeBytes, versionBytes } from './charges.js';
+import { alarms, completeRevision, type Draft, draftOf, type EtcdState, pastPrefix, position } from './state.js';
 
 /**
  * A follower may execute some puts and their compaction in one step. If that step also purged them, its gateway would
@@ -70,20 +61,20 @@ export const purge = (draft: Draft, timeMs: number): void => {
   draft.purgeFrom = '';
   draft.changes = changes.withMutations((keptChanges) => {
     draft.past = past.withMutations((keptPast) => {
-      for (const [at, { key, revision }] of entries) {
+      for (const [at, { key, revision, isDelete }] of entries) {
         if (revision > purged) return;
         if (left-- === 0) {
           draft.purgeFrom = at;
           return;
         }
         keptPast.update(pastPrefix(key) + at, (replaced) => {
-          if (replaced !== undefined) draft.usedBytes -= versionBytes(replaced);
+          if (replaced !== undefined) draft.usedBytes -= versionBytes(draft, replaced);
           return undefined;
         });
         // A watch may still start at the compacted revision itself.
         if (revision === purged) continue;
         keptChanges.delete(at);
-        draft.usedBytes -= changeBytes(key);
+        draft.usedBytes -= changeBytes(draft, key, isDelete);
       }
     });
   });

@@ -11,6 +11,9 @@ import { attachment, type Deletion, type Draft, type EtcdState } from './state.j
 /** The first protocol version that defers deletions. The log's meaning depends on the numbers below. */
 export const deletionsVersion = 5;
 
+/** Whether transactions and expiring leases work around pending deletions. The flag marks protocol version 6. */
+export const bypassesDeletions = (state: EtcdState): boolean => state.hasPackedCharges === true;
+
 /** A revision with more changes defers its deletions. It is low because one batch can hold many revisions. */
 const immediateChangesMax = 256;
 
@@ -54,7 +57,8 @@ const overlap = (state: EtcdState, a: Selection, b: Selection): boolean => {
   return countOf(state, { ...range, lease }) > 0;
 };
 
-const pendingIn = ({ deletions }: EtcdState): readonly Deletion[] => deletions?.pending ?? [];
+/** The deletions that have keys left, oldest first. */
+export const pendingIn = ({ deletions }: EtcdState): readonly Deletion[] => deletions?.pending ?? [];
 
 /** Whether any keys have yet to be removed. */
 export const isDeleting = ({ deletions }: EtcdState): boolean => deletions?.pending[0] !== undefined;
@@ -67,9 +71,34 @@ export const isDeletingIn = (state: EtcdState, range: KeyRange): boolean =>
 export const isDeletingOf = (state: EtcdState, lease: string): boolean =>
   lease !== noLease && pendingIn(state).some((deletion) => overlap(state, deletion, ofLease(lease)));
 
+/** The keys in `[key, end)`. */
+interface Interval {
+  readonly key: string;
+  readonly end: string;
+}
+
+/** Whether a deletion has yet to remove a key of the interval. */
+export const hasKeysIn = (state: EtcdState, deletion: Deletion, { key, end }: Interval): boolean => {
+  const from = key > deletion.key ? key : deletion.key;
+  const to = end < endOf(deletion) ? end : endOf(deletion);
+  return from < to && countOf(state, { key: from, rangeEnd: to, lease: deletion.lease }) > 0;
+};
+
+/** The last revision up to which the history has all changes of the interval since the revision `from`. */
+export const completeRevisionIn = (state: EtcdState, interval: Interval, from = 0): number => {
+  for (const deletion of pendingIn(state))
+    if (deletion.revision >= from && hasKeysIn(state, deletion, interval)) return deletion.revision - 1;
+  return state.revision;
+};
+
 /** Whether a revocation of this lease has to wait for pending deletions. */
 export const mustRevokeLater = (state: EtcdState, lease: string): boolean =>
   isDeletingOf(state, lease) || pendingIn(state).length >= pendingMax;
+
+const replace = (draft: Draft, deletion: Deletion, rest: readonly Deletion[]): void => {
+  const pending = pendingIn(draft).flatMap((other) => (other === deletion ? rest : [other]));
+  draft.deletions = { pending };
+};
 
 /** Removes at most `countMax` keys of a pending deletion, and returns their number. */
 const advance = (draft: Draft, deletion: Deletion, countMax: number): number => {
@@ -82,7 +111,7 @@ const advance = (draft: Draft, deletion: Deletion, countMax: number): number => 
     }
     revision.delete(kv);
   }
-  draft.deletions = { pending: pendingIn(draft).flatMap((other) => (other === deletion ? rest : [other])) };
+  replace(draft, deletion, rest);
   return revision.changes - deletion.index;
 };
 
@@ -92,20 +121,61 @@ export const removeDeleted = (draft: Draft): void => {
   for (const deletion of pendingIn(draft)) if (left > 0) left -= advance(draft, deletion, left);
 };
 
-/** Call it before an operation touches a range. A transaction cannot wait for its own delete, so it finishes that. */
-export const settleRange = ({ draft, number }: Revision, range: KeyRange): void => {
+/** The parts of `range` before and after `hole`, which overlaps it. */
+const around = (range: KeyRange, hole: KeyRange): KeyRange[] => [
+  ...(range.key < hole.key ? [{ key: range.key, rangeEnd: hole.key }] : []),
+  ...(endOf(hole) < endOf(range) ? [{ key: endOf(hole), rangeEnd: range.rangeEnd }] : []),
+];
+
+/** The revision's own deletions in a range. Throws if an earlier revision has any there. */
+const ownDeletionsIn = ({ draft, number }: Revision, range: KeyRange): readonly Deletion[] => {
+  const found = pendingIn(draft).filter((deletion) => overlap(draft, deletion, ofRange(range)));
+  if (found.some(({ revision }) => revision !== number)) throw errors.deleting;
+  return found;
+};
+
+/**
+ * Call it before an operation reads or deletes a range. A transaction cannot wait for its own deletes, so this returns
+ * the parts of the range outside them, in ascending order; `undefined` if there are no such deletes.
+ */
+export const settleRange = (revision: Revision, range: KeyRange): readonly KeyRange[] | undefined => {
+  const { draft } = revision;
+  if (!isDeleting(draft)) return undefined;
+  let parts: readonly KeyRange[] | undefined;
+  for (const hole of ownDeletionsIn(revision, range)) {
+    if (bypassesDeletions(draft))
+      parts = (parts ?? [range]).flatMap((part) => (overlap(draft, hole, ofRange(part)) ? around(part, hole) : [part]));
+    else advance(draft, hole, Infinity);
+  }
+  return parts;
+};
+
+/** Call it before a put. If the same transaction has deleted the key, this removes it and splits the deletion. */
+export const settleKey = (revision: Revision, key: string): void => {
+  const { draft } = revision;
   if (!isDeleting(draft)) return;
-  for (const deletion of pendingIn(draft)) {
-    if (!overlap(draft, deletion, ofRange(range))) continue;
-    if (deletion.revision !== number) throw errors.deleting;
-    advance(draft, deletion, Infinity);
+  const only = { key, rangeEnd: '' };
+  for (const deletion of ownDeletionsIn(revision, only)) {
+    if (!bypassesDeletions(draft) || key.length > rangeBytesMax) {
+      advance(draft, deletion, Infinity);
+      continue;
+    }
+    const indexAt = (from: string): number => deletion.index + draft.live.rank(from) - draft.live.rank(deletion.key);
+    const parts = around(deletion, only).map((part) => ({ ...deletion, ...part, index: indexAt(part.key) }));
+    replace(
+      draft,
+      deletion,
+      parts.filter((part) => countOf(draft, part) > 0),
+    );
+    const kv = draft.live.get(key);
+    if (kv !== undefined) new Revision(draft, deletion.revision, indexAt(key)).delete(kv);
   }
 };
 
-const deleteAll = (revision: Revision, selection: Selection): number => {
+const deleteAll = (revision: Revision, selection: Selection, asked: KeyRange = selection): number => {
   const { draft, number, changes } = revision;
   const count = countOf(draft, selection);
-  const mayDefer = draft.deletions !== undefined && selection.key.length + selection.rangeEnd.length <= rangeBytesMax;
+  const mayDefer = draft.deletions !== undefined && asked.key.length + asked.rangeEnd.length <= rangeBytesMax;
   if (mayDefer && count > 1 && changes + count > immediateChangesMax) {
     const pending = pendingIn(draft);
     if (pending.length >= pendingMax && pending[0]?.revision !== number) throw errors.deleting;
@@ -115,8 +185,9 @@ const deleteAll = (revision: Revision, selection: Selection): number => {
   return count;
 };
 
-/** Deletes the keys of a settled range, and returns their number. */
-export const deleteKeys = (revision: Revision, range: KeyRange): number => deleteAll(revision, ofRange(range));
+/** Deletes the keys in the `parts` of a settled range, and returns their number. */
+export const deleteKeys = (revision: Revision, range: KeyRange, parts: readonly KeyRange[]): number =>
+  parts.reduce((count, part) => count + deleteAll(revision, ofRange(part), range), 0);
 
 /** Deletes the keys of a lease in one revision. */
 export const deleteAttached = (draft: Draft, lease: string): void => {

@@ -1,7 +1,7 @@
 /** Leases on the application's clock, which counts only time that a leader has measured (docs/clocks.md). */
 import { errors } from '../api/errors.js';
 import { noLease } from '../api/messages.js';
-import { deleteAttached, isDeletingOf, mustRevokeLater } from './deletions.js';
+import { bypassesDeletions, deleteAttached, isDeletingOf, mustRevokeLater } from './deletions.js';
 import { checkSpace } from './operations.js';
 import { endWithGrace, expectTicks } from './outages.js';
 import { type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
@@ -57,18 +57,26 @@ export const revoke = (draft: Draft, id: string): void => {
 };
 
 /** The ID of the lease that has been overdue longest. Clocks round down, so the last millisecond must pass in full. */
-export const firstExpired = ({ deadlines, leases }: EtcdState, timeMs: number): string | undefined => {
-  const [id] = deadlines.values();
+export const firstExpired = ({ deadlines, leases }: EtcdState, timeMs: number, from = ''): string | undefined => {
+  const id = deadlines.entriesFrom(from).next().value?.[1];
   return id !== undefined && (leases.get(id) as Lease).endsAtMs < timeMs ? id : undefined;
 };
 
 /** Revokes a bounded number of overdue leases, or extends those that are in the grace period after an outage. */
 export const expire = (draft: Draft, timeMs: number): void => {
   let sizeMin = draft.leases.size + draft.live.size - expiredPerTick;
+  let from = '';
   while (draft.leases.size + draft.live.size > sizeMin) {
-    const id = firstExpired(draft, timeMs);
-    if (id === undefined || mustRevokeLater(draft, id)) return;
+    const id = firstExpired(draft, timeMs, from);
+    if (id === undefined) return;
     const lease = draft.leases.get(id) as Lease;
+    if (mustRevokeLater(draft, id)) {
+      if (!bypassesDeletions(draft)) return;
+      // A later lease may hold a lock that the large delete does not concern.
+      from = `${deadlineOf(id, lease)}\0`;
+      sizeMin++;
+      continue;
+    }
     const endsAtMs = endWithGrace(draft, lease);
     if (endsAtMs < timeMs) revoke(draft, id);
     else {

@@ -20,8 +20,8 @@ import {
 } from '../api/messages.js';
 import { type Chunks, nested } from '../api/protobuf.js';
 import type { Part, Parts } from '../api/slices.js';
-import { deleteKeys, isDeletingIn, settleRange } from './deletions.js';
-import { liveIn, Revision, stored } from './history.js';
+import { deleteKeys, isDeletingIn, settleKey, settleRange } from './deletions.js';
+import { liveIn, liveInAll, Revision, stored } from './history.js';
 import { checkRevision, readRange } from './range.js';
 import { alarms, type Draft, type EtcdState } from './state.js';
 import type { Budget, Work } from './work.js';
@@ -40,7 +40,7 @@ const checkPrevious = ({ ignoreValue, ignoreLease }: PutRequest, previous: KeyVa
 };
 
 const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chunks => {
-  settleRange(revision, { key: request.key, rangeEnd: '' });
+  settleKey(revision, request.key);
   const previous = revision.draft.live.get(request.key);
   checkLease(revision.draft, request);
   checkPrevious(request, previous);
@@ -54,13 +54,13 @@ const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chun
 };
 
 const writeDelete = (revision: Revision, request: DeleteRequest, budget: Budget): Chunks => {
-  settleRange(revision, request);
+  const parts = settleRange(revision, request) ?? [request];
   const prevKvs: KeyValue[] = [];
-  for (const kv of request.prevKv ? liveIn(revision.draft, request) : []) {
+  for (const kv of request.prevKv ? liveInAll(revision.draft, parts) : []) {
     budget.reply(kv);
     prevKvs.push(kv);
   }
-  return [deleteResponse.encode({ deleted: deleteKeys(revision, request), prevKvs })];
+  return [deleteResponse.encode({ deleted: deleteKeys(revision, request, parts), prevKvs })];
 };
 
 const absentKey = keyValue.decode(new Uint8Array());
@@ -119,8 +119,7 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
     } else for (const chunk of response(kind, body)) chunks.push(chunk);
   };
   for (const { range, put, deleteRange, txn: inner } of succeeded ? txn.success : txn.failure) {
-    if (range) settleRange(revision, range);
-    if (range) respond('range', yield* readRange(draft, range, budget));
+    if (range) respond('range', yield* readRange(draft, range, budget, settleRange(revision, range)));
     if (put) respond('put', writePut(revision, put, budget));
     if (deleteRange) respond('deleteRange', writeDelete(revision, deleteRange, budget));
     if (inner) respond('txn', yield* runTxn(revision, inner, plan, budget));
@@ -144,7 +143,7 @@ export function* execute(draft: Draft, operation: Operation, budget: Budget): Wo
   // This order decides which error a transaction with several mistakes gets.
   for (const { put } of plan.operations) {
     if (put === undefined) continue;
-    settleRange(revision, { key: put.key, rangeEnd: '' });
+    settleKey(revision, put.key);
     if (put.ignoreValue || put.ignoreLease) checkPrevious(put, draft.live.get(put.key));
     checkLease(draft, put);
   }

@@ -2,6 +2,7 @@
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
 import type { KeyRange, KeyValue } from '../api/messages.js';
+import { type Change, changePacking, livePacking, pastPacking } from './packing.js';
 
 /** A node refuses data and peers of another version, so gate changes on the protocol version, as `outages` is. */
 export const storeVersion = 1;
@@ -24,12 +25,7 @@ export interface Outages {
   readonly graceEndsMs: number;
 }
 
-/** A put or a delete in the history. Its values are in `live` or `past`. */
-export interface Change {
-  readonly revision: number;
-  readonly key: string;
-  readonly isDelete: boolean;
-}
+export type { Change };
 
 /** The keys that a large delete or revocation has yet to remove (deletions.ts). */
 export interface Deletion extends KeyRange {
@@ -75,6 +71,8 @@ export interface Draft {
   attached: OrderedMap<boolean>;
   /** The URL of each node's gateway, by the node's address. */
   gateways: OrderedMap<string>;
+  /** Whether `usedBytes` counts packed sizes (charges.ts). Absent before protocol version 6. */
+  hasPackedCharges?: true;
   /** Absent before protocol version 4. */
   outages?: Outages;
   /** Oldest first. Absent before protocol version 5. */
@@ -96,12 +94,12 @@ export const initialState: EtcdState = {
   usedBytes: 0,
   limitBytes: -1,
   alarm: alarms.none,
-  live: new SharedOrderedMap(),
-  past: new SharedOrderedMap(),
-  changes: new SharedOrderedMap(),
-  leases: OrderedMap.empty(),
-  deadlines: OrderedMap.empty(),
-  attached: OrderedMap.empty(),
+  live: SharedOrderedMap.packed(livePacking),
+  past: SharedOrderedMap.packed(pastPacking),
+  changes: SharedOrderedMap.packed(changePacking),
+  leases: new SharedOrderedMap(),
+  deadlines: new SharedOrderedMap(),
+  attached: new SharedOrderedMap(),
   gateways: OrderedMap.empty(),
 };
 
@@ -126,12 +124,6 @@ export const pastPrefix = (key: string): string => `${key.includes('\0') ? key.r
 
 /** The entry of `attached` for a key with a lease. */
 export const attachment = (lease: string, key: string): string => `${lease} ${key}`;
-
-/** What a version counts toward the quota. Its key is stored again in `past` or `attached`. */
-export const versionBytes = ({ key, value }: KeyValue): number => 2 * key.length + value.length + 320;
-
-/** What a change counts toward the quota. */
-export const changeBytes = (key: string): number => key.length + 128;
 
 /** What a lease counts toward the quota. */
 export const leaseBytes = 256;

@@ -23,6 +23,7 @@ const scalars = message({
   alarm: [10, int],
   outages: [11, message({ tickMs: [1, int], pausedMs: [2, int], resumedMs: [3, int], graceEndsMs: [4, int] })],
   deletions: [12, message({ pending: [1, list(deletion)] })],
+  hasPackedCharges: [13, bool],
 });
 
 const leaseFields = message({ ttl: [1, int], endsAtMs: [2, int], extensions: [3, int] });
@@ -117,8 +118,13 @@ const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdSt
   const { version, scalars: numbers, parts } = pieceMessage.decode(encoded);
   if (version !== storeVersion)
     return E.left(`the piece has format version ${version}, but this release reads ${storeVersion}`);
-  const { outages, deletions, ...others } = { ...before, ...numbers };
-  let state: EtcdState = { ...others, ...(outages && { outages }), ...(deletions && { deletions }) };
+  const { outages, deletions, hasPackedCharges, ...others } = { ...before, ...numbers };
+  let state: EtcdState = {
+    ...others,
+    ...(hasPackedCharges && { hasPackedCharges }),
+    ...(outages && { outages }),
+    ...(deletions && { deletions }),
+  };
   for (const part of parts) {
     const table = tables[partHead.decode(part).table];
     if (table === undefined) throw errors.malformed;

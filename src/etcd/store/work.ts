@@ -50,10 +50,15 @@ export class Budget {
 
   /** Counts a version that goes into the reply. Returns whether it is time to yield. */
   reply({ key, value }: KeyValue): boolean {
-    this.#replyBytes += key.length + value.length + 32;
+    return this.replyOf(key.length + value.length);
+  }
+
+  /** As `reply`, for a key and value of this total length. */
+  replyOf(bytes: number): boolean {
+    this.#replyBytes += bytes + 32;
     if (this.#replyBytes > this.#replyBytesMax)
       throw overLimit(`the response would exceed ${this.#replyBytesMax / 2 ** 20} MiB; use a limit or a smaller range`);
-    return this.visit(key.length + value.length);
+    return this.visit(bytes);
   }
 }
 

@@ -23,10 +23,11 @@ const layerModel = ({ systems, routes }: Stack, side: Side, constants: unknown) 
   });
 };
 
-const withHistoryOf = (side: Side, { hosts, sent, history }: Cluster<Both, Tagged, Both>) => ({
+const withHistoryOf = (side: Side, { hosts, sent, history, time }: Cluster<Both, Tagged, Both>) => ({
   hosts,
   sent,
   history: history[side],
+  time,
 });
 
 /** The model of a cluster of `stack`. Every violation has the name of its layer in its evidence. */
@@ -44,9 +45,10 @@ export const stackedCluster = (stack: Stack, constants: Both): ModelOf<AnyStack>
       for (const side of sides) models[side].remember(history[side], change, withHistoryOf(side, cluster));
     },
     invariants: sides.flatMap((side) =>
-      models[side].invariants.map(({ name, source, check, checkChange }) => ({
+      models[side].invariants.map(({ name, source, check, checkChange, isTimed }) => ({
         name: `${names[side]}: ${name}`,
         source,
+        isTimed,
         check: (cluster) => inLayer(names[side], check(withHistoryOf(side, cluster))),
         checkChange: (cluster, change) => inLayer(names[side], checkChange(withHistoryOf(side, cluster), change)),
       })),

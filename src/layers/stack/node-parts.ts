@@ -4,7 +4,13 @@ import type { NodeHealth } from '../../refinement/health.js';
 import { currentVersion, unchangedVersions } from '../../refinement/versions.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../storage/snapshot-parts.js';
+import type {
+  Beginning,
+  NodeThen,
+  PortableSnapshots,
+  ReplicaSnapshots,
+  SnapshotParts,
+} from '../../storage/snapshot-parts.js';
 import type { SystemParts } from '../../system/define-system.js';
 import type { GatewayParts, RespStoreParts } from '../../system/serve/serve.js';
 import { layerCluster } from './configuration.js';
@@ -136,6 +142,12 @@ const portableOf = (
   imported: (initial, value) => ({ upper: imported(initial.upper, value), lower: initial.lower }),
 });
 
+const replicasOf = ({ executedPath, dataPaths, withoutData }: ReplicaSnapshots<unknown>): ReplicaSnapshots<Both> => ({
+  executedPath: ['upper', ...executedPath],
+  dataPaths: dataPaths.map((path) => ['upper', ...path]),
+  withoutData: (initial, state) => ({ upper: withoutData(initial.upper, state.upper), lower: initial.lower }),
+});
+
 /** A lower layer without snapshots starts empty, so the upper layer's snapshots must then hold all of its data. */
 const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts<Both> => {
   const lower = stack.systems.lower.parts.snapshots;
@@ -146,6 +158,7 @@ const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts
   });
   return {
     ...(upper.fromPeer && (lower === undefined || lower.fromPeer) && { fromPeer }),
+    ...(upper.replicas && lower === undefined && { replicas: replicasOf(upper.replicas) }),
     holds: (state) => upper.holds(state.upper),
     usedBytes: (state) => upper.usedBytes?.(state.upper) ?? lower?.usedBytes?.(state.lower),
     ...(upper.portable && { portable: portableOf(stack, upper.portable) }),

@@ -361,7 +361,29 @@ export class Sealing {
     // Confirm the keys, because the responder does not use them until it has received a frame.
     if (isMine && waiting.length === 0) waiting.push(nothing);
     for (const frame of waiting) this.#emit(peer, channel, frame, nowMs);
+    this.#forgetExpired(nowMs);
     this.#makeRoom();
+  }
+
+  /**
+   * Forgets the clients' expired channels, and the clients that have no other. A channel's keys go with its replay
+   * window, so a recorded datagram can no longer be decrypted. A recorded hello only yields new keys.
+   */
+  #forgetExpired(nowMs: number): void {
+    for (const channels of [this.#channels, this.#halfOpen]) {
+      for (const channel of channels.values()) {
+        const { index, peer: endPoint, madeAtMs } = channel.parts;
+        if (nowMs - madeAtMs <= channelMsMax) break;
+        if (this.#parts.keyOf(endPoint) !== undefined) continue;
+        channels.delete(index);
+        const peer = this.#peers.get(endPoint);
+        if (peer === undefined) continue;
+        peer.channels = peer.channels.filter((other) => other !== channel);
+        if (peer.channels.length > 0) continue;
+        this.#parts.counters.sendsWithoutKeys += peer.waiting.length;
+        this.#peers.delete(endPoint);
+      }
+    }
   }
 
   /** Evicts the oldest clients while there are too many channels. Members are few, and are never evicted. */

@@ -4,13 +4,22 @@ import { eventLoop } from '../../network/event-loop.js';
 
 /** A semaphore of bytes. It admits a request of any size while it is below its limit, so large ones cannot starve. */
 export class Gate {
-  readonly #bytesMax: number;
+  readonly #limit: () => number;
   readonly #waiting = new Set<() => void>();
   #bytes = 0;
   #isScheduled = false;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  constructor(bytesMax: number | (() => number)) {
+    this.#limit = typeof bytesMax === 'number' ? () => bytesMax : bytesMax;
+  }
+
+  /** A separate gate whose limit is one of `count` equal parts of this one's. The count must never fall. */
+  share(count: () => number): Gate {
+    return new Gate(() => this.#bytesMax / count());
+  }
+
+  get #bytesMax(): number {
+    return this.#limit();
   }
 
   /** Whether a newcomer may `add` without waiting. */

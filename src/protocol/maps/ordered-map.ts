@@ -35,6 +35,11 @@ export class OrderedMap<V> extends MapValue<string, V> {
     return this;
   }
 
+  /** Two trees can be compared directly only if their values have the same form. */
+  protected get storedForm(): unknown {
+    return undefined;
+  }
+
   private get root(): Node<V> {
     return this.settled().tree;
   }
@@ -112,14 +117,14 @@ export class OrderedMap<V> extends MapValue<string, V> {
 
   /** Like `MapValue.diff`, but skips the subtrees that both maps share. */
   override diff(other: MapValue<string, V>): readonly string[] {
-    if (!(other instanceof OrderedMap)) return super.diff(other);
+    if (!(other instanceof OrderedMap) || other.storedForm !== this.storedForm) return super.diff(other);
     const keys: string[] = [];
     diffTrees(this.root, other.root as Node<V>, keys);
     return keys;
   }
 
   override equals(other: MapValue<string, V>, equal: (a: V, b: V) => boolean): boolean {
-    if (!(other instanceof OrderedMap)) return super.equals(other, equal);
+    if (!(other instanceof OrderedMap) || other.storedForm !== this.storedForm) return super.equals(other, equal);
     return equalTrees(this.root, other.root as Node<V>, equal);
   }
 

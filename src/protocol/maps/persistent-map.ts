@@ -154,6 +154,12 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return true;
   }
 
+  /** If both maps have identical entries, `own` drops its trie and uses that of `other`. No reader can notice. */
+  protected static adoptTrie<K extends MapKey, V>(own: PersistentMap<K, V>, other: PersistentMap<K, V>): void {
+    if (hasTrie(own) && hasTrie(other) && own.root !== other.root && own.diff(other).length === 0)
+      own.trie = other.trie;
+  }
+
   override has(key: K): boolean {
     return lookup(this.root, 0, hashOf(key), key) !== undefined;
   }

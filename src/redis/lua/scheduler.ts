@@ -7,7 +7,7 @@ import { bytesOfKey, type Command, textOfKey } from '../../key-value/commands.js
 import { eventLoop } from '../../network/event-loop.js';
 import { compact } from '../../spec/bytes.js';
 import type { StoreAt } from '../backing.js';
-import { aborted, refusalOf, storeError } from '../execution.js';
+import { aborted, isOutage, refusalOf, storeError } from '../execution.js';
 import type { KeyQueue } from '../key-queues.js';
 import { observeKeys } from '../observe.js';
 import { errorReply, type Reply } from '../resp-reply.js';
@@ -156,7 +156,10 @@ export class ScriptScheduler {
   async #round(group: Group, at: StoreAt, watched: readonly Condition[]): Promise<RoundResult> {
     const read = await observeKeys(at, group.keys);
     if (read.tag === 'failed') {
-      const reply = errorReply(`ERR the script was not run because reading its keys failed (${read.error.message})`);
+      const { message } = read.error;
+      const reply = errorReply(
+        isOutage(message) ? message : `ERR the script was not run because reading its keys failed (${message})`,
+      );
       for (const task of group.tasks.keys()) answer(group, task, reply);
       return 'storeFailed';
     }

@@ -7,6 +7,7 @@ import type { Command, Outcome } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
 import type { Gate } from '../../ports/memory/gate.js';
 import { type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
+import { ValueSizes } from './value-sizes.js';
 
 /** The memory overhead of a command, beyond its key and value. */
 const commandBytes = 256;
@@ -17,38 +18,48 @@ const freeBytesMax = 4096;
 /** A session that has waited sends this much in its turn, so that a pipeline's commands still share requests. */
 const burstBytes = 64 * 1024;
 
+/** How often a waiting session looks for an outage. Writes in flight may keep its gate closed until they time out. */
+const outagePollMs = 500;
+
 /** After a failure of the store, requests that have waited for this long fail too, instead of timing out in turn. */
 const waitMsMax = 5000;
 
-const notSent: StoreFailure = {
+export const notSent: StoreFailure = {
   tag: 'failed',
   error: { message: 'OVERLOADED: the store has not answered earlier commands, so this request was not sent; retry' },
 };
 
 /** The gate and size estimates that a store's sessions share. */
-class Pacer {
+export class Pacer {
   readonly store: RespStore;
   readonly gate: Gate;
   isFailing = false;
-  /** A decaying maximum of the values seen, as the estimate for those on other hosts. */
-  #recentBytes = burstBytes;
+  /** The failure of all requests while the store, or this gate's part of it, is down. */
+  readonly outage: (() => StoreFailure | undefined) | undefined;
+  readonly #sizes: ValueSizes;
 
-  constructor(store: RespStore, gate: Gate) {
+  constructor(store: RespStore, gate: Gate, sizes: ValueSizes, outage?: Pacer['outage']) {
     this.store = store;
     this.gate = gate;
+    this.#sizes = sizes;
+    this.outage = outage;
+  }
+
+  /** Takes over `session`. */
+  paced(session: StoreSession): StoreSession {
+    return new PacedSession(session, this);
   }
 
   bytesOf(command: Command, readsValue: boolean): number {
     const written = 'value' in command ? command.value.length : 0;
-    if (written > this.#recentBytes) this.#recentBytes = written;
-    const read = readsValue ? (this.store.sizeOf(command.key, commandBytes) ?? this.#recentBytes) : 0;
+    this.#sizes.written(written);
+    const read = readsValue ? (this.store.sizeOf(command.key, commandBytes) ?? this.#sizes.likelyBytes) : 0;
     return commandBytes + command.key.length + written + read;
   }
 
   note(ended: StoreFailure | { readonly tag: string; readonly outcome?: Outcome }): void {
     this.isFailing = ended.tag === 'failed' && ended !== storeIsFull;
-    if ('outcome' in ended && ended.outcome?.tag === 'value')
-      this.#recentBytes = Math.max(ended.outcome.value?.length ?? 0, Math.floor(0.99 * this.#recentBytes));
+    if ('outcome' in ended && ended.outcome?.tag === 'value') this.#sizes.read(ended.outcome.value?.length ?? 0);
   }
 }
 
@@ -61,6 +72,8 @@ interface Queued {
   next: Queued | undefined;
 }
 
+const messageOf = ({ error }: StoreFailure): string => error.message;
+
 /** Keeps the order of its requests. */
 class PacedSession implements StoreSession {
   readonly #session: StoreSession;
@@ -69,6 +82,7 @@ class PacedSession implements StoreSession {
   #last: Queued | undefined;
   #bytes = 0;
   #isClosed = false;
+  #cancelPoll: (() => void) | undefined;
 
   constructor(session: StoreSession, pacer: Pacer) {
     this.#session = session;
@@ -109,36 +123,41 @@ class PacedSession implements StoreSession {
   }
 
   keys(cursor: string, count: number): ReturnType<StoreSession['keys']> {
-    return this.#call(count * commandBytes, () => this.#session.keys(cursor, count), notSent.error.message);
+    return this.#call(count * commandBytes, () => this.#session.keys(cursor, count), messageOf);
   }
 
   randomKey(): ReturnType<StoreSession['randomKey']> {
-    return this.#call(burstBytes, () => this.#session.randomKey(), notSent.error.message);
+    return this.#call(burstBytes, () => this.#session.randomKey(), messageOf);
   }
 
   clear(): ReturnType<StoreSession['clear']> {
-    return this.#call(burstBytes, () => this.#session.clear(), notSent.error.message);
+    return this.#call(burstBytes, () => this.#session.clear(), messageOf);
   }
 
   countKeys(): ReturnType<StoreSession['countKeys']> {
-    return this.#call(commandBytes, () => this.#session.countKeys(), undefined);
+    return this.#call(
+      commandBytes,
+      () => this.#session.countKeys(),
+      () => undefined,
+    );
   }
 
   close(): void {
     this.#pacer.gate.cancel(this.#admitted);
     this.#add(-this.#bytes);
     this.#isClosed = true;
+    this.#cancelPoll?.();
     this.#first = undefined;
     this.#last = undefined;
     this.#session.close();
   }
 
-  #call<A>(bytes: number, ask: () => Promise<A>, failed: A): Promise<A> {
+  #call<A>(bytes: number, ask: () => Promise<A>, failed: (failure: StoreFailure) => A): Promise<A> {
     return new Promise((resolve) =>
       this.#submit(
         () => bytes,
         () => resolve(ask().finally(() => this.#add(-bytes))),
-        () => resolve(failed),
+        (failure) => resolve(failed(failure)),
       ),
     );
   }
@@ -160,6 +179,11 @@ class PacedSession implements StoreSession {
   #submit(estimate: Queued['bytes'], send: Queued['send'], fail: Queued['fail']): void {
     if (this.#isClosed) return;
     const { gate } = this.#pacer;
+    const outage = this.#pacer.outage?.();
+    if (outage !== undefined) {
+      eventLoop.nextTick(() => this.#isClosed || fail(outage));
+      return;
+    }
     if (this.#last === undefined) {
       const bytes = estimate();
       if (gate.isOpen || this.#bytes + bytes <= freeBytesMax) {
@@ -173,15 +197,22 @@ class PacedSession implements StoreSession {
     if (this.#last === undefined) this.#first = queued;
     else this.#last.next = queued;
     this.#last = queued;
+    if (this.#pacer.outage !== undefined) this.#cancelPoll ??= eventLoop.setTimeout(this.#poll, outagePollMs);
   }
+
+  readonly #poll = (): void => {
+    if (this.#pacer.outage?.() !== undefined) this.#admitted();
+    this.#cancelPoll = this.#first && eventLoop.setTimeout(this.#poll, outagePollMs);
+  };
 
   readonly #admitted = (): void => {
     const overdueMs = this.#pacer.isFailing ? eventLoop.nowMs() - waitMsMax : -Infinity;
+    const outage = this.#pacer.outage?.();
     for (let sent = 0; sent < burstBytes && this.#first !== undefined; ) {
       const queued = this.#first;
       this.#first = queued.next;
       if (this.#first === undefined) this.#last = undefined;
-      if (queued.sinceMs < overdueMs) queued.fail(notSent);
+      if (outage !== undefined || queued.sinceMs < overdueMs) queued.fail(outage ?? notSent);
       else {
         const bytes = queued.bytes();
         sent += bytes;
@@ -195,12 +226,12 @@ class PacedSession implements StoreSession {
 
 /** `store`, with sessions whose requests wait at `gate`. */
 export const pacedStore = (store: RespStore, gate: Gate): RespStore => {
-  const pacer = new Pacer(store, gate);
+  const pacer = new Pacer(store, gate, new ValueSizes('until it decays'));
   return {
     keyBytesMax: store.keyBytesMax,
     valueBytesMax: store.valueBytesMax,
     apart: store.apart === true,
-    session: (onHeldBytes) => new PacedSession(store.session(onHeldBytes), pacer),
+    session: (onHeldBytes) => pacer.paced(store.session(onHeldBytes)),
     loading: () => store.loading?.(),
     sizeOf: (key, slackBytes) => store.sizeOf(key, slackBytes),
     close: () => store.close(),

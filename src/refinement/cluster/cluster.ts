@@ -15,11 +15,21 @@ export interface Tagged {
   readonly tag: string;
 }
 
+/** One instant, which no real node can observe. */
+export interface ClusterTime {
+  /** The real time since the run began. */
+  readonly realMs: number;
+  /** What the clock of `node` reads at this instant, even if that node is paused or down. */
+  readonly clockOf: (node: EndPoint) => number;
+}
+
 /** The state of a cluster. `G` is ghost: history variables that no real step can see. */
 export interface Cluster<S, M extends Tagged, G> {
   readonly hosts: ReadonlyMap<EndPoint, S>;
   readonly sent: SentPackets<M>;
   readonly history: G;
+  /** Present if an invariant is timed. The model checker and audits have no real time. */
+  readonly time?: ClusterTime | undefined;
 }
 
 /**
@@ -40,6 +50,8 @@ export interface ClusterInvariant<S, M extends Tagged, G> {
   readonly name: string;
   /** Where the invariant is described, such as a section of a README or a paper. */
   readonly source: string;
+  /** Set by `timedInvariant`. */
+  readonly isTimed?: boolean | undefined;
   /** Checks the whole cluster state. */
   readonly check: (cluster: Cluster<S, M, G>) => Check;
   /**
@@ -162,6 +174,19 @@ export const ofHistory = <S, M extends Tagged, G>(
   const check = (cluster: Cluster<S, M, G>): Check => verdict(name, predicate(cluster));
   return { name, source, check, checkChange: check };
 };
+
+/**
+ * An invariant that reads real time or the nodes' clocks, such as "two leases never overlap". Only the episode search
+ * and the simulator check it. `predicate` runs in full after every change.
+ */
+export const timedInvariant = <S, M extends Tagged, G>(
+  name: string,
+  source: string,
+  predicate: (cluster: Cluster<S, M, G>, time: ClusterTime) => Evidence,
+): ClusterInvariant<S, M, G> => ({
+  ...ofHistory<S, M, G>(name, source, (cluster) => cluster.time && predicate(cluster, cluster.time)),
+  isTimed: true,
+});
 
 /** How a cluster refines its service. */
 export interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {

@@ -12,6 +12,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterNode, clusterIn, type SystemDefinition, writtenNode } from '../definition.js';
 import { fieldError } from '../field-error.js';
+import { linkFor, Monitor, monitorRefused } from '../monitor/monitor.js';
 import type { HostTypes } from '../system-types.js';
 import { fromPlain, toPlain } from '../values/index.js';
 import { writtenNodeType } from '../written-node.js';
@@ -126,10 +127,11 @@ export type OnReplayedStep = (taken: readonly unknown[], before: unknown, after:
 
 /**
  * Replays a trace against the protocol. A trace has no host state, so after a STATE_MISMATCH all its steps pass.
- * Returns `Left` if the trace does not match the system.
+ * If a monitor saved the trace, a new one adopts its first state. Returns `Left` if the trace does not match the
+ * system.
  */
 export const replayNodeTrace = async <T extends HostTypes>(
-  { refinement, constantsFor }: SystemDefinition<T>,
+  { refinement, constantsFor, monitor: ownLink }: SystemDefinition<T>,
   trace: NodeTrace,
   onStep?: OnReplayedStep,
 ): Promise<E.Either<string, Replayed>> => {
@@ -144,11 +146,15 @@ export const replayNodeTrace = async <T extends HostTypes>(
   if (E.isLeft(base)) return E.left(`the trace's state cannot be read: ${base.left}`);
   try {
     let state = refinement.trace.restore(refinement.protocol.init(configured.right, me), base.right);
+    const link = trace.violation.code === monitorRefused ? linkFor(ownLink, refinement.protocol) : undefined;
+    const monitor = link && new Monitor(link, configured.right, me, state, undefined);
     for (const [passed, plain] of trace.steps.entries()) {
       const step = fromPlain(plain);
       if (E.isLeft(step)) return E.left(`step ${passed + 1} of the trace cannot be read: ${step.left}`);
       const taken: Transition<T>[] = [];
-      const verdict = refineStep(refinement, me, state, step.right as StepRecord<T['action']>, undefined, taken);
+      const record = step.right as StepRecord<T['action']>;
+      const refined = refineStep(refinement, me, state, record, undefined, taken);
+      const verdict = E.isLeft(refined) ? refined : (monitor?.check(record.events, taken, refinement) ?? refined);
       const after = taken.at(-1)?.after ?? state;
       const steps = taken.map((transition) => transition.step);
       onStep?.(steps, refinement.trace.strip(state), refinement.trace.strip(after));

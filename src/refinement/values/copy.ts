@@ -35,7 +35,8 @@ export const copied = (value: unknown): unknown => {
       return copiedFields(v.value, copied);
     case 'map':
       if (v.value instanceof BytesMap) return v.value.copy();
-      if (v.value instanceof SharedOrderedMap) return new SharedOrderedMap(OrderedMap.of(copiedEntries(v.value)));
+      if (v.value instanceof SharedOrderedMap)
+        return v.value.withStored(OrderedMap.of(copiedEntries(v.value.asStored())));
       if (v.value instanceof PersistentMap) return PersistentMap.mapValues(v.value, copied);
       return v.value instanceof OrderedMap
         ? OrderedMap.of(copiedEntries(v.value as OrderedMap<unknown>))

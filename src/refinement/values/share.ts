@@ -1,5 +1,6 @@
 /** Lets a deployed host keep its stored values in its judge's memory (docs/reduction.md). */
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
 import { isPlainObject, type PlainObject } from '../../protocol/values/kind.js';
 import { equalValues } from './equality.js';
@@ -10,6 +11,12 @@ export const areShared = (a: unknown, b: unknown): boolean =>
 
 const hasFields = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && isPlainObject(value);
+
+/** The quota of `kv` charges a TTL once. Expiry times that differ stay apart, and the usual comparison finds them. */
+const shareExpiryTimes = ({ values, ends }: PlainObject, { ends: own }: PlainObject): void => {
+  if (values instanceof BytesMap && ends instanceof PersistentMap && own instanceof PersistentMap)
+    BytesMap.adoptCompanion(own, ends);
+};
 
 /**
  * Makes each `BytesMap` and `SharedOrderedMap` in the fields of `ofHost` adopt the one at the same place in
@@ -23,6 +30,7 @@ export const shareEqualMaps = (before: unknown, ofProtocol: unknown, ofHost: unk
     return ofHost.adoptIfEqual(ofProtocol, equalValues);
   if (!hasFields(ofProtocol) || !hasFields(ofHost)) return true;
   const fieldsBefore = hasFields(before) ? before : undefined;
+  if (fieldsBefore?.ends !== ofProtocol.ends) shareExpiryTimes(ofProtocol, ofHost);
   for (const name in ofProtocol)
     if (!shareEqualMaps(fieldsBefore?.[name], ofProtocol[name], ofHost[name])) return false;
   return true;

@@ -1,25 +1,37 @@
 /** Detects a replica whose state has diverged (README.md, "Replicas compare themselves"). */
 import { StopNode } from '../../host/host.js';
 import { bothDigests, Digestion, valueDigest } from '../../protocol/maps/value-digest.js';
+import type { CopiedBatches } from '../../spec/copied-batches.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { AnyApplication } from '../shared/application.js';
+import type { AnyApplication, StoredCopies } from '../shared/application.js';
 import type { Cluster } from './cluster.js';
+import { Provenance } from './provenance.js';
+import { type Report, verdictOn } from './verdict.js';
 
 /** The log's time between two comparisons. */
 const periodMs = 100;
 
-/** Too many replicas differ from this one for a majority to share its state. The node stops. */
+/** How long a replica whose state a stored copy computed waits for further digests, before it stops. */
+const heartbeatsWaitedMax = 10;
+
+// Not simulated: replicas diverge in no passing run.
+const copyWords = (native: EndPoint): string =>
+  `a stored copy of the service's build computed the state of this replica, and it differs from that of ${native}, which ran the build itself. That replica is right, unless its machine has a fault of its own, such as another time zone. ` +
+  'If a majority is running, start this node with --repair and the code of the active build. ' +
+  `Otherwise save the data directory of ${native}, and restore a new cluster from it (docs/guides/handle-a-violation.md)`;
+
+/** A majority cannot share this replica's state, or a stored copy computed it wrongly. The node stops. */
 export class StateDiffers extends StopNode {
   override readonly name = 'StateDiffers';
   /** The number of executed batches at which the states differ. */
   readonly opn: number;
 
   // Not simulated: replicas diverge in no passing run.
-  constructor(opn: number, alike: number, different: number) {
-    super(
-      `STATE_DIFFERS: after ${opn} batches, the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +
-        'the application is not deterministic, or the builds or machines differ',
-    );
+  constructor(opn: number, alike: number, different: number, native?: EndPoint) {
+    const outvoted =
+      `the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +
+      'the application is not deterministic, or the builds or machines differ';
+    super(`STATE_DIFFERS: after ${opn} batches, ${native === undefined ? outvoted : copyWords(native)}`);
     this.opn = opn;
   }
 }
@@ -28,6 +40,7 @@ export class StateDiffers extends StopNode {
 export interface StateDigest {
   readonly opn: number;
   readonly digest: number;
+  readonly copied?: CopiedBatches;
 }
 
 /** The parts of an executed state that are compared. */
@@ -44,6 +57,15 @@ interface PendingComparison {
   readonly opn: number;
   readonly replies: number;
   readonly state: Digestion;
+  readonly copied: CopiedBatches | undefined;
+  readonly agreementsNeeded: number;
+}
+
+/** What is known of one comparison. */
+interface Round {
+  readonly reports: Map<EndPoint, Report>;
+  /** See `Provenance.comparing`. It is set from this replica's own digest until all members have reported. */
+  agreementsNeeded?: number | undefined;
 }
 
 /** Computes this replica's state digests and compares them with the others'. The protocol does not depend on it. */
@@ -52,8 +74,11 @@ export class Comparison {
   readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
   readonly #comparedPart: NonNullable<AnyApplication['comparedPart']>;
-  /** Each replica's digest, by the number of executed batches. */
-  readonly #digests = new Map<number, Map<EndPoint, number>>();
+  readonly #provenance: Provenance | undefined;
+  /** By the number of executed batches. */
+  readonly #rounds = new Map<number, Round>();
+  /** A comparison that stops this replica, unless a digest that is still missing clears it. */
+  #doubt: { readonly opn: number; readonly round: Round; heartbeats: number } | undefined;
   /** The period of the log's time in which the last comparison started, or a state was installed. */
   #turn = 0;
   #replies = 0;
@@ -63,7 +88,8 @@ export class Comparison {
   /** Whether no batch was executed since the last heartbeat. */
   #isIdle = true;
 
-  constructor(cluster: Cluster, comparedPart: AnyApplication['comparedPart'] = (app) => app) {
+  constructor(cluster: Cluster, comparedPart: AnyApplication['comparedPart'] = (app) => app, copies?: StoredCopies) {
+    this.#provenance = copies && new Provenance(copies);
     this.#comparedPart = comparedPart;
     this.#cluster = cluster;
   }
@@ -75,9 +101,11 @@ export class Comparison {
 
   /**
    * Called after each batch, to hash the next few entries of the state. The work is spread over batches because all
-   * replicas start a digest after the same batch, and would otherwise stall together. Throws `StateDiffers`.
+   * replicas start a digest after the same batch, and would otherwise stall together. `before` is the
+   * application's state before the batch. Throws `StateDiffers`.
    */
-  executed(state: ComparedState): void {
+  executed(state: ComparedState, before: unknown = state.app): void {
+    this.#provenance?.executed(state.opsComplete, before, state.app);
     const turn = Math.floor(state.time / periodMs);
     if (turn > this.#turn) this.#begin(state, turn);
     this.#isIdle = false;
@@ -88,25 +116,39 @@ export class Comparison {
   heartbeat(): void {
     if (this.#isIdle) this.#advance(Infinity);
     this.#isIdle = true;
+    // Not simulated: replicas diverge in no passing run.
+    if (this.#doubt !== undefined) {
+      this.#doubt.heartbeats++;
+      this.#judge(this.#doubt.opn, this.#doubt.round);
+    }
   }
 
-  /** Called after a state transfer. `time` is the log's time in the installed state. */
-  installed(time: number): void {
+  /**
+   * Called after a state transfer. `time` is the log's time in the installed state. After a recovery of the replica's
+   * own state, `recoveredOpn` is its number of executed batches.
+   */
+  installed(time: number, recoveredOpn?: number): void {
+    if (recoveredOpn === undefined) this.#provenance?.inherited();
+    else this.#provenance?.recovered(recoveredOpn);
     this.#turn = Math.floor(time / periodMs);
     this.#isComplete = false;
   }
 
   /** Records a replica's digest. Throws `StateDiffers`. */
-  told(replica: EndPoint, { opn, digest }: StateDigest): void {
-    let digests = this.#digests.get(opn);
-    if (digests === undefined) {
-      digests = new Map();
-      this.#digests.set(opn, digests);
-      if (this.#digests.size > this.#cluster.sizes.comparisonsMax)
-        this.#digests.delete(this.#digests.keys().next().value as number);
-    }
-    digests.set(replica, digest);
-    this.#judge(opn, digests);
+  told(replica: EndPoint, report: StateDigest): void {
+    if (replica !== this.#cluster.me) this.#provenance?.told(replica, report.copied);
+    const round = this.#roundAt(report.opn);
+    round.reports.set(replica, report);
+    this.#judge(report.opn, round);
+    this.#conclude(report.opn, round);
+  }
+
+  #roundAt(opn: number): Round {
+    const round = this.#rounds.get(opn) ?? { reports: new Map() };
+    this.#rounds.set(opn, round);
+    if (this.#rounds.size > this.#cluster.sizes.comparisonsMax)
+      this.#rounds.delete(this.#rounds.keys().next().value as number);
+    return round;
   }
 
   #begin({ opsComplete: opn, app, sessions, members }: ComparedState, turn: number): void {
@@ -116,6 +158,8 @@ export class Comparison {
         opn,
         replies: this.#replies,
         state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn, members?.version)], turn),
+        agreementsNeeded: this.#provenance?.comparing(app, turn) ?? Infinity,
+        copied: this.#provenance?.copied,
       };
     this.#turn = turn;
     this.#replies = 0;
@@ -127,17 +171,47 @@ export class Comparison {
     const ofState = underWay?.state.advance(entriesMax);
     if (underWay === undefined || ofState === undefined) return;
     this.#inFlight = undefined;
-    const own = { opn: underWay.opn, digest: bothDigests(underWay.replies, ofState) };
+    const { opn, replies, copied, agreementsNeeded } = underWay;
+    const own = { opn, digest: bothDigests(replies, ofState), ...(copied && { copied }) };
     this.untold.push(own);
+    this.#roundAt(opn).agreementsNeeded = agreementsNeeded;
     this.told(this.#cluster.me, own);
   }
 
-  #judge(opn: number, digests: ReadonlyMap<EndPoint, number>): void {
-    const mine = digests.get(this.#cluster.me);
-    if (mine === undefined) return;
-    const { replicas, quorum } = this.#cluster;
-    const different = replicas.filter((replica) => (digests.get(replica) ?? mine) !== mine).length;
-    const alike = replicas.length - different;
-    if (alike < quorum) throw new StateDiffers(opn, alike, different);
+  #judge(opn: number, round: Round): void {
+    const { me, replicas } = this.#cluster;
+    const verdict = verdictOn(me, this.#cluster, round.reports);
+    if (verdict === undefined) {
+      // Not simulated: replicas diverge in no passing run.
+      if (this.#doubt?.round === round) this.#doubt = undefined;
+      return;
+    }
+    // Not simulated: replicas diverge in no passing run.
+    if (!this.#awaitsReports(opn, round))
+      throw new StateDiffers(opn, replicas.length - verdict.different, verdict.different, verdict.native);
+  }
+
+  // Not simulated: replicas diverge in no passing run.
+  /**
+   * Whether a missing digest could still clear this replica. Without the wait, one faulty member could stop a correct
+   * stored copy just before another member's digest stops the faulty one, and the cluster would lose its majority.
+   */
+  #awaitsReports(opn: number, round: Round): boolean {
+    const { me, others } = this.#cluster;
+    const mayClear = (other: EndPoint): boolean => !round.reports.has(other) && !this.#provenance?.isCopying(other);
+    if (round.reports.get(me)?.copied === undefined || !others.some(mayClear)) return false;
+    this.#doubt ??= { opn, round, heartbeats: 0 };
+    return this.#doubt.heartbeats < heartbeatsWaitedMax;
+  }
+
+  /** Tells the provenance the result of a comparison, once all members have reported. */
+  #conclude(opn: number, round: Round): void {
+    const { me, replicas } = this.#cluster;
+    const { reports, agreementsNeeded } = round;
+    if (agreementsNeeded === undefined || !replicas.every((replica) => reports.has(replica))) return;
+    round.agreementsNeeded = undefined;
+    const mine = reports.get(me)?.digest;
+    const haveAgreed = replicas.every((replica) => reports.get(replica)?.digest === mine);
+    this.#provenance?.compared(opn, haveAgreed, agreementsNeeded);
   }
 }

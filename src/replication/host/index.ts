@@ -12,6 +12,7 @@ export { keyOf } from './keys.js';
 export { Members } from './members.js';
 export { ownBytes } from './own-bytes.js';
 export { PositionQueue } from './position-queue.js';
+export { Repetition, repetitionVersion } from './repetition.js';
 export { ServiceHost, type ServiceRoles, type WaitingRead } from './service-host.js';
 export { type ServiceScope, StepScope } from './step-scope.js';
 export { type Leadership, Ticker } from './ticker.js';

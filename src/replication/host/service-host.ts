@@ -178,9 +178,9 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   tellDigest(): boolean {
     const { untold } = this.executor.comparison;
     if (untold.length === 0) return false;
-    const { opn, digest } = untold.shift() as StateDigest;
-    this.scope.record({ action: 'tellDigest', witness: { opn, digest } });
-    for (const other of this.cluster.others) this.scope.send(other, { tag: 'stateDigest', opn, digest });
+    const witness = untold.shift() as StateDigest;
+    this.scope.record({ action: 'tellDigest', witness });
+    for (const other of this.cluster.others) this.scope.send(other, { tag: 'stateDigest', ...witness });
     return true;
   }
 

@@ -15,6 +15,7 @@ import {
   piecesPerRequest,
   retryRounds,
   type Stream,
+  sharedSnapshotVersion,
   shortPieceShare,
   streamingVersion,
   windowPieces,
@@ -236,8 +237,15 @@ export class Transfer {
     // A duplicate request must not restart a transfer that is in flight and still useful. After a whole window, the
     // request comes from a receiver that has restarted.
     if (outbound === undefined || outbound.opn <= opn || isInstalled || receivedBytes > this.#windowBytes) {
-      const { head, tail } = sessions.encodeParts(time, members.current);
-      outbound = { opn: opsComplete, app, sessions: head, ...(tail && { tail }), fresh: true };
+      const room = this.#makeRoom(sender, opn);
+      if (room === 'wait') {
+        this.#drop(sender);
+        return;
+      }
+      if (room === 'new') {
+        const { head, tail } = sessions.encodeParts(time, members.current);
+        outbound = { opn: opsComplete, app, sessions: head, ...(tail && { tail }), fresh: true };
+      } else outbound = { ...room };
       if (members.version >= streamingVersion) outbound.stream = unsent;
       this.outbound.set(sender, outbound);
       this.#scope.touch('transfer.outboundApps', sender);
@@ -246,6 +254,28 @@ export class Transfer {
     if (outbound.stream === undefined)
       this.#send(sender, this.#pieceOf(outbound, firstCursor) as Message<'statePiece'>);
     else this.#sendPieces(sender, outbound, { ...unsent, idleEpochs: outbound.stream.idleEpochs }, 1);
+  }
+
+  /** Keeps the snapshots within one quota. `receiver` gets a new one, shares another receiver's, or has to wait. */
+  #makeRoom(receiver: EndPoint, opn: number): Outbound | 'new' | 'wait' {
+    const { app, members, logStart } = this.#executor;
+    const { quota } = this.#application;
+    if (quota?.isShared !== true || members.version < sharedSnapshotVersion) return 'new';
+    const holders: EndPoint[] = [];
+    let newest: Outbound | undefined;
+    let hasBegun = false;
+    for (const [holder, other] of this.outbound) {
+      if (holder === receiver || other.stream === undefined || other.stream.isInstalled) continue;
+      holders.push(holder);
+      hasBegun ||= other.stream.receivedBytes > 0;
+      if (newest === undefined || other.opn > newest.opn) newest = other;
+    }
+    const { usedBytes = 0, limitBytes = Infinity } = quota.of(app) ?? {};
+    if (newest === undefined || usedBytes * (holders.length + 1) <= limitBytes) return 'new';
+    if (newest.opn >= Math.max(logStart, opn + 1)) return newest;
+    if (hasBegun) return 'wait';
+    for (const holder of holders) this.#drop(holder);
+    return 'new';
   }
 
   get #windowBytes(): number {

@@ -13,6 +13,7 @@ import {
   piecesPerRequest,
   retryRounds,
   type Stream,
+  sharedSnapshotVersion,
   shortPieceShare,
   streamingVersion,
   supplyScaleMax,
@@ -173,6 +174,18 @@ const processCatchUpRequest = <S extends ServiceReplica>(
 };
 
 /**
+ * The other receivers' snapshots, if the quota has no room for one more. Under overwrites, each snapshot grows into a
+ * whole copy of the store.
+ */
+const crowdingSnapshots = (s: ServiceReplica, source: EndPoint): readonly (readonly [EndPoint, Outbound])[] => {
+  const { quota } = s.constants.configuration.app;
+  const { app, membership } = s.executor.machine;
+  const memory = quota?.isShared && versionOf(membership) >= sharedSnapshotVersion ? quota.of(app) : undefined;
+  const others = [...s.transfer.outbound].filter(([to, o]) => to !== source && o.stream?.isInstalled === false);
+  return memory !== undefined && (others.length + 1) * memory.usedBytes > memory.limitBytes ? others : [];
+};
+
+/**
  * Starts a state transfer to `source`, which has executed `opn` operations, by sending the first piece. The receiver
  * requests the other pieces. If a snapshot beyond `opn` is already being sent to it, that snapshot is reused.
  */
@@ -185,6 +198,20 @@ export const stateOffered = <S extends ServiceReplica>(s: S, source: EndPoint, o
   const isLate =
     known?.stream !== undefined && (known.stream.isInstalled || known.stream.receivedBytes > windowBytes(s));
   if (known !== undefined && known.opn > opn && !isLate) return firstPieceSent(s, source, { ...known, fresh: true });
+  const others = crowdingSnapshots(s, source);
+  const [newest] = [...others].sort(([, a], [, b]) => b.opn - a.opn);
+  if (newest !== undefined) {
+    const [holder, o] = newest;
+    if (o.opn > opn && o.opn >= s.executor.logStart) {
+      const sharing = withTransfer(s, { outboundApps: outboundApps.set(source, outboundApps.get(holder)) });
+      return firstPieceSent(sharing, source, { ...o, fresh: true, stream: unsent });
+    }
+    // A receiver that waits gives up its own snapshot. Otherwise two receivers could wait for each other.
+    if (others.some(([, { stream }]) => stream?.receivedBytes))
+      return nothing(withTransfer(s, withoutOutbound(s.transfer, source)));
+    const withdrawn = others.reduce((t, [to]) => withoutOutbound(t, to), s.transfer);
+    return stateOffered(withTransfer(s, withdrawn), source, opn);
+  }
   const { head, tail } = encodeSessionParts(machine, sessionWindow);
   return firstPieceSent(withTransfer(s, { outboundApps: outboundApps.set(source, machine.app) }), source, {
     opn: opsComplete,

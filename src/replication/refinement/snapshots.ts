@@ -1,9 +1,16 @@
 /** Restores a new cluster, of any engine, from snapshots of an old one (docs/guides/backup-and-restore.md). */
+import { packedChargesVersion } from '../../key-value/quota.js';
 import type { WrittenCluster } from '../../refinement/definition.js';
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
 import { natMax } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
-import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../storage/snapshot-parts.js';
+import type {
+  Beginning,
+  ClockAtSave,
+  NodeThen,
+  ReplicaSnapshots,
+  SnapshotParts,
+} from '../../storage/snapshot-parts.js';
 import type { LogClock } from '../protocol/log-clock.js';
 import type { Machine } from '../protocol/machine.js';
 import { quorumSize, type ServiceReplica } from '../protocol/state.js';
@@ -23,6 +30,13 @@ export interface EngineSnapshots<S> {
   readonly needed?: (members: number) => number;
   readonly clockOf: (state: S) => LogClock;
   readonly withClock: (state: S, clock: LogClock) => S;
+  /**
+   * `initial`, with the parts of the engine's state that `recovered` reads of `members`. Without it, a backup copies
+   * the data of every replica.
+   */
+  readonly withLog?: (initial: S, state: S) => S;
+  /** Moves the engine's part of a first state past log position 0, which no replica may then propose or supply. */
+  readonly afterFirstEntry?: (state: S) => S;
 }
 
 /** The state that a restored cluster inherits. It excludes the old sessions, members and log. */
@@ -106,8 +120,33 @@ const carriedFrom = <S extends ServiceReplica>(
 /** An application reports its size only once it has a quota, so this sets one on a copy of the state. */
 const usedBytes = ({ constants, executor: { machine } }: ServiceReplica): number | undefined => {
   const { app } = constants.configuration;
-  return app.quota?.of(app.quota.set(app.upgraded?.(machine.app, managedVersion) ?? machine.app, natMax))?.usedBytes;
+  const version = app.quota?.isShared ? packedChargesVersion : managedVersion;
+  return app.quota?.of(app.quota.set(app.upgraded?.(machine.app, version) ?? machine.app, natMax))?.usedBytes;
 };
+
+const replicasOf = <S extends ServiceReplica>(
+  { clockOf, withClock, afterFirstEntry }: EngineSnapshots<S>,
+  withLog: (initial: S, state: S) => S,
+): ReplicaSnapshots<S> => ({
+  executedPath: ['executor', 'opsComplete'],
+  dataPaths: [
+    ['executor', 'machine', 'app'],
+    ['executor', 'machine', 'sessions'],
+    ['executor', 'log'],
+  ],
+  withoutData: (initial, state) => {
+    const { app, sessions } = initial.executor.machine;
+    const { opsComplete, machine } = state.executor;
+    return {
+      ...withClock(withLog(initial, state), clockOf(state)),
+      life: state.life,
+      executor: { ...initial.executor, opsComplete, logStart: opsComplete, machine: { ...machine, app, sessions } },
+    };
+  },
+  ...(afterFirstEntry && {
+    afterFirstEntry: (s: S): S => ({ ...afterFirstEntry(s), executor: { ...s.executor, opsComplete: 1, logStart: 1 } }),
+  }),
+});
 
 /** The `snapshots` part of an engine. Its snapshots restore into every other engine too. */
 export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapshots<S>): SnapshotParts<S> => {
@@ -119,6 +158,7 @@ export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapsho
   return {
     holds: ({ executor: { opsComplete } }) => `${opsComplete} ${opsComplete === 1 ? 'batch' : 'batches'} executed`,
     usedBytes,
+    ...(engine.withLog && { replicas: replicasOf(engine, engine.withLog) }),
     rebased: (s, clock) => engine.withClock(s, savedAt(s.executor.machine, engine.clockOf(s), clock)),
     restored: (initial, then, was, lost) => {
       const carried = carriedFrom(engine, initial, then, was, lost);

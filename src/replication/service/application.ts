@@ -14,12 +14,13 @@ import { type AnyService, isService } from '../../system/service/api.js';
 import { type Definition, definitionOf, isTimed } from '../../system/service/definition.js';
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf } from '../../system/service/machine.js';
-import type { AnyApplication, Expiry, QuotaAccess } from '../shared/application.js';
+import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../shared/application.js';
 import { heldToContract } from '../shared/contract.js';
-import { joined, managedVersion, parted, wireMax } from '../shared/requests.js';
+import { joined, parted, wireMax } from '../shared/requests.js';
 import { executeCommand } from './commands.js';
+import { editMistake } from './edits.js';
 import { applyOperation, fireTimers } from './execution.js';
-import { isManaged, type ManagedState, managed } from './state.js';
+import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
 
@@ -66,6 +67,20 @@ const comparedReply = (reply: Uint8Array, protocolVersion: number): Uint8Array =
   return parts.some(isFailure) ? joined(parts.map((part) => (isFailure(part) ? failureStart : part))) : reply;
 };
 
+const storedCopiesOf = (code: ServiceCode): StoredCopies => ({
+  executesIn: (app) => {
+    if (code.stored.size === 0) return false;
+    let isCopy = false;
+    // A joining node can execute batches without requests in a state whose build it lacks.
+    missingCode(() => {
+      isCopy = !code.isConfigured(code.buildFor(code.activeIn(app)));
+    });
+    return isCopy;
+  },
+  recall: () => code.deployment.copied?.recall(),
+  remember: (copied) => code.deployment.copied?.remember(copied),
+});
+
 /** A backup holds no code, so a restored state names no build, and the new cluster starts with its configured one. */
 const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> => {
   const service = (): Definition => code.definitionFor(code.activeIn(app), code.configured);
@@ -77,6 +92,12 @@ const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> =>
   return mistake === undefined ? E.right(rest) : E.left(mistake);
 };
 
+interface CodeAccess {
+  serviceCode(): ServiceCode;
+  /** Why a node must not start with the configured code, if it must not. */
+  editObjection(app: unknown): string | undefined;
+}
+
 /**
  * Wraps a service as an application. It always starts from the initial state of the service's oldest version, because
  * nodes with old and new code execute the same log and must reach the same state.
@@ -84,8 +105,8 @@ const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> =>
 export const serviceApplication = (
   api: AnyService,
   configured: ConfiguredBuild = { id: unstoredBuild, latest: definitionOf(api), isSloppy: false },
-): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> & { serviceCode(): ServiceCode } => {
-  const code = new ServiceCode(configured, (app) => (isManaged(app) ? app : undefined));
+): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> & CodeAccess => {
+  const code = new ServiceCode(configured, (app) => (isManaged(app) ? codeIn(app) : undefined));
   const activeVersion = (app: unknown): number => code.activeIn(app).version;
   const checked = heldToContract<unknown>({
     name: api.name,
@@ -95,9 +116,10 @@ export const serviceApplication = (
     join: (app, bytes) => {
       const received = joinPiece(app, bytes);
       if (E.isLeft(received) || !isManaged(received.right)) return received;
-      if (code.deployment.isOutdated(received.right)) return E.left('the state needs a build that is no longer active');
+      const active = codeIn(received.right);
+      if (code.deployment.isOutdated(active)) return E.left('the state needs a build that is no longer active');
       // This throws if the node lacks the received state's code. The node then stops before it installs that state.
-      definitionAt(code.buildFor(received.right).latest, received.right.version);
+      definitionAt(code.buildFor(active).latest, active.version);
       return received;
     },
   });
@@ -113,13 +135,15 @@ export const serviceApplication = (
     apply: (app, operation, nowMs) => code.repairing(app, () => checked.apply(app, operation, nowMs)),
     api,
     serviceCode: () => code,
+    editObjection: (app) => editMistake(code, managed(app, code.firstVersion)),
     activeVersion,
     takesTime: isTimed(configured.latest),
     expiry: timersOf(code),
     quota,
     comparedReply,
+    storedCopies: storedCopiesOf(code),
     restoredService: (app) => restored(code, app),
-    upgraded: (app, protocolVersion) => (protocolVersion >= managedVersion ? managed(app, code.firstVersion) : app),
+    upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),
     command: (app, command, nowMs) => executeCommand(code, managed(app, code.firstVersion), command, nowMs),
     healthFigures: (app) => ({
       service_version: [activeVersion(app), 'The active version of the service'],

@@ -7,6 +7,7 @@ import { type Definition, execute, overflowFailure } from '../../system/service/
 import { reportFailure } from '../../system/service/failures.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
+import { editionsAfter, newEditions } from './edits.js';
 import { activeDefinition, requestOf } from './execution.js';
 import type { ManagedState } from './state.js';
 import { switched } from './switch.js';
@@ -14,13 +15,15 @@ import { switched } from './switch.js';
 const attemptsIn = ({ failedSwitches, switches = 0 }: ManagedState): number => failedSwitches + switches;
 
 /**
- * The command that switches to `version`, and to `build` if that is given. It carries the number of attempts so far, so
- * that a duplicate of the command neither repeats a failed migration nor undoes a later switch.
+ * The command that switches to the configured version, and to its build if the node keeps builds. It carries the number
+ * of attempts so far, so that a duplicate neither repeats a failed migration nor undoes a later switch.
  */
-export const switchCommand = (version: number, build: number | undefined, app: ManagedState): ServiceCommand => ({
-  command: 'switch',
-  values: [version, attemptsIn(app), ...(build === undefined ? [] : [build])],
-});
+export const switchCommand = (code: ServiceCode, app: ManagedState): ServiceCommand => {
+  const { own } = code.deployment;
+  const values = [code.configured.latest.version, attemptsIn(app)];
+  if (own !== undefined) values.push(own, ...newEditions(code, app));
+  return { command: 'switch', values };
+};
 
 /** Executes a command from the log. Throws a `StopNode` at a switch to code that this node lacks. */
 export const executeCommand = (
@@ -33,11 +36,12 @@ export const executeCommand = (
     const others = app.overflows.filter((digest) => !values.includes(digest));
     return { ...app, overflows: command === 'allow' ? others : [...others, ...values].slice(-commandValuesMax) };
   }
-  const [version = 0, attempts, build] = values;
+  const [version = 0, attempts, build, ...editions] = values;
   const isNew = version > app.version || (version === app.version && build !== undefined);
   if (!isNew || attempts !== attemptsIn(app)) return app;
   const next = switched(code, app, { version, build }, nowMs);
-  return E.isRight(next) ? next.right : { ...app, failedSwitches: app.failedSwitches + 1 };
+  if (E.isLeft(next)) return { ...app, failedSwitches: app.failedSwitches + 1 };
+  return editions.length === 0 ? next.right : { ...next.right, editions: editionsAfter(app, version, editions) };
 };
 
 interface Overflow {

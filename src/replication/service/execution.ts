@@ -6,14 +6,21 @@ import { growthOf } from '../../protocol/values/footprint.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
 import type { Request } from '../../system/service/api.js';
-import { type Definition, type Executed, execute, overflowFailure } from '../../system/service/definition.js';
+import {
+  type Circumstances,
+  type Definition,
+  type Executed,
+  execute,
+  overflowFailure,
+} from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import { failure, isFailure, jsonOf, refusal } from '../../system/service/language.js';
 import { loggedRequest, replyToWriter } from '../../system/service/logged-request.js';
 import { bytesOf, textOf } from '../../system/service/machine.js';
 import type { Applied } from '../shared/application.js';
 import { requestDigest } from '../shared/requests.js';
-import { isManaged, type ManagedState, managed, ownStateOf } from './state.js';
+import { isEdited } from './edits.js';
+import { codeIn, isManaged, type ManagedState, managed, ownStateOf } from './state.js';
 import { changedTimers, firstTimer } from './timers.js';
 
 /** Bounds the time for which one log entry delays the clients' requests. */
@@ -58,6 +65,13 @@ export const withEffects = (
   return usedBytes > Math.max(limitBytes, app.usedBytes) ? undefined : { ...app, state, timers, usedBytes };
 };
 
+/** The checks that fail a request or a timer. They follow from the state, so that a log keeps its results. */
+const checksIn = (code: ServiceCode, app: unknown): Pick<Circumstances, 'writeRule' | 'checksNumbers'> => {
+  if (!isManaged(app)) return { writeRule: 'none' };
+  const rule = app.isExact ? 'lost' : 'any';
+  return { writeRule: code.checksWrites(codeIn(app)) ? rule : 'none', checksNumbers: isEdited(app) };
+};
+
 /** The application's `apply`. */
 export const applyOperation = (
   code: ServiceCode,
@@ -75,7 +89,7 @@ export const applyOperation = (
       : execute(service, ownStateOf(app), request.right, {
           nowMs,
           isScreened: isManaged(app),
-          checksWrites: isManaged(app) && code.checksWrites(app),
+          ...checksIn(code, app),
         });
   reportFailure(service.name, tag, executed);
   const isBare = !isManaged(app) && executed.timerChanges === undefined;
@@ -96,7 +110,7 @@ interface Fired {
 const dueTimersFired = (code: ServiceCode, before: ManagedState, nowMs: number): Fired => {
   const failures: Fired['failures'][number][] = [];
   const service = activeDefinition(code, before);
-  const circumstances = { nowMs, checksWrites: code.checksWrites(before) };
+  const circumstances = { nowMs, ...checksIn(code, before) };
   let app = before;
   for (let fired = 0; fired < timersPerTickMax; fired++) {
     const timer = firstTimer(app.timers);

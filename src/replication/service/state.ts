@@ -1,7 +1,9 @@
 /** The replicated state of a service: its own state, and the bookkeeping around it. */
 
 import { bytesOfValue } from '../../protocol/values/footprint.js';
+import { recordingVersion } from '../../refinement/service-control.js';
 import type { ActiveCode } from '../../system/builds/deployment.js';
+import { managedVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';
 
 const marker = 'ironkeel.service';
@@ -11,8 +13,12 @@ const marker = 'ironkeel.service';
  * service's own state, which earlier releases can read. Those releases cannot run a service with timers, so scheduling
  * a timer converts the state to this form at any protocol version.
  */
-export interface ManagedState extends ActiveCode {
+export interface ManagedState extends Omit<ActiveCode, 'isExact'> {
   readonly [marker]: 1;
+  /** Absent before `recordingVersion`, so that those states keep the form that earlier releases have. */
+  readonly isExact?: true;
+  /** The editions of the code that have run this version since `recordingVersion`, with the active one last. */
+  readonly editions?: readonly number[];
   readonly state: unknown;
   readonly timers: Timers;
   /** The footprint of `state` and `timers`. */
@@ -41,6 +47,21 @@ export const managed = (app: unknown, version: number): ManagedState =>
         overflows: [],
         failedSwitches: 0,
       };
+
+/** `app` after the switch to `protocolVersion`. A bare state belongs to the oldest version, `version`. */
+export const upgraded = (app: unknown, version: number, protocolVersion: number): unknown => {
+  if (protocolVersion < managedVersion) return app;
+  return protocolVersion < recordingVersion ? managed(app, version) : { ...managed(app, version), isExact: true };
+};
+
+/** What `app` says about its code. */
+export const codeIn = ({ version, build, switches, earlier, isExact }: ManagedState): ActiveCode => ({
+  version,
+  build,
+  switches,
+  earlier,
+  isExact: isExact === true,
+});
 
 /** The state that the service's code sees. */
 export const ownStateOf = (app: unknown): unknown => (isManaged(app) ? app.state : app);

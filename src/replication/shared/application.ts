@@ -1,6 +1,7 @@
 /** The deterministic state machine that an engine replicates (IronFleet, SOSP 2015, section 5.1). */
 
 import type { Quota } from '../../key-value/quota.js';
+import type { CopiedRecord } from '../../spec/copied-batches.js';
 import type { E } from '../../spec/prelude.js';
 
 /**
@@ -107,6 +108,8 @@ export interface Expiry<A> {
 
 /** How the log sets the memory quota of a built-in application or a service. */
 export interface QuotaAccess<A> {
+  /** Whether host and judge share one copy of the state. Its default quota then has room for only one snapshot. */
+  readonly isShared?: boolean;
   /** Whether this state can have a quota; by default it can. */
   isSupported?(state: A): boolean;
   /** The state's quota, or `undefined` before the first `set`. */
@@ -118,6 +121,11 @@ export interface QuotaAccess<A> {
 export interface ServiceCommand {
   readonly command: 'switch' | 'fail' | 'allow';
   readonly values: readonly number[];
+}
+
+/** Tells a replica when a stored copy of a build executes its requests, and remembers that across restarts. */
+export interface StoredCopies extends CopiedRecord {
+  executesIn(state: unknown): boolean;
 }
 
 /** An application whose state the replica does not look into. */
@@ -149,6 +157,8 @@ export interface AnyApplication extends Application<unknown> {
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   /** Services only: the form in which replicas compare the joined replies to a request. */
   comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  /** Services only: replicas trust a stored copy of a build less than the build itself. */
+  readonly storedCopies?: StoredCopies;
   /** Services only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
   restoredService?(state: unknown): E.Either<string, unknown>;
   /** Built-in applications and services only: further metrics, each with its description. */

@@ -89,7 +89,16 @@ export type ServiceMessage =
       /** Only in a streamed transfer: the bytes of the pieces before this one. */
       readonly offset?: number;
     }
-  | { readonly tag: 'stateDigest'; readonly opn: number; readonly digest: number }
+  | {
+      readonly tag: 'stateDigest';
+      readonly opn: number;
+      readonly digest: number;
+      /**
+       * Set if a stored copy of a build computed a part of the state. Releases before 0.6.0 drop such a message. That
+       * is intended, because they would let two copies outvote them.
+       */
+      readonly copied?: { readonly since: number; readonly until: number | null };
+    }
   | {
       readonly tag: 'join';
       readonly configuration: number;
@@ -225,7 +234,12 @@ const otherMessages = <S>(S: IronSchemable<S>) => {
       'offset',
       S.nat,
     ),
-    stateDigest: S.struct({ tag: S.literal('stateDigest'), opn: S.nat, digest: S.nat }),
+    stateDigest: withOptional(
+      S,
+      { tag: S.literal('stateDigest'), opn: S.nat, digest: S.nat },
+      'copied',
+      S.struct<{ readonly since: number; readonly until: number | null }>({ since: S.nat, until: S.nullable(S.nat) }),
+    ),
     join: withOptional(S, { tag: S.literal('join'), configuration: S.nat, life: S.nat }, 'isBehind', S.boolean),
     change: S.struct({
       tag: S.literal('change'),

@@ -4,6 +4,9 @@ import type { Cursor } from './messages.js';
 /** The first protocol version in which a transfer keeps several pieces in flight, and retains the log after it. */
 export const streamingVersion = 5;
 
+/** The first protocol version in which the receivers of a large built-in store share one snapshot. */
+export const sharedSnapshotVersion = 6;
+
 /** A sender stays at most this many times `pieceBytesMax` ahead. One step may have to build that much. */
 export const windowPieces = 8;
 

@@ -17,7 +17,9 @@ export const keepForAudit = (
   const directory = buildsBeside(journal, node);
   const made = E.tryCatch(() => mkdirSync(directory, { recursive: true, mode: 0o700 }), refusalWords);
   if (E.isLeft(made)) return E.left(`${directory} cannot be created: ${made.left}`);
-  const [written, earlier] = [writeBuild(directory, build), readCodeFile(directory)];
+  // Journals are passed around, and a recording can hold secrets. An audit reads its own environment instead.
+  const written = writeBuild(directory, { ...build, recording: undefined });
+  const earlier = readCodeFile(directory);
   if (E.isLeft(written)) return written;
   if (E.isLeft(earlier)) return earlier;
   const standIns = { ...record.deployment?.standIns, ...earlier.right?.deployment?.standIns };

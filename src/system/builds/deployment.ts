@@ -1,6 +1,10 @@
 /** Which build a node executes, and which builds it must keep (docs/adr/0060-stored-builds.md). It does no I/O. */
+import type { CopiedRecord } from '../../spec/copied-batches.js';
 
-/** The ID for code that cannot be stored. Under it, each node runs the code that it is configured with. */
+/**
+ * The ID for the code of nodes without a data directory, and for what release 0.5.0 could not store. Under it, each
+ * node runs the code that it is configured with.
+ */
 export const unstoredBuild = 0;
 
 /** A build's ID as operators see it. */
@@ -17,6 +21,8 @@ export interface ActiveCode {
   readonly switches?: number | undefined;
   /** The signatures of the versions before `version`, whose code may be gone. */
   readonly earlier?: string | undefined;
+  /** Whether the rules of `recordingVersion` apply. Entries from before that version keep their results. */
+  readonly isExact: boolean;
 }
 
 /** What a data directory remembers of its deployments. */
@@ -35,6 +41,12 @@ const recentMax = 4;
 export class Deployment {
   /** The build to which this node wants to switch. It is `undefined` in tools, and below protocol version 5. */
   own: number | undefined;
+  /** The build that stands in for code without a name, if that is not `own`. */
+  unnamed: number | undefined;
+  /** The stored builds that are not loaded, because this node has never executed them. */
+  readonly unloaded = new Set<number>();
+  /** Called before a build executes for the first time after a start or a switch. */
+  onExecuting: ((id: number) => void) | undefined;
   /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */
   isLenient = true;
   /** Whether a switch leaves out the members that do not answer. */
@@ -43,6 +55,8 @@ export class Deployment {
   firstVersion: number | undefined;
   /** The number of switches that a peer reported when this process started. */
   peerSwitches = 0;
+  /** Absent unless the process runs a node on a data directory. */
+  copied: CopiedRecord | undefined;
   record: DeploymentRecord = { recent: [], standIns: {} };
   /** The builds that recovery has needed, by `switches`. The next recovery may replay the same WAL. */
   readonly #used = new Map<number, number>();
@@ -50,8 +64,14 @@ export class Deployment {
   /** The build that executes requests in a state. */
   executing({ build = unstoredBuild, switches = 0 }: ActiveCode): number {
     const id = this.record.standIns[switches] ?? build;
+    if (this.#used.get(switches) !== id) this.onExecuting?.(id);
     this.#used.set(switches, id);
     return id;
+  }
+
+  /** Whether this process has needed a build. */
+  hasExecuted(id: number): boolean {
+    return [...this.#used.values()].includes(id);
   }
 
   /** Whether the WAL may hold entries of another build than the active one. */
@@ -83,8 +103,9 @@ export class Deployment {
     const standIns = Object.fromEntries(
       Object.entries(this.record.standIns).filter(([at]) => Number(at) >= switches || this.#used.has(Number(at))),
     );
-    if (build === own || build === unstoredBuild) delete standIns[switches];
-    else if (isForced || (build === undefined && executing === unstoredBuild)) standIns[switches] = own;
+    if (build === own) delete standIns[switches];
+    else if (isForced) standIns[switches] = own;
+    else if (executing === unstoredBuild) standIns[switches] = this.unnamed ?? own;
     const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
     const known = Math.max(switches, this.peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.

@@ -2,7 +2,7 @@
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
-import type { BuildSource, buildLoader } from './load-builds.js';
+import type { BuildSource, BuildStore } from './build-store.js';
 
 /** `definition`, whose constants can execute the builds of `source` if their application is a service. */
 export const withBuilds = <T extends HostTypes>(
@@ -11,7 +11,7 @@ export const withBuilds = <T extends HostTypes>(
 ): SystemDefinition<T> => {
   const machineOf = definition.userCode?.machineOf;
   if (machineOf === undefined) return definition;
-  let attach: ReturnType<typeof buildLoader> | undefined;
+  let store: BuildStore | undefined;
   return {
     ...definition,
     constantsFor: async (cluster, side) => {
@@ -19,8 +19,9 @@ export const withBuilds = <T extends HostTypes>(
       const machine = E.isRight(constants) ? machineOf(constants.right) : undefined;
       const code = machine && (await import('./service-code.js')).serviceCodeOf(machine);
       if (code === undefined) return constants;
-      attach ??= (await import('./load-builds.js')).buildLoader(source);
-      await attach(code, side);
+      const { BuildStore } = await import('./build-store.js');
+      store ??= new BuildStore(source);
+      await store.attach(code, side);
       return constants;
     },
   };

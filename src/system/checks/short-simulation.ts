@@ -42,6 +42,8 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly clocks?: ClockBound;
   /** What must happen after the faults heal, in addition to one more reply for every client. */
   readonly progress?: (constants: T['constants'], healed: Healed<T['state']>) => Progress;
+  /** Whether `progress` is reached without new requests, as `eventually` is. The episode search then checks it too. */
+  readonly progressNeedsNoClients?: boolean;
   /** Steps of interest, such as winning an election, by name. A campaign must reach each, and a trigger can name it. */
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   /** Faults that strike a node just after an action, one of `events`, or `sync`. */

@@ -22,15 +22,26 @@ export class LoadedCode<C> {
   requests: Layout;
   readonly #messages: Layout;
   readonly #subjects: readonly Subject[];
-  readonly #copies: readonly Subject[];
+  readonly #sampled: SampledCode;
+  readonly #fresh: Fingerprint[] = [];
   readonly #differences = new WeakMap<Fingerprint, string | undefined>();
 
-  constructor(code: UserCode<C, never, never>, constants: C, [subjects, copies]: SampledCode) {
+  constructor(code: UserCode<C, never, never>, constants: C, sampled: SampledCode) {
     const service = serviceIn(code, constants);
     this.requests = service === undefined ? {} : requestLayout(service, code.requestSchema);
     this.#messages = code.peerSchema === undefined ? {} : messageLayout(code.peerSchema);
-    this.#subjects = subjects;
-    this.#copies = copies;
+    this.#subjects = sampled.subjects;
+    this.#sampled = sampled;
+  }
+
+  /** New samples of each version, oldest first. */
+  get fresh(): readonly Fingerprint[] {
+    return this.#subjects.map((_, i) => this.#fingerprint(i, undefined));
+  }
+
+  /** Whether a difference from `record` may be one between two kinds of copies. Call it after `changeFrom`. */
+  maySampleDifferently({ sampler }: CodeRecord): boolean {
+    return sampler !== this.#sampled.sampler && this.#sampled.dependsOnSampler();
   }
 
   /** Whether it has a later version that `record` lacks, or that was edited since. */
@@ -63,14 +74,23 @@ export class LoadedCode<C> {
   record(earlier: readonly CodeRecord[]): CodeRecord {
     const fingerprints = this.#subjects.map((subject, i) => [
       subject.version,
-      fingerprintOf(subject, this.#copies[i] as Subject, this.#matching(subject, earlier)),
+      this.#fingerprint(i, this.#matching(subject, earlier)),
     ]);
     return {
+      sampler: this.#sampled.sampler,
       runtime: process.versions.node,
       requests: { ...earlier[0]?.requests, ...this.requests },
       messages: this.#messages,
       fingerprints: Object.fromEntries(fingerprints),
     };
+  }
+
+  #fingerprint(index: number, known: Fingerprint | undefined): Fingerprint {
+    const take = (): Fingerprint =>
+      fingerprintOf(this.#subjects[index] as Subject, this.#sampled.copies[index] as Subject, known);
+    if (known !== undefined) return take();
+    this.#fresh[index] ??= take();
+    return this.#fresh[index];
   }
 
   #matching(subject: Subject, records: readonly CodeRecord[]): Fingerprint | undefined {

@@ -10,6 +10,7 @@ import { Probe, underProbe } from '../../protocol/purity/ambient.js';
 import { E } from '../../spec/prelude.js';
 import { changeDigest } from '../../storage/change-digest.js';
 import { printable } from '../../text/printable.js';
+import type { Around } from '../modules/late-require.js';
 import { takeOutsideUse } from './sealed-copy.js';
 import { migration, type Run, type Subject } from './subjects.js';
 
@@ -41,11 +42,20 @@ const outside = 'it used something outside its module';
 const cpuMs = (): number => process.cpuUsage().user / 1000;
 const heapBytes = (): number => getHeapStatistics().used_heap_size;
 
-/** Runs user code with fixed clocks, and returns what stopped it, if anything. */
-export const contained = (msMax: number, level: number, work: () => void): string | undefined => {
+/**
+ * Runs user code with fixed clocks, and returns what stopped it, if anything. `around` stays outside the watchdog,
+ * which could otherwise stop it halfway through its changes to the global object.
+ */
+export const contained = (
+  msMax: number,
+  level: number,
+  work: () => void,
+  around: Around = (call) => call(),
+): string | undefined => {
   takeOutsideUse();
   try {
-    return underProbe(new Probe(level), endsWithin, [msMax, work]) ? undefined : 'it does not end';
+    const hasEnded = underProbe(new Probe(level), around<boolean>, [() => endsWithin(msMax, work)]);
+    return hasEnded ? undefined : 'it does not end';
   } catch (error) {
     return error instanceof Error ? error.message : 'it threw';
   }
@@ -61,22 +71,32 @@ const send = (run: Run, line: string): ReturnType<Run['send']> => {
 
 const initialOf = (subject: Subject, level = 0): number | null => {
   let digest: number | null = null;
-  contained(stepMsMaxDefault, level, () => {
-    digest = changeDigest(undefined, subject.start(false).initial);
-  });
+  contained(
+    stepMsMaxDefault,
+    level,
+    () => {
+      digest = changeDigest(undefined, subject.start(false).initial);
+    },
+    subject.around,
+  );
   return digest;
 };
 
 /** How many samples of a sequence the code reproduces, and what stopped it then. */
 const reproduced = (subject: Subject, sequence: Sequence, isStrict: boolean): readonly [number, string | undefined] => {
   let count = 0;
-  const failure = contained(stepMsMaxDefault, Number(isStrict), () => {
-    const run = subject.start(isStrict);
-    for (const [line, digest] of sequence) {
-      if (send(run, line).digest !== digest) return;
-      count++;
-    }
-  });
+  const failure = contained(
+    stepMsMaxDefault,
+    Number(isStrict),
+    () => {
+      const run = subject.start(isStrict);
+      for (const [line, digest] of sequence) {
+        if (send(run, line).digest !== digest) return;
+        count++;
+      }
+    },
+    subject.around,
+  );
   return [count, failure];
 };
 
@@ -85,21 +105,26 @@ const newSequence = (subject: Subject, random: Random, names: readonly string[])
   const sequence: [string, number][] = [];
   let fill = (): void => undefined;
   // Copying a large initial state does not count against the requests' time.
-  contained(stepMsMaxDefault, 0, () => {
-    const [run, lineFor] = [subject.start(false), subject.generator(random)];
-    const heapLimit = heapBytes() + heapBytesMax;
-    fill = () => {
-      let last: unknown;
-      for (const name of names) {
-        const line = lineFor(name, last);
-        const { reply, digest } = send(run, line);
-        if (heapBytes() > heapLimit) return;
-        sequence.push([line, digest]);
-        last = reply;
-      }
-    };
-  });
-  contained(sequenceMsMax, 0, fill);
+  contained(
+    stepMsMaxDefault,
+    0,
+    () => {
+      const [run, lineFor] = [subject.start(false), subject.generator(random)];
+      const heapLimit = heapBytes() + heapBytesMax;
+      fill = () => {
+        let last: unknown;
+        for (const name of names) {
+          const line = lineFor(name, last);
+          const { reply, digest } = send(run, line);
+          if (heapBytes() > heapLimit) return;
+          sequence.push([line, digest]);
+          last = reply;
+        }
+      };
+    },
+    subject.around,
+  );
+  contained(sequenceMsMax, 0, fill, subject.around);
   return sequence;
 };
 

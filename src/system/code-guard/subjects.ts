@@ -5,6 +5,7 @@ import type { CodeInstance, UserCode, UserMachine } from '../../refinement/user-
 import { copied } from '../../refinement/values/index.js';
 import { changeDigest } from '../../storage/change-digest.js';
 import { askedOf, wordsOf } from '../clients/ask-words.js';
+import type { Around } from '../modules/late-require.js';
 import { isRefusal, isService } from '../service/api.js';
 import { ArgumentSource } from '../service/arguments.js';
 import { tagOf } from '../service/clients.js';
@@ -33,6 +34,8 @@ export interface Subject {
   readonly names: readonly string[];
   /** Whether it has no other requests than `names`. */
   readonly isDeclared: boolean;
+  /** Set if its code needs other global variables than the process's. */
+  readonly around?: Around;
   nameOf(line: string): string;
   /** Returns the generator of one sequence. It gets the previous reply, to reuse the IDs in it. */
   generator(random: Random): (name: string, lastReply: unknown) => string;

@@ -91,6 +91,8 @@ export interface NodeView {
     readonly waitingFor: readonly string[];
     /** Whether this node cannot switch, for example because `migrate` fails. */
     readonly isBlocked: boolean;
+    /** The reason, if it is a change of the state's shape or an invariant. */
+    readonly misfit?: string | undefined;
   };
   readonly memoryBytes?: number;
   /** 1 is one busy core. */
@@ -98,6 +100,13 @@ export interface NodeView {
   readonly uptimeMs?: number;
   /** Present if the protocol has taken over from faulty host code. */
   readonly understudy?: { readonly sinceMs: number; readonly code: string; readonly rule: string };
+  /** Present if the system has a monitor. `since` is the first step that it checked, and `adopted` says why. */
+  readonly monitor?: {
+    readonly mode: string;
+    readonly since?: { readonly start: number; readonly step: number } | undefined;
+    readonly adopted?: string | undefined;
+    readonly refusals: number;
+  };
   /** The IDs of the members that this node cannot reach. */
   readonly unreachable?: readonly string[];
   /** The system's own metrics, by name. */
@@ -118,6 +127,8 @@ export interface GroupView {
   readonly requestsPerSecond?: number;
   /** How much its leader holds. */
   readonly size?: Amount;
+  /** Its memory quota, as its leader reports it. */
+  readonly quota?: NodeView['quota'];
 }
 
 /** A step that the judge refused. */

@@ -1,5 +1,6 @@
 /** Turns a node's events into sentences for monitoring tools, with or without what may contain users' data. */
 import { resolve } from 'node:path';
+import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { RefusalView } from './cluster-view.js';
 import type { EventFields, NodeEvent } from './events.js';
 import { evidenceWords } from './evidence-words.js';
@@ -21,7 +22,7 @@ const sentence = (text: string): string =>
 const refusalWords = (fields: EventFields['violation'], withUserData: boolean): EventWords => {
   const { step, code, evidence, trace } = fields;
   const rule = clipped(fields.rule);
-  const text = `The judge refused step ${step}: the rule "${rule}" is broken (${code}).`;
+  const text = `The ${code === monitorRefused ? 'monitor' : 'judge'} refused step ${step}: the rule "${rule}" is broken (${code}).`;
   if (!withUserData) return { text, refusal: { step, code, rule } };
   const difference = clipped(evidenceWords(evidence));
   const isSaved = trace !== undefined && !trace.startsWith('none: ');
@@ -47,7 +48,10 @@ const summaries = {
   stateNotWritten: 'A checkpoint failed',
 } as const;
 
-const textOf = (published: Exclude<NodeEvent, { event: 'violation' }>, withUserData: boolean): string => {
+const textOf = (
+  published: Exclude<NodeEvent, { event: 'violation' | 'monitorWarning' }>,
+  withUserData: boolean,
+): string => {
   const { event, fields } = published;
   switch (event) {
     case 'catchUpBegun':
@@ -92,6 +96,6 @@ const textOf = (published: Exclude<NodeEvent, { event: 'violation' }>, withUserD
 
 /** `event` in words. */
 export const eventWords = (event: NodeEvent, withUserData: boolean): EventWords =>
-  event.event === 'violation'
+  event.event === 'violation' || event.event === 'monitorWarning'
     ? refusalWords(event.fields, withUserData)
     : { text: sentence(textOf(event, withUserData)) };

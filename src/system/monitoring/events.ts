@@ -1,6 +1,7 @@
 /** The events of a node (docs/metrics.md) as one typed stream. The log, the metrics and the reports all read it. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { NodeStats } from '../serve/serve.js';
+import type { ReportedState } from './report.js';
 
 /** From the least to the most severe. */
 export const logLevels = ['info', 'warn', 'error'] as const;
@@ -34,6 +35,9 @@ export interface EventFields {
   logDropped: Described & { stream: string; lines: number };
   metrics: { port: number };
   migrated: { from: number; to: number };
+  monitorAdopted: Described & Omit<NonNullable<ReportedState['monitor']>, 'refusals'>;
+  monitorOverridden: Described;
+  monitorWarning: EventFields['violation'];
   otherBuild: Described & { source: EndPoint; version: number };
   /** Also has one field for each parameter. */
   parameters: Described;
@@ -57,6 +61,7 @@ export interface EventFields {
     life: number;
     run: string;
     check: string;
+    monitor?: ReportedState['monitor'];
     pid: number;
   };
   reloaded: Described;

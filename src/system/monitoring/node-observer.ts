@@ -7,6 +7,7 @@ import { Durations } from '../../host/durations.js';
 import { newNodeTimes } from '../../node/node-times.js';
 import { residentBytes } from '../../platform/memory.js';
 import type { NodeHealth } from '../../refinement/health.js';
+import { misfitWords } from '../../refinement/service-control.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClusterConfig } from '../cluster-file/cluster-file.js';
 import type { ServedNode } from '../serve/serve.js';
@@ -174,7 +175,7 @@ export class NodeObserver {
   }
 
   #readState(): ReportedState {
-    const { health, peers = [], versions, understudy, quota, service } = this.#node?.observed() ?? {};
+    const { health, peers = [], versions, understudy, quota, service, monitor } = this.#node?.observed() ?? {};
     const stats = this.#node?.stats();
     const { user, system } = process.cpuUsage();
     const { command, step, judge, sync } = this.times;
@@ -208,8 +209,10 @@ export class NodeObserver {
         waitingFor: service.waitingFor.map((address) => this.nameOf(address)),
         // The reason may quote users' data, which not every reader of a report may see.
         isBlocked: service.obstacle !== undefined,
+        misfit: service.obstacle?.startsWith(misfitWords) ? service.obstacle : undefined,
       },
       understudy,
+      monitor,
       peers: peers.map(({ address, answers }) => ({ address, answers })),
       times: {
         command: reportedTimes(command),

@@ -182,6 +182,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       memoryBytes: reported.memoryBytes,
       uptimeMs: reported.uptimeMs,
       understudy: reported.understudy,
+      monitor: reported.monitor,
       unreachable: reported.peers.flatMap((peer) => (peer.answers ? [] : [idOf(peer.address)])),
       figures: health?.figures,
     });

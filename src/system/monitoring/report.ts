@@ -33,6 +33,11 @@ const health = t.partial({
   figures: t.record(t.string, t.number),
 });
 
+const monitor = t.intersection([
+  t.type({ mode: t.string, refusals: t.number }),
+  t.partial({ since: optional(t.type({ start: t.number, step: t.number })), adopted: optional(t.string) }),
+]);
+
 const state = t.type({
   /** A random ID of the process. Counters and event numbers start again when it changes. */
   run: t.number,
@@ -64,9 +69,12 @@ const state = t.type({
       pendingBuild: optional(t.string),
       waitingFor: t.readonlyArray(t.string),
       isBlocked: t.boolean,
+      misfit: optional(t.string),
     }),
   ),
   understudy: optional(t.type({ sinceMs: t.number, code: t.string, rule: t.string })),
+  /** Absent if the system has no monitor. */
+  monitor: optional(monitor),
   peers: t.array(t.type({ address: t.string, answers: t.boolean })),
   times: t.type({ command: durations, step: durations, judge: durations, sync: durations }),
   health: optional(health),

@@ -116,7 +116,7 @@ const groupView = (section: Section, groups: Roster, summary: Summary): GroupVie
   const problems = isElecting ? ['no leader is elected', ...summary.problems] : summary.problems;
   const absence = absenceOf(section, groups);
   const members = nodes.filter(({ state }) => state !== 'removed' && state !== 'not a member');
-  const { size } = nodes.find(({ id }) => id === leader) ?? {};
+  const { size, quota } = nodes.find(({ id }) => id === leader) ?? {};
   return {
     name: section.group?.name ?? '',
     state: absence ?? health,
@@ -126,6 +126,7 @@ const groupView = (section: Section, groups: Roster, summary: Summary): GroupVie
     ...(leader !== undefined && absence !== 'removed' && { leader }),
     ...(requestsPerSecond !== undefined && { requestsPerSecond }),
     ...(size && { size }),
+    ...(quota && absence === undefined && { quota }),
   };
 };
 

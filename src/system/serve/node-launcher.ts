@@ -10,6 +10,7 @@ import { isNewAmong } from '../../node/rejoin-rules.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
+import { markJoining } from '../../storage/joining-mark.js';
 import { replaceFirstFiles } from '../../storage/new-directory.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
@@ -45,7 +46,11 @@ export class NodeLauncher<T extends HostTypes> {
   async launch(): Promise<E.Either<string, RealNode<T>>> {
     const { definition, shape, options } = this.#parts;
     const config = this.#real?.access.config ?? this.#parts.config;
-    const joins = options.join === true || isNewAmong(config.nodes, options.me);
+    let joins = options.join === true || isNewAmong(config.nodes, options.me);
+    const onAutoJoin = (): void => {
+      joins = true;
+      options.onAutoJoin?.();
+    };
     const onExcluded: ServeOptions['onExcluded'] = (refusal, mayJoin) => {
       const refuse = (): void => options.onExcluded(refusal, mayJoin);
       if (!joins || refusal.reason !== 'DIFFERENT_TERMS' || this.#real === undefined) refuse();
@@ -55,8 +60,9 @@ export class NodeLauncher<T extends HostTypes> {
       definition,
       shape,
       config,
-      { ...options, onExcluded },
+      { ...options, onExcluded, onAutoJoin },
       this.#real !== undefined,
+      this.#parts.snapshots,
     );
     if (E.isRight(started)) this.#real = started.right;
     return started;
@@ -70,13 +76,14 @@ export class NodeLauncher<T extends HostTypes> {
   }
 
   async #relaunch(real: RealNode<T>, refuse: () => void): Promise<void> {
-    const { dataDir, onFolderFault: fail = refuse } = this.#parts.options;
+    const { dataDir, autoJoin, onFolderFault: fail = refuse } = this.#parts.options;
     try {
       const correction = await this.#correctionOf(real);
       if (real.node.isStopped) return;
       if (correction === undefined) return refuse();
       if (E.isLeft(correction)) return fail(correction.left);
       real.node.halt();
+      if (dataDir !== undefined && autoJoin === true) markJoining({ disk: systemDisk, directory: dataDir });
       if (dataDir !== undefined) correction.right(dataDir);
     } catch (error) {
       if (error instanceof JournalWriteError) return fail(error.message);

@@ -7,6 +7,7 @@ import { directoryProblem, restrictToOwner } from '../../host/directories.js';
 import { type Disk, overwriteFile, systemDisk } from '../../host/disk.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import { realTime } from '../../host/real-time.js';
+import { packedChargesVersion } from '../../key-value/quota.js';
 import { limitSlabs } from '../../key-value/slabs.js';
 import { wireVersion } from '../../network/frame.js';
 import { openTransport, pacingDefaults, type Transport } from '../../network/transport.js';
@@ -14,12 +15,12 @@ import { wireName } from '../../network/wire-name.js';
 import { AuditJournal } from '../../node/audit-journal.js';
 import type { Environment, NodeStorage } from '../../node/environment.js';
 import { realMachine } from '../../node/machine.js';
-import { Node } from '../../node/node.js';
+import { Node, type NodeStart } from '../../node/node.js';
 import { diskFailure, type NodeListener } from '../../node/node-events.js';
 import { journalIdentity } from '../../node/node-journal.js';
 import { NodeJudge } from '../../node/node-judge.js';
 import { timed, timedDisk, timedHost } from '../../node/node-times.js';
-import { canReturn, isNewAmong, objectionToJoin } from '../../node/rejoin-rules.js';
+import { canReturn, isNewAmong, objectionToAutoJoin, objectionToJoin } from '../../node/rejoin-rules.js';
 import { letsForgottenIn, type Side, type SystemDefinition } from '../../refinement/definition.js';
 import { traceBytesMax, traceStepsMax } from '../../refinement/host/host-judge.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -32,15 +33,26 @@ import { E } from '../../spec/prelude.js';
 import { DirectoryLock } from '../../storage/directory-lock.js';
 import { DirectoryWatch } from '../../storage/directory-watch.js';
 import { hasIdentity } from '../../storage/identity.js';
+import { isMarkedJoining } from '../../storage/joining-mark.js';
 import { replayFor } from '../../storage/replay.js';
+import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import { NodeAccess } from '../access/node-access.js';
 import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import type { CodeGuard } from '../code-guard/code-guard.js';
 import { ReportServer } from '../monitoring/report-server.js';
 import { CopyServer } from '../snapshots/copy-server.js';
+import { logSnapshotOf } from '../snapshots/log-snapshot.js';
 import { clusterSettingsOf } from './cluster-settings.js';
-import { memoryBudget, peerQueueBytes, queueDefaults, spareMeter } from './memory-limit.js';
+import { diskQuotaOf, retentionDefaults } from './disk-quota.js';
+import {
+  defaultStoreBytes,
+  memoryBudget,
+  monitorDefaults,
+  peerQueueBytes,
+  queueDefaults,
+  spareMeter,
+} from './memory-limit.js';
 import { bootstrapProblem, rejoinProblem, type WithMembers } from './rejoin-check.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
@@ -99,7 +111,7 @@ const judgeFor = async <T extends HostTypes>(
   hostConstants: T['constants'],
 ): Promise<NodeJudge<T>> => {
   const { definition } = request;
-  const { me, check } = request.options;
+  const { me, check, monitor } = request.options;
   const judge = new NodeJudge({
     definition,
     me,
@@ -107,6 +119,7 @@ const judgeFor = async <T extends HostTypes>(
     constants: await constantsOf(request, 'judge'),
     thoroughness: check === 'off' ? 'off' : 'changed',
     sharesValues: true,
+    monitor,
     service: check === 'off' ? undefined : definition.service?.(await constantsOf(request, 'service')),
   });
   const init = judge.checkInitialState();
@@ -114,12 +127,38 @@ const judgeFor = async <T extends HostTypes>(
   return judge;
 };
 
+/** A node with an audit journal keeps the usual defaults, because an audit needs equal ones in all journals. */
+const budgetsMonitor = <T extends HostTypes>({ monitor }: SystemDefinition<T>, options: ServeOptions): boolean =>
+  monitor !== undefined && options.monitor !== 'off' && options.journal === undefined;
+
 /** Applies the memory budget to this process's slabs, and to the parameters that `config` does not set. */
-const withinBudget = (config: ClusterConfig, shape: SystemShape): ClusterConfig => {
+const withinBudget = (
+  config: ClusterConfig,
+  shape: SystemShape,
+  isMonitored: boolean,
+  { memoryBytesMax }: ServeOptions,
+): ClusterConfig => {
   const budget = memoryBudget();
   limitSlabs(budget.slabBytes);
-  return { ...config, parameters: { ...queueDefaults(shape.parameters, budget), ...config.parameters } };
+  const ofMonitor = isMonitored ? monitorDefaults(shape.parameters, budget) : {};
+  const ofDisk = retentionDefaults(shape.parameters, budget, memoryBytesMax);
+  return {
+    ...config,
+    parameters: { ...queueDefaults(shape.parameters, budget), ...ofDisk, ...ofMonitor, ...config.parameters },
+  };
 };
+
+/** The system with its stored builds, and the configuration with this process's defaults. */
+const requestFor = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  shape: SystemShape,
+  config: ClusterConfig,
+  options: ServeOptions,
+): Pick<Request<T>, 'definition' | 'config' | 'options'> => ({
+  definition: withBuilds(definition, { directory: options.dataDir, isNode: true }),
+  config: withinBudget(withServedDefaults(config, shape, options), shape, budgetsMonitor(definition, options), options),
+  options,
+});
 
 /** A node with an audit journal gets none: an audit needs equal parameters in all journals, including older ones. */
 const withServedDefaults = (config: ClusterConfig, shape: SystemShape, { journal }: ServeOptions): ClusterConfig => {
@@ -183,7 +222,12 @@ const environmentOn = <T extends HostTypes>(
   askPeriodMs: 100,
   afterStep: process.nextTick,
   draw: drawNumber,
-  memoryLimit: { bytes: memoryBytesMax ?? memoryBudget().storeBytes, isDefault: memoryBytesMax === undefined },
+  memoryLimit: {
+    bytes: memoryBytesMax ?? defaultStoreBytes(config.application),
+    isDefault: memoryBytesMax === undefined,
+    // Until then, each receiver gets its own snapshot, and a node may still roll back to a build that needs more heap.
+    before: { version: packedChargesVersion, bytes: memoryBytesMax ?? memoryBudget().storeBytes },
+  },
   drawSeed: () => randomInt(seedMax + 1),
   trace: { stepsMax: traceStepsMax, bytesMax: traceBytesMax },
   openJournal:
@@ -241,10 +285,12 @@ const storageIn = <T extends HostTypes>(
       afterStep: queueMicrotask,
       waits: true,
       onStateNotWritten,
+      quotaOf: (state) => diskQuotaOf(definition.health?.state?.(state), options.memoryBytesMax),
       onStateChanged: options.acceptChangedCode === true ? (message) => options.onCodeChanged?.(message) : undefined,
     },
     mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
     repairs: options.repair,
+    overridesRefusal: (options.monitor ?? 'stop') !== 'stop',
     overwrite: overwriteFile,
     hasPast: hasIdentity(disk, directory),
     loadReplay: (header, done) => void replayOf(header).then(done).catch(reject),
@@ -308,6 +354,23 @@ const objectionTo = async <T extends HostTypes>(
   );
 };
 
+/** How the node enters its cluster, given the result of `objectionTo`. `Left`: why it cannot start. */
+const entryOf = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  config: ClusterConfig,
+  { me, dataDir, join: joins = false, autoJoin = false }: ServeOptions,
+  objection: string | undefined,
+): E.Either<string, Pick<NodeStart<T>, 'joins' | 'autoJoins' | 'hasLostState' | 'mayRejoin'>> => {
+  const unsupported = autoJoin ? objectionToAutoJoin(definition) : undefined;
+  if (unsupported !== undefined) return E.left(unsupported);
+  const mayRejoin = canReturn(definition, config, { me, dataDir, join: joins || autoJoin });
+  if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
+  // A cluster that is too small to readmit a node may still grow, so its nodes start as they do without the flag.
+  const autoJoins = autoJoin && mayRejoin;
+  const wasJoining = autoJoins && dataDir !== undefined && isMarkedJoining({ disk: systemDisk, directory: dataDir });
+  return E.right({ joins, autoJoins, mayRejoin, hasLostState: objection !== undefined || joins || wasJoining });
+};
+
 /** The cluster as the system sees it, and the host's constants. `Left`: why the node cannot start. */
 const prepare = async <T extends HostTypes>(
   // Neither the system nor the journals get the secret key.
@@ -344,14 +407,11 @@ export const startRealNode = async <T extends HostTypes>(
   withKeys: ClusterConfig,
   options: ServeOptions,
   isRelaunch: boolean,
+  snapshots: SnapshotParts<T['state']> | undefined,
 ): Promise<E.Either<string, RealNode<T>>> => {
-  const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
+  const { dataDir, times, holdVersion, versionMin } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
-  const given = {
-    definition: withBuilds(definition, { directory: dataDir }),
-    config: withinBudget(withServedDefaults(withKeys, shape, options), shape),
-    options,
-  };
+  const given = requestFor(definition, shape, withKeys, options);
   let node: Node<T> | undefined;
   let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
@@ -361,7 +421,8 @@ export const startRealNode = async <T extends HostTypes>(
   transport.inbox.crowdedBytes = memoryBudget().queueBytes;
   access.attach(transport);
   const reports = new ReportServer(transport, access.readers, options.report);
-  const servers: ControlServer[] = [new CopyServer(transport, access.readers, options.dataDir), access];
+  const logIn = (directory: string) => node && logSnapshotOf(definition, snapshots, node, options.me, directory);
+  const servers: ControlServer[] = [new CopyServer(transport, access.readers, dataDir, logIn), access];
   transport.onAside(
     (source, bytes) =>
       [reports, ...servers, guard].some((server) => server?.receive(source, bytes)) ||
@@ -378,9 +439,9 @@ export const startRealNode = async <T extends HostTypes>(
 
   const recover = async (): Promise<E.Either<string, RealNode<T>>> => {
     const objection = await objectionTo(definition, shape, withKeys, options, isRelaunch);
-    const mayRejoin = canReturn(definition, withKeys, options);
-    if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
-    const hasLostState = objection !== undefined || joins;
+    const entry = entryOf(definition, withKeys, options, objection);
+    if (E.isLeft(entry)) return entry;
+    const { hasLostState, mayRejoin } = entry.right;
     const prepared = await prepare(given, shape, access, hasLostState);
     if (E.isLeft(prepared)) return prepared;
     const { constants, ...request } = prepared.right;
@@ -410,7 +471,7 @@ export const startRealNode = async <T extends HostTypes>(
         );
         storage = storageIn(watch.disk, dataDir, { ...request, terms }, judge, guard, outcome);
       }
-      made.start({ storage, joins, hasLostState, mayRejoin, holdVersion, versionMin });
+      made.start({ ...entry.right, storage, holdVersion, versionMin });
     });
   };
 

@@ -5,6 +5,7 @@ import type { Refusal } from '../../bootstrap/host.js';
 import type { NameOptions } from '../../network/names/options.js';
 import type { NodeEvents } from '../../node/node-events.js';
 import type { CheckLevel } from '../../node/node-judge.js';
+import type { MonitorMode } from '../../node/node-monitor.js';
 import type { NodeTimes } from '../../node/node-times.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -14,6 +15,8 @@ import type { ReportSource } from '../monitoring/report-server.js';
 export interface ServeOptions extends NodeEvents {
   readonly me: EndPoint;
   readonly check: CheckLevel;
+  /** What the node does if its monitor refuses a step; `stop` by default. Unchecked host code has no monitor. */
+  readonly monitor?: MonitorMode | undefined;
   /** Another resolver for host names, and a callback for their events. */
   readonly names?: Pick<NameOptions, 'resolve' | 'onEvent'>;
   /** Replaces `node:dgram`, to send datagrams over another transport. */
@@ -24,6 +27,8 @@ export interface ServeOptions extends NodeEvents {
   readonly dataDir?: string | undefined;
   /** Whether the node asks to join a running cluster, for example after losing its data directory. */
   readonly join?: boolean;
+  /** Whether a durable node resumes, joins or bootstraps, whichever its data directory and its peers call for. */
+  readonly autoJoin?: boolean;
   /** The directory for the audit journal. Without it, the node writes none. */
   readonly journal?: string | undefined;
   /**
@@ -59,7 +64,7 @@ export interface ServeOptions extends NodeEvents {
   readonly onAwaitingSwitch?: (message: string) => void;
   /** Lets a service switch to this node's build without the members that do not answer, if a majority does. */
   readonly switchWithMajority?: boolean | undefined;
-  /** Replaces a state that differed from the other replicas' with theirs. */
+  /** Replaces a state that differed from the other replicas', or whose monitor refused a step, with theirs. */
   readonly repair?: boolean | undefined;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;

@@ -9,6 +9,7 @@ import type { Inbox, Resequencer } from '../../network/inbox.js';
 import { type HostGuard, hostGuard } from '../../node/host-guard.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { QuotaStatus } from '../../node/memory-quota.js';
+import type { MonitorStatus } from '../../node/node-monitor.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { ServiceStatus } from '../../node/service-rollout.js';
 import type { RespStore } from '../../redis/store.js';
@@ -87,6 +88,8 @@ export interface ObservedNode {
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
   readonly service?: ServiceStatus | undefined;
+  /** Absent if the system has no monitor. */
+  readonly monitor?: MonitorStatus | undefined;
 }
 
 const cpuMs = (): number => {
@@ -227,6 +230,7 @@ const servedNodeOf = <T extends HostTypes>(
         health,
         quota,
         service: node.service,
+        monitor: node.monitor,
         peers,
         isUnderstudy: understudy !== undefined,
         understudy,

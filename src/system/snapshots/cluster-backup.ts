@@ -1,23 +1,23 @@
 /**
- * Backs up a running cluster over the network. The nodes only send their files. This process replays them into
+ * Backs up a running cluster over the network. This process replays the nodes' files into
  * snapshots, and tries a restore before it calls the backup complete (docs/guides/backup-and-restore.md).
  */
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { bootstrapCodec } from '../../bootstrap/messages.js';
 import { openClientSocket } from '../../client/session-port.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
-import type { MachineTime } from '../../host/real-time.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
 import type { ReportSocket } from '../monitoring/report-client.js';
+import { type AttemptParts, BackupAttempt } from './backup-attempt.js';
 import { writeManifest } from './backup-directory.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
 import type { RestoreReport } from './new-node.js';
-import { type CopyFailure, NodeCopy } from './node-copy.js';
+import type { CopyFailure } from './node-copy.js';
 import type { Saved } from './saved-node.js';
-import { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
+import type { SnapshotFile } from './snapshot-file.js';
 
 /** What to back up, and where. */
 export interface BackupRequest {
@@ -37,8 +37,7 @@ export interface Backup extends RestoreReport {
 }
 
 /** The system-specific steps of a backup. `Left` is an error message. */
-export interface BackupSteps {
-  save(directory: string, path: string, machine: MachineTime): Promise<E.Either<string, Saved>>;
+export interface BackupSteps extends Pick<AttemptParts, 'save' | 'replicas'> {
   tryRestore(snapshots: readonly SnapshotFile[]): Promise<E.Either<string, RestoreReport>>;
 }
 
@@ -47,51 +46,6 @@ export interface BackupSteps {
  * recipient froze before its sender, so one of the two sequential orders has it.
  */
 const attempts = ['together', 'forward', 'backward', 'together'] as const;
-
-type Nodes = ClusterConfig['nodes'];
-
-const copyNodes = async (socket: ReportSocket, nodes: Nodes, inTurn: boolean, draft: string, timeoutMs: number) => {
-  const copies = new Map(
-    nodes.map(({ address }) => [address, new NodeCopy((bytes) => socket.sendAside(address, bytes), timeoutMs)]),
-  );
-  socket.onAside((source, bytes) => copies.get(source)?.receive(bytes));
-  let previous: Promise<CopyFailure | undefined> = Promise.resolve(undefined);
-  const running = nodes.map(async ({ id, address }) => {
-    const copy = copies.get(address) as NodeCopy;
-    const directory = join(draft, `${id}.copy`);
-    previous = inTurn ? previous.then(() => copy.open()) : copy.open();
-    const failure = await previous;
-    const copied = failure === undefined ? await copy.download(directory).finally(() => copy.close()) : E.left(failure);
-    return { id, directory, copied };
-  });
-  // If the local disk fails for one copy, the others must end before their directory is removed.
-  await Promise.allSettled(running);
-  return Promise.all(running);
-};
-
-const saveCopies = async (copies: Awaited<ReturnType<typeof copyNodes>>, steps: BackupSteps, path: string) => {
-  const files: SnapshotFile[] = [];
-  const saved: Backup['saved'][number][] = [];
-  const skipped: Backup['skipped'][number][] = [];
-  for (const { id: node, directory, copied } of copies) {
-    await handlePendingSignals();
-    const file = join(dirname(directory), `${node}.snapshot`);
-    const made = E.isLeft(copied) ? E.left(copied.left.why) : await steps.save(directory, file, copied.right);
-    rmSync(directory, { recursive: true, force: true });
-    const read = E.isLeft(made) ? made : readSnapshotFile(file);
-    if (E.isLeft(read))
-      skipped.push({
-        node,
-        ...(E.isLeft(copied) && copied.left),
-        why: read.left.replaceAll(directory, 'its data directory'),
-      });
-    else if (E.isRight(made)) {
-      files.push(read.right);
-      saved.push({ ...made.right, file: join(path, basename(file)) });
-    }
-  }
-  return { files, saved, skipped };
-};
 
 const failureOf = (skipped: Backup['skipped'], why?: string): CopyFailure => {
   const reasons = [...new Set(skipped.map((one) => one.why))].map((reason) => {
@@ -113,26 +67,28 @@ const backUpOver = async (
     const nodes = config.nodes.filter(({ id }) => skipped.every(({ node }) => node !== id));
     const outcome = await withDraft(path, async (draft): Promise<Backup | 'retry' | 'failed'> => {
       const ordered = order === 'backward' ? nodes.toReversed() : nodes;
-      const made = await saveCopies(
-        await copyNodes(socket, ordered, order !== 'together', draft, timeoutMs),
-        steps,
-        path,
-      );
-      skipped.push(...made.skipped);
-      if (made.files.length === 0) return 'failed';
-      const report = await steps.tryRestore(made.files);
+      const attempt = new BackupAttempt({ ...steps, socket, draft, timeoutMs, inTurn: order !== 'together' });
+      const files = await attempt.run(ordered);
+      skipped.push(...attempt.skipped);
+      if (files.length === 0) return 'failed';
+      const report = await steps.tryRestore(files);
       if (E.isLeft(report)) {
         refusal = report.left;
         return 'retry';
       }
       // With every node saved, only a move or a membership change in progress leaves a doubt.
       if (report.right.lacks !== undefined && skipped.length === 0 && i < attempts.length - 1) return 'retry';
-      writeManifest(draft, made.files);
+      const saved = files.map((file) => ({
+        facts: file.facts,
+        bytes: statSync(file.path).size,
+        file: join(path, basename(file.path)),
+      }));
+      writeManifest(draft, files);
       systemDisk.syncFolder(draft);
       await handlePendingSignals();
       renameSync(draft, path);
       systemDisk.syncFolder(dirname(draft));
-      return { ...report.right, saved: made.saved, skipped };
+      return { ...report.right, saved, skipped };
     });
     if (outcome === 'failed') break;
     if (outcome !== 'retry') return E.right(outcome);

@@ -20,6 +20,9 @@ export const chunkBytes = chunkPages * pageBytes;
 /** Makes an `open` longer than any reply to it, so that a forged source address cannot amplify a flood. */
 export const paddingBytes = 300;
 
+/** As the first byte of that padding, it asks for only the log. Nodes before 0.6.0 ignore it, and send all files. */
+export const prefersLog = 1;
+
 /** The same for an `askOrigin`. */
 export const originPaddingBytes = 1000;
 

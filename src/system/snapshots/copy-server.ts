@@ -21,16 +21,17 @@ import {
   originPaddingBytes,
   paddingBytes,
   pageBytes,
+  prefersLog,
 } from './copy-messages.js';
 import { readFormerNames } from './former-names.js';
-import { type CopyKind, FrozenFiles } from './frozen-files.js';
+import { type CopyKind, type CopySource, FrozenFiles, frozenLog } from './frozen-files.js';
 
 interface Session {
   readonly kind: CopyKind;
   readonly source: EndPoint;
   readonly nonce: number;
   readonly token: number;
-  readonly files: FrozenFiles;
+  readonly files: CopySource;
   readonly expiry: NodeJS.Timeout;
   /** The reads that wait for a later turn, oldest first, and how many this turn has answered. */
   readonly waiting: { readonly file: number; readonly chunk: number }[];
@@ -47,16 +48,21 @@ const idleMsMax = 60_000;
  */
 const [readsPerTurn, waitingReadsMax] = [4, 256];
 
+/** See `logSnapshotOf`. */
+type LogSource = (directory: string) => Buffer | undefined;
+
 /** Answers `ironkeel snapshot save --config`, and joining nodes. */
 export class CopyServer {
   readonly #transport: ReportTransport;
   readonly #readers: () => Readers;
   readonly #directory: string | undefined;
+  readonly #logIn: LogSource | undefined;
   readonly #sessions = new Map<number, Session>();
   #origin: OriginFacts | undefined;
 
   /** `directory` is `undefined` for a node in memory. */
-  constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined) {
+  constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined, logIn?: LogSource) {
+    this.#logIn = logIn;
     this.#transport = transport;
     this.#readers = readers;
     this.#directory = directory;
@@ -66,7 +72,9 @@ export class CopyServer {
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = copyMessageIn(bytes);
     if (message?.tag === 'open' && message.padding.length === paddingBytes && !this.#awaitsLookup(source))
-      this.#reportingErrors(source, message.nonce, () => this.#send(source, this.#open(source, message.nonce, 'open')));
+      this.#reportingErrors(source, message.nonce, () =>
+        this.#send(source, this.#open(source, message.nonce, 'open', message.padding[0] === prefersLog)),
+      );
     if (message?.tag === 'askOrigin' && message.padding.length === originPaddingBytes)
       this.#reportingErrors(source, message.nonce, () => this.#describeOrigin(source, message.nonce));
     if (message?.tag === 'openOrigin' && message.padding.length === paddingBytes)
@@ -124,7 +132,7 @@ export class CopyServer {
     return 'a backup needs --key with a key that is listed under keys.administrators';
   }
 
-  #open(source: EndPoint, nonce: number, kind: CopyKind): CopyMessage {
+  #open(source: EndPoint, nonce: number, kind: CopyKind, wantsLog = false): CopyMessage {
     const refusal = (why: string): CopyMessage => ({ tag: 'refused', nonce, why });
     const objection = this.#objectionTo(source, kind);
     if (objection !== undefined) return refusal(objection);
@@ -133,7 +141,8 @@ export class CopyServer {
     if (session === undefined) {
       if (this.#sessions.size >= sessionsMax)
         return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
-      const files = new FrozenFiles(this.#directory, kind);
+      const log = wantsLog ? this.#logIn?.(this.#directory) : undefined;
+      const files = log === undefined ? new FrozenFiles(this.#directory, kind) : frozenLog(log);
       const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
       session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry, waiting: [], answered: 0 };
       this.#sessions.set(session.token, session);

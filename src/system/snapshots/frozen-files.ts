@@ -33,8 +33,15 @@ const readAt = (descriptor: number, position: number, length: number): Buffer =>
   return bytes.subarray(0, filled);
 };
 
+/** The only file in a copy of a replica's log (log-snapshot.ts). */
+export const logFile = 'log.snapshot';
+
 /** The files that each kind of request copies. */
-export const copiedFiles = { open: isSavedFile, openOrigin: (name: string): boolean => name === originFile } as const;
+export const copiedFiles = {
+  open: isSavedFile,
+  openLog: (name: string): boolean => name === logFile || isSavedFile(name),
+  openOrigin: (name: string): boolean => name === originFile,
+} as const;
 
 export type CopyKind = keyof typeof copiedFiles;
 
@@ -84,3 +91,17 @@ export class FrozenFiles {
     return bytes;
   }
 }
+
+/** The files of one copy. */
+export type CopySource = Pick<FrozenFiles, 'listing' | 'read' | 'close'>;
+
+/** A copy of `logFile` with these contents. */
+export const frozenLog = (log: Buffer): CopySource => {
+  const files = [{ name: logFile, bytes: log.length }];
+  const listing = Buffer.from(JSON.stringify({ files, machine: machineTime() } satisfies Listing));
+  return {
+    listing,
+    read: (file, position, length) => (file === 0 ? listing : log).subarray(position, position + length),
+    close: () => undefined,
+  };
+};

@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import { drawNumber } from '../../bootstrap/draw.js';
 import { restrictToOwner } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
+import { BytePool } from '../../network/codec/byte-pool.js';
+import { isInLaterGroup } from '../../node/rejoin-rules.js';
 import {
   clusterIn,
   letsForgottenIn,
@@ -36,9 +38,11 @@ import {
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { clusterSettingsOf } from '../serve/cluster-settings.js';
 import { writeFormerNames } from './former-names.js';
+import { loadOneCopy, type ReplicaPaths } from './one-copy.js';
 import { defaultPlacements, isOfEarlierRelease } from './placements.js';
 import { checkFit, restoreLimit } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
+import { firstEntryTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
 
 /** A node to restore from snapshots. */
 export interface NewNode {
@@ -177,11 +181,18 @@ const migratedAll = (
 };
 
 /** A combined digest that does not depend on the order of the snapshots. */
-const digestOf = (snapshots: readonly SnapshotFile[], revised = false, fingerprint?: string, bump = 0): string => {
+const digestOf = (
+  snapshots: readonly SnapshotFile[],
+  revised = false,
+  fingerprint?: string,
+  bump = 0,
+  isFirstEntry = false,
+): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
   if (revised) digests.push('revised');
   if (fingerprint !== undefined) digests.push(fingerprint);
   if (bump > 0) digests.push(`bump ${bump}`);
+  if (isFirstEntry) digests.push(firstEntryTerm.value);
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 
@@ -192,8 +203,13 @@ const readWith = <T extends HostTypes, A>(
   initial: T['state'],
   { snapshots, lost }: Pick<NewNode, 'snapshots' | 'lost'>,
   read: (...parts: Parameters<SnapshotParts<T['state']>['restored']>) => E.Either<string, A>,
+  replicas: ReplicaPaths | undefined,
 ): E.Either<string, A> => {
-  const upToDate = migratedAll(definition, constants, snapshots);
+  const pool = definition.acceptsByteViews?.(constants) === true ? new BytePool() : undefined;
+  const model = definition.refinement.trace.strip(initial);
+  const loaded = loadOneCopy(snapshots, replicas, { allocate: pool?.take.bind(pool), model });
+  if (E.isLeft(loaded)) return loaded;
+  const upToDate = migratedAll(definition, constants, loaded.right);
   if (E.isLeft(upToDate)) return upToDate;
   const was = clusterOf(snapshots);
   const stateIn = (stripped: unknown): T['state'] => definition.refinement.trace.restore(initial, stripped);
@@ -208,7 +224,7 @@ const readWith = <T extends HostTypes, A>(
 /** A dry run of restoring these snapshots into a cluster like `config`. It writes nothing. */
 export const tryRestore = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { restored }: SnapshotParts<T['state']>,
+  { restored, replicas }: SnapshotParts<T['state']>,
   config: ClusterConfig,
   from: Pick<NewNode, 'snapshots' | 'lost'>,
 ): Promise<E.Either<string, RestoreReport>> => {
@@ -219,7 +235,7 @@ export const tryRestore = async <T extends HostTypes>(
   const constants = await definition.constantsFor(described, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
   const initial = definition.refinement.protocol.init(constants.right, config.nodes[0]?.address as EndPoint);
-  const beginning = readWith(definition, constants.right, initial, from, restored);
+  const beginning = readWith(definition, constants.right, initial, from, restored, replicas);
   if (E.isLeft(beginning)) return beginning;
   const { lacks, staleRanges } = beginning.right;
   return E.right({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) });
@@ -229,6 +245,7 @@ export const tryRestore = async <T extends HostTypes>(
 export const sourceOf = <T extends HostTypes>(
   definitionFor: (node: NewNode) => SystemDefinition<T>,
   { service, agreed, exported }: PortableSnapshots<T['state']>,
+  replicas: ReplicaPaths | undefined,
 ): SnapshotSource => ({
   service,
   agreed,
@@ -243,28 +260,35 @@ export const sourceOf = <T extends HostTypes>(
     if (changed !== undefined)
       return E.left(`the snapshots were saved with the ${changed.name} ${changed.value}: pass that module as --system`);
     const initial = definition.refinement.protocol.init(constants.right, was.nodes[0]?.address as EndPoint);
-    return readWith(definition, constants.right, initial, node, exported);
+    return readWith(definition, constants.right, initial, node, exported, replicas);
   },
 });
 
 /** The node's first state, if the data fits the new cluster. `Left`: one sentence. */
 const beginningOf = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { restored, portable, usedBytes: measure }: SnapshotParts<T['state']>,
+  { restored, portable, replicas, usedBytes: measure }: SnapshotParts<T['state']>,
   constants: T['constants'],
   config: ClusterConfig,
   node: NewNode,
 ): Promise<E.Either<string, Beginning<T['state']> & RestoreReport & Partial<Pick<PlacedData, 'fingerprint'>>>> => {
   const { source, memoryBytesMax, snapshots } = node;
   const initial = definition.refinement.protocol.init(constants, node.node.address);
-  const limitFor = (oldQuotaBytes: number): number => restoreLimit(memoryBytesMax, oldQuotaBytes);
+  const limitFor = (oldQuotaBytes: number): number => restoreLimit(memoryBytesMax, oldQuotaBytes, config.application);
   const fitOf = (loads: readonly number[], limitBytes: number, isSharded: boolean): ReturnType<typeof checkFit> =>
-    checkFit({ loads, limitBytes, memoryBytesMax, isSharded, isOfEarlierRelease: isOfEarlierRelease(snapshots) });
+    checkFit({
+      application: config.application,
+      loads,
+      limitBytes,
+      memoryBytesMax,
+      isSharded,
+      isOfEarlierRelease: isOfEarlierRelease(snapshots),
+    });
   if (portable?.placed === undefined) {
     if (node.placement !== undefined) return E.left(`${config.system} has no shards, so remove --placement`);
     const whole =
       portable === undefined || source === undefined
-        ? readWith(definition, constants, initial, node, restored)
+        ? readWith(definition, constants, initial, node, restored, replicas)
         : importedBy(portable, initial, await source.exported(config, node));
     if (E.isLeft(whole)) return whole;
     const memory = definition.health?.state?.(whole.right.state).memory;
@@ -273,7 +297,8 @@ const beginningOf = async <T extends HostTypes>(
     return E.isLeft(fit) ? fit : E.right({ ...whole.right, ...fit.right });
   }
   const read =
-    (await source?.exported(config, node)) ?? readWith(definition, constants, initial, node, portable.exported);
+    (await source?.exported(config, node)) ??
+    readWith(definition, constants, initial, node, portable.exported, replicas);
   if (E.isLeft(read)) return read;
   const placements = node.placement === undefined ? defaultPlacements(snapshots) : [node.placement];
   const { exported, loads, limitBytes, ...layout } = portable.placed(initial, read.right.state, {
@@ -286,6 +311,13 @@ const beginningOf = async <T extends HostTypes>(
   const share = importedBy(portable, initial, E.right({ ...read.right, state: exported }));
   if (E.isLeft(share)) return share;
   return E.right({ ...share.right, ...fit.right, ...(layout.fingerprint !== undefined && layout) });
+};
+
+const withShortWals = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {
+  const nodes = snapshots.filter((file) => hasMark(file, shortWalTerm)).map(({ facts }) => facts.node);
+  if (nodes.length === 0) return report;
+  const lacks = `the writes in the lost part of the WAL of ${nodes.join(' and ')}`;
+  return { ...report, lacks: report.lacks === undefined ? lacks : `${lacks}, and ${report.lacks}` };
 };
 
 /**
@@ -317,21 +349,33 @@ export const makeNode = async <T extends HostTypes>(
   const { state: restored, revised, fingerprint, ...told } = beginning.right;
   const state = bumpRevision === 0 ? restored : parts.bumpRevision?.(restored, bumpRevision);
   if (state === undefined) return E.left('only the application etcd has revisions, so remove --bump-revision');
+  const rejoins = letsForgottenIn(definition);
+  const isFirstEntry = rejoins && snapshots.every((file) => hasMark(file, firstEntryTerm));
+  const advanced = isFirstEntry ? parts.replicas?.afterFirstEntry?.(state) : undefined;
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
-    terms: clusterSettingsOf(config, shape, agreed, digestOf(snapshots, revised, fingerprint, bumpRevision)),
+    terms: clusterSettingsOf(
+      config,
+      shape,
+      agreed,
+      digestOf(snapshots, revised, fingerprint, bumpRevision, advanced !== undefined),
+    ),
   };
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
-  const stored = reverted(definition, constants.right, trace.strip(state), version);
+  const stored = (s: T['state']): unknown => reverted(definition, constants.right, trace.strip(s), version);
+  const origin =
+    advanced === undefined ? state : definition.refinement.protocol.init(constants.right, node.node.address);
+  // The group's other nodes may start empty, at position 0. Their first entry would conflict with a compacted one here.
+  const firstState = isInLaterGroup(config.nodes, node.node.address) ? state : (advanced ?? state);
   const folder = makeDataDirectory(
     systemDisk,
     directory,
     identity,
-    stored,
+    stored(firstState),
     definition.stateVersion,
     version,
-    letsForgottenIn(definition),
+    rejoins ? stored(origin) : undefined,
     () =>
       writeFormerNames(
         directory,
@@ -339,5 +383,5 @@ export const makeNode = async <T extends HostTypes>(
       ),
   );
   if (E.isRight(folder)) restrictToOwner(directory);
-  return E.map(() => told)(folder);
+  return E.map(() => withShortWals(told, snapshots))(folder);
 };

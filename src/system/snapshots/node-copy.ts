@@ -6,7 +6,14 @@ import type { MachineTime } from '../../host/real-time.js';
 import { realAfter } from '../../network/transport-time.js';
 import { E } from '../../spec/prelude.js';
 import { ChunkReader, type RemoteFile } from './chunk-reader.js';
-import { type CopyMessage, copyMessageIn, encodeCopyMessage, listingType, paddingBytes } from './copy-messages.js';
+import {
+  type CopyMessage,
+  copyMessageIn,
+  encodeCopyMessage,
+  listingType,
+  paddingBytes,
+  prefersLog,
+} from './copy-messages.js';
 import { type CopyKind, copiedFiles } from './frozen-files.js';
 
 /** Why a node's files were not copied, as part of a sentence. */
@@ -43,8 +50,10 @@ export class NodeCopy {
 
   /** Makes the node freeze its files. This is the moment that the snapshot shows. */
   open(): Promise<CopyFailure | undefined> {
-    const request = (): void =>
-      this.#send({ tag: this.#kind, nonce: this.#nonce, padding: new Uint8Array(paddingBytes) });
+    const padding = new Uint8Array(paddingBytes);
+    if (this.#kind === 'openLog') padding[0] = prefersLog;
+    const tag = this.#kind === 'openLog' ? 'open' : this.#kind;
+    const request = (): void => this.#send({ tag, nonce: this.#nonce, padding });
     const ended = this.#until((message) => {
       if (message.tag === 'opened') this.#opened = message;
       return message.tag === 'opened';

@@ -1,10 +1,11 @@
 /**
- * Prepares an empty node for a restored cluster. Its data directory ends up as if `snapshot restore` had created it,
- * but the data comes from a running member, so the snapshots are not needed.
+ * Prepares an empty node for a restored cluster. It gets the cluster's settings and origin (src/storage/origin.ts) from
+ * a running member, so the snapshots are not needed.
  */
 import { join } from 'node:path';
 import { digestOfSettings } from '../../bootstrap/constants.js';
 import { systemDisk } from '../../host/disk.js';
+import { isInLaterGroup } from '../../node/rejoin-rules.js';
 import { letsForgottenIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, reverted, writtenVersion } from '../../refinement/versions.js';
@@ -44,7 +45,7 @@ const originOf = async <T extends HostTypes>(
   const own = nodes.find(({ address }) => address === me);
   const group = nodes.filter((other) => other.group === own?.group);
   // A restore gives no data to a shard that is added later, whether that is one host or a group.
-  if (!letsForgottenIn(definition) || group.every(({ joined }) => joined === true))
+  if (!letsForgottenIn(definition) || isInLaterGroup(nodes, me))
     return E.right({ state: initial, protocolVersion: baseVersion });
   const { fromPeer } = node.snapshots;
   if (fromPeer === undefined)
@@ -85,12 +86,13 @@ export const restoreFromPeers = async <T extends HostTypes>(
   const origin = await originOf(node, facts.snapshots);
   if (E.isLeft(origin)) return origin;
   const protocolVersion = writtenVersion(definition, origin.right.protocolVersion);
+  const state = reverted(definition, constants, definition.refinement.trace.strip(origin.right.state), protocolVersion);
   return E.right({
     identity: { ...identity, terms },
-    state: reverted(definition, constants, definition.refinement.trace.strip(origin.right.state), protocolVersion),
+    state,
     stateVersion: definition.stateVersion,
     protocolVersion,
-    keepsOrigin: letsForgottenIn(definition),
+    origin: letsForgottenIn(definition) ? state : undefined,
     writeOtherFiles: () => storeFormerNames(directory, facts.formerNames),
   });
 };

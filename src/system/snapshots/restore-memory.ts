@@ -2,14 +2,14 @@
 
 import { machineBytes } from '../../platform/memory.js';
 import { E } from '../../spec/prelude.js';
-import { memoryBudget } from '../serve/memory-limit.js';
+import { defaultStoreBytes } from '../serve/memory-limit.js';
 
 /**
  * What one node may hold. Without `--max-memory`, an old node's quota counts too: it may come from flags that only
  * `serve` gets. This process's heap is no bound, because large values lie outside it.
  */
-export const restoreLimit = (memoryBytesMax: number | undefined, oldQuotaBytes: number): number =>
-  memoryBytesMax ?? Math.max(memoryBudget().storeBytes, Math.min(oldQuotaBytes, machineBytes()));
+export const restoreLimit = (memoryBytesMax: number | undefined, oldQuotaBytes: number, application?: string): number =>
+  memoryBytesMax ?? Math.max(defaultStoreBytes(application), Math.min(oldQuotaBytes, machineBytes()));
 
 const shown = (bytes: number): string => `${bytes} bytes (${(bytes / 2 ** 20).toFixed(1)} MiB)`;
 
@@ -19,6 +19,7 @@ interface Fit {
   /** The result of `restoreLimit`. */
   readonly limitBytes: number;
   readonly memoryBytesMax: number | undefined;
+  readonly application?: string | undefined;
   readonly isSharded: boolean;
   /** Earlier releases restored any size and had no `--max-memory` here, so a guess must not refuse their snapshots. */
   readonly isOfEarlierRelease: boolean;
@@ -34,7 +35,7 @@ export const checkFit = (fit: Fit): E.Either<string, { readonly warning?: string
     return E.left(
       `the data does not fit, and ${shown(missing)} are missing. A node would hold ${shown(needed)}, but its memory quota is ${shown(limitBytes)}. ${isSharded ? 'Add hosts, or use' : 'Use'} nodes with more memory, and pass ${flag} to both restore and serve`,
     );
-  const excess = needed - (memoryBytesMax ?? memoryBudget().storeBytes);
+  const excess = needed - (memoryBytesMax ?? defaultStoreBytes(fit.application));
   if (excess <= 0) return E.right({});
   return E.right({
     warning: `a node will hold ${shown(needed)}, which is ${shown(excess)} above the default memory quota of this process. Give serve more memory, or ${flag}`,

@@ -4,26 +4,24 @@ import { linkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
-import type { JournalHeader } from '../../host/journal/index.js';
 import { type MachineTime, machineTime } from '../../host/real-time.js';
-import { readClockAnchor } from '../../node/clock-file.js';
 import { clusterIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
-import { elapsedSinceLastStep } from '../../storage/node-clock.js';
 import { replayFor } from '../../storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { editAdvice } from '../../storage/state-digests.js';
 import { writeSnapshot } from '../../storage/state-file.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
+import { noteWalExtent } from '../../storage/wal-extent.js';
 import { headerIn, pinProblem, recoveredFrom } from '../../storage/wal-recovery.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
-import { formerNameSettings, readFormerNames } from './former-names.js';
-import { placementTerm } from './placements.js';
+import { readFormerNames } from './former-names.js';
+import { clockAtSave, type DirectoryFacts, factsOf } from './saved-facts.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 
 /** Describes a saved snapshot. */
@@ -31,6 +29,8 @@ export interface Saved {
   readonly facts: SnapshotFacts;
   /** The size of the file. */
   readonly bytes: number;
+  /** Set if the snapshot lacks writes, because a part of the WAL is lost. */
+  readonly warning?: string;
 }
 
 /** Extra context for a data directory that was copied from another machine. */
@@ -39,16 +39,15 @@ export interface CopiedFrom {
   readonly machine: MachineTime;
   /** The cluster's application, by its path on this machine. */
   readonly application: string | null;
+  /** Gets the state as it was stored, so that the caller need not load it again. */
+  readonly onStored: (state: unknown) => void;
 }
 
 /** The state and metadata recovered from a data directory. */
-interface Found<S> {
-  readonly identity: Identity;
-  readonly header: JournalHeader;
+interface Found<S> extends DirectoryFacts {
   readonly constants: unknown;
   readonly state: S;
   readonly clock: ClockAtSave;
-  readonly formerNames: readonly string[];
 }
 
 const disk = systemDisk;
@@ -96,6 +95,7 @@ const found = async <T extends HostTypes>(
   if (E.isLeft(replay)) return replay;
   // Before the WAL is read: a key whose TTL is extended while the WAL is being replayed must not count as expired.
   const machine = copied?.machine ?? machineTime();
+  const gapAfter = noteWalExtent(parts, owner.life);
   const recovered = recoveredFrom(parts, owner, replay.right);
   if (E.isLeft(recovered)) return E.left(messageOf(recovered.left).replace(editAdvice, otherCodeAdvice));
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
@@ -103,32 +103,20 @@ const found = async <T extends HostTypes>(
   if (E.isLeft(after)) return after;
   // An idle node may not have logged a step yet.
   const state = recovered.right.state ?? definition.refinement.protocol.init(constants.right, me);
-  const { lastMs } = recovered.right;
-  const anchor = readClockAnchor(disk, directory, owner.life);
   const mayLeap = definition.toleratesClockLeap?.(state) === true;
-  const elapsedMs = elapsedSinceLastStep({ anchor, lastMs, createdAtMs: owner.clockSinceMs, mayLeap }, machine);
-  const clock = { lastMs, elapsedMs };
+  const clock = clockAtSave(directory, owner, recovered.right.lastMs, mayLeap, machine);
+  const gap = gapAfter(recovered.right);
+  // A backup must not count this node towards its quorum.
+  if (gap !== undefined && copied !== undefined) return E.left(gap);
   return E.right({
     identity: after.right ?? owner,
     header: header.right,
     constants: constants.right,
     state,
     clock,
+    gap,
     formerNames: readFormerNames(directory),
   });
-};
-
-const factsOf = (
-  { identity, header, formerNames }: Found<unknown>,
-  holds: string,
-  isSharded: boolean,
-): SnapshotFacts => {
-  const { system, cluster, node, application, nodes, parameters, administrators } = header;
-  return {
-    ...{ system, cluster, node, application, nodes, parameters, ...(administrators && { administrators }) },
-    terms: [...identity.terms, ...formerNameSettings(formerNames), ...(isSharded ? [placementTerm] : [])],
-    ...{ birth: identity.birth?.id ?? 0, holds, savedAt: new Date().toISOString() },
-  };
 };
 
 /** Whether `path` is directly inside the data directory, where the node could mistake it for its own file. */
@@ -164,7 +152,7 @@ const writeWhole = (path: string, write: (file: string) => number): Promise<numb
  */
 export const saveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { holds, rebased, portable }: SnapshotParts<T['state']>,
+  parts: SnapshotParts<T['state']>,
   directory: string,
   path: string,
   copied?: CopiedFrom,
@@ -179,16 +167,19 @@ export const saveNode = async <T extends HostTypes>(
     },
   );
   if (E.isLeft(read)) return read;
-  const state = rebased?.(read.right.state, read.right.clock) ?? read.right.state;
+  const state = parts.rebased?.(read.right.state, read.right.clock) ?? read.right.state;
   const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);
-  const facts = { ...factsOf(read.right, holds(state), portable?.placed !== undefined), ...versionField(version) };
+  const facts = { ...factsOf(read.right, parts, state), ...versionField(version) };
   try {
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
     const write = (file: string): number => writeSnapshot(disk, file, headWith(facts), stored, true);
     // The files of a cluster's backup are in a draft already.
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));
-    return E.right({ facts, bytes });
+    copied?.onStored(stored);
+    const { gap } = read.right;
+    const warning = gap && `${gap}, so the snapshot lacks the later writes. Save the other nodes too, if there are any`;
+    return E.right({ facts, bytes, ...(warning && { warning }) });
   } catch (error) {
     return E.left(`${path} cannot be written: ${refusalWords(error)}`);
   }

@@ -3,12 +3,16 @@ import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
-import { readSnapshot } from '../../storage/state-file.js';
+import type { Allocate } from '../../storage/entry-line.js';
+import { readOutline, readSnapshot } from '../../storage/state-file.js';
 
 const format = 'ironkeel-snapshot';
 
 /** The newest version of the form. */
-export const version = 2;
+export const version = 3;
+
+/** Only a snapshot with `dataIn` needs version 3. An earlier build would restore it as an empty store. */
+const versionWithData = 2;
 
 /** A snapshot without a `protocolVersion`, roles or groups is written as version 1, which is otherwise the same. */
 const versionWithoutProtocol = 1;
@@ -30,7 +34,12 @@ const facts = t.intersection([
     holds: t.string,
     savedAt: t.string,
   }),
-  t.partial({ administrators: t.readonlyArray(t.string), protocolVersion: t.number }),
+  t.partial({
+    administrators: t.readonlyArray(t.string),
+    protocolVersion: t.number,
+    /** Set if the file has only a replica's log: the snapshot of the same backup that has the data. */
+    dataIn: t.type({ file: t.string, digest: t.string }),
+  }),
 ]);
 
 /** A snapshot's metadata. */
@@ -39,10 +48,15 @@ export type SnapshotFacts = t.TypeOf<typeof facts>;
 const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
   protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
 
+const oldestVersionFor = (of: SnapshotFacts): number => {
+  if (of.dataIn !== undefined) return version;
+  return fitsVersion1(of) ? versionWithoutProtocol : versionWithData;
+};
+
 /** The file header for this metadata, with the oldest format version that can hold it. */
 export const headWith = (of: SnapshotFacts): unknown => ({
   format,
-  version: fitsVersion1(of) ? versionWithoutProtocol : version,
+  version: oldestVersionFor(of),
   ...of,
 });
 
@@ -56,19 +70,65 @@ export interface SnapshotFile {
   readonly digest: string;
 }
 
-/** Reads the snapshot at `path`. Returns `Left` with a message if the file is missing, damaged or unsupported. */
+/** The arguments of `readSnapshot` that decide how a state is held in memory. */
+export interface LoadOptions {
+  readonly allocate?: Allocate | undefined;
+  readonly model?: unknown;
+  readonly omitted?: readonly (readonly string[])[];
+}
+
+/** A verified snapshot whose state stays on disk until it is needed. */
+export class StoredSnapshot implements SnapshotFile {
+  readonly path: string;
+  readonly facts: SnapshotFacts;
+  readonly digest: string;
+  /** See `readOutline`. */
+  readonly outline: unknown;
+
+  constructor({ path, facts: saved, digest }: Omit<SnapshotFile, 'state'>, outline: unknown) {
+    this.path = path;
+    this.facts = saved;
+    this.digest = digest;
+    this.outline = outline;
+  }
+
+  /** Reads the file each time. Throws if it has changed. */
+  get state(): unknown {
+    const state = this.load({});
+    if (E.isLeft(state)) throw new Error(state.left);
+    return state.right;
+  }
+
+  /** Reads the state. `Left` is an error message. */
+  load({ allocate, model, omitted }: LoadOptions): E.Either<string, unknown> {
+    const read = readSnapshot(systemDisk, this.path, allocate, model, omitted);
+    if (E.isLeft(read)) return E.left(`${this.path} is not an intact snapshot: ${read.left}`);
+    if (read.right.digest === this.digest) return E.right(read.right.state);
+    return E.left(`${this.path} was replaced while it was being read. Try again`);
+  }
+}
+
+/** `file`, with `state` in memory. */
+export const withState = ({ path, facts: saved, digest }: SnapshotFile, state: unknown): SnapshotFile => ({
+  path,
+  facts: saved,
+  digest,
+  state,
+});
+
+/** Verifies the snapshot at `path`. Returns `Left` with a message if the file is missing, damaged or unsupported. */
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
-  const read = readSnapshot(systemDisk, path);
+  const read = readOutline(systemDisk, path);
   if (E.isLeft(read)) return E.left(`${path} is not an intact snapshot: ${read.left}`);
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
-  if (found.version !== version && found.version !== versionWithoutProtocol)
+  if (found.version !== version && found.version !== versionWithData && found.version !== versionWithoutProtocol)
     return E.left(
       `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
     );
   const decoded = facts.decode(head);
   if (E.isLeft(decoded)) return E.left(`${path} is not a valid snapshot: its header is incomplete`);
-  return E.right({ path, facts: decoded.right, state, digest });
+  return E.right(new StoredSnapshot({ path, facts: decoded.right, digest }, state));
 };

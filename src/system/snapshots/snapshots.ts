@@ -11,10 +11,12 @@ import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js
 import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
 import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
 import type { CopyFailure } from './node-copy.js';
+import { withDataFiles } from './one-copy.js';
 import { type Saved, saveNode } from './saved-node.js';
 
 export { readSnapshotsAt } from './backup-directory.js';
 export type { NewNode, RestoreReport } from './new-node.js';
+export { withDataFiles } from './one-copy.js';
 export type { Saved } from './saved-node.js';
 export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 
@@ -43,17 +45,25 @@ export const snapshotsOf = <T extends HostTypes>(
   parts: SnapshotParts<T['state']>,
 ): Snapshots => ({
   save: (directory, path) => saveNode(withBuilds(definition, { directory }), parts, directory, path),
-  restore: (config, node) => makeNode(forRestore(definition, node), shape, parts, config, node),
+  restore: async (config, node) => {
+    const all = withDataFiles(node.snapshots);
+    if (E.isLeft(all)) return all;
+    return makeNode(forRestore(definition, node), shape, parts, config, { ...node, snapshots: all.right });
+  },
   backUp: (request) => {
     const { config, lost } = request;
     const application = config.application ?? null;
     return backUp(request, {
-      save: (directory, path, machine) =>
-        saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, { machine, application }),
+      replicas: parts.replicas,
+      save: (directory, path, copied) =>
+        saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, {
+          ...copied,
+          application,
+        }),
       tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
     });
   },
-  ...(parts.portable && { source: sourceOf((node) => forRestore(definition, node), parts.portable) }),
+  ...(parts.portable && { source: sourceOf((node) => forRestore(definition, node), parts.portable, parts.replicas) }),
 });
 
 /** The name of the system that wrote a data directory. `Left` is an error message. */

@@ -71,6 +71,7 @@ export class PreparedSpec {
     let result = await check(this.#written, { timeLimitMs });
     if (this.#refreshed !== undefined && passes(result)) {
       if (this.#refreshed instanceof TlaError) throw this.#refreshed;
+      for (const line of this.#refreshed.spec.flagWarnings) this.#warn(line);
       const second = await check(this.#refreshed, { timeLimitMs: endMs - nowMs() });
       if (!passes(second)) {
         result = second;

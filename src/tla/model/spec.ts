@@ -47,6 +47,7 @@ export interface Spec {
   readonly isSequential: boolean;
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: readonly string[];
+  readonly flagWarnings: readonly string[];
 }
 
 const configSourceOf = (path: string, { config, configText }: SpecOptions): Source => {
@@ -141,6 +142,7 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     compiler,
     isSequential,
     storedTranslations: files.storedTranslations,
+    flagWarnings: files.flagWarnings,
   };
 };
 

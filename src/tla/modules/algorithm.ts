@@ -8,11 +8,13 @@ import { type AlgorithmText, findAlgorithm, optionsOf } from '../pluscal/syntax/
 import { parseAlgorithm } from '../pluscal/syntax/parse.js';
 import { spelled } from '../pluscal/syntax/rewrite.js';
 import { statementsIn } from '../pluscal/syntax/tree.js';
+import { Nodes } from '../pluscal/translation/nodes.js';
 import { translate } from '../pluscal/translation/translate.js';
 import { tokenize } from '../syntax/lexer.js';
 import { TlaError } from '../syntax/source.js';
 import type { Definition, Module, Name, Unit } from '../syntax/tree.js';
 import type { Term } from './terms.js';
+import { translatorFlags } from './translator-flags.js';
 
 /**
  * What becomes of a translation that is stored in the file. `keep` uses it, as TLC does, and `ignore` drops it.
@@ -40,12 +42,16 @@ const checkWithNames = ({ procedures, processes }: CheckedAlgorithm, variables: 
 };
 
 /** Parses and checks the algorithm that was found in `module`. Throws a `TlaError`. */
-export const checkedAlgorithmOf = (module: Module, found: AlgorithmText): CheckedAlgorithm => {
+export const checkedAlgorithmOf = (
+  module: Module,
+  found: AlgorithmText,
+  flags?: readonly string[],
+): CheckedAlgorithm => {
   const { start, end } = found.translation;
   const outside = module.units.filter(({ span }) => span.start < start || span.start >= end);
   const algorithm = parseAlgorithm(found.span);
   const declared = [...outside.flatMap(declaredBy), ...algorithm.definitions.flatMap(definedBy)];
-  return checkAlgorithm(algorithm, optionsOf(found), new Set(declared.map(({ text }) => text)));
+  return checkAlgorithm(algorithm, optionsOf(found, flags), new Set(declared.map(({ text }) => text)));
 };
 
 /** The stored units that the `fresh` ones do not replace, such as a definition that was added by hand. */
@@ -60,6 +66,14 @@ const additionsIn = (module: Module, stored: readonly Unit[], fresh: readonly Un
     } else if (unit.kind === 'definition' && unit.definition.kind !== 'recursive') additions.unshift(unit);
   }
   return additions;
+};
+
+/** An edit into an endless loop can remove `pc`. The stored `Termination` is then false, and not an error. */
+const withoutPc = (unit: Unit): Unit => {
+  const { source, start, end } = unit.span;
+  if (unit.kind !== 'definition' || !/^Termination\b.*\bpc\b.*"Done"/s.test(source.text.slice(start, end))) return unit;
+  const nodes = new Nodes(unit.span);
+  return { ...unit, definition: nodes.definition('Termination', [], nodes.apply('<>', nodes.apply('FALSE'))) };
 };
 
 /** A module that also mentions the numbered name, such as `count0`, was written for this translator. */
@@ -92,12 +106,14 @@ export const withAlgorithm = (module: Module, use: TranslationUse, weakenings?: 
   const stored = found.isModular ? [] : module.units.slice(before.length, module.units.length - after.length);
   if (stored.length > 0 && use === 'keep') return module;
   const refreshes = stored.length > 0 && use === 'refresh';
-  const algorithm = checkedAlgorithmOf(module, found);
+  const flags = refreshes ? translatorFlags(found, parseAlgorithm(found.span), optionsOf(found), stored) : [];
+  const algorithm = checkedAlgorithmOf(module, found, flags);
   const renaming = refreshes ? standardRenaming(algorithm) : new Map<Name, string>();
   const units = translate(instantiate(algorithm, weakenings, renaming), algorithm.outerNames, renaming);
   const declared = units.flatMap((unit) => (unit.kind === 'variables' ? unit.names : []));
   const variables = declared.map(({ text }) => text);
   if (!found.isModular) checkWithNames(algorithm, variables);
+  const additions = refreshes ? additionsIn(module, stored, units) : [];
   // TLC would read a translation at this place, which declares the variables first.
   const identifiers = [
     ...module.identifiers.filter((token) => token.start < end),
@@ -107,8 +123,9 @@ export const withAlgorithm = (module: Module, use: TranslationUse, weakenings?: 
   ];
   return {
     ...module,
-    units: [...before, ...units, ...(refreshes ? additionsIn(module, stored, units) : []), ...after],
+    units: [...before, ...units, ...(variables.includes('pc') ? additions : additions.map(withoutPc)), ...after],
     identifiers,
+    translatorFlags: flags,
     ambiguousLocals: found.isModular ? [] : ambiguousLocalsOf(module, algorithm, declared),
     // The locals of an archetype are not visible in the rest of the algorithm.
     algorithm: {

@@ -11,6 +11,7 @@ import { parseModule, parseModuleNamed } from '../syntax/module.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Module, Name } from '../syntax/tree.js';
 import { type TranslationUse, withAlgorithm } from './algorithm.js';
+import { aboutFlags } from './stored-translations.js';
 
 /** Throws a `TlaError` if the file cannot be read as text. */
 export const readSource = (path: string): Source => {
@@ -27,6 +28,8 @@ export class ModuleFiles {
   readonly root: Module;
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: string[] = [];
+  /** One warning for each algorithm that got options from its stored translation. */
+  readonly flagWarnings: string[] = [];
   /** Whether the module that the weakenings name has been read. */
   isWeakened = false;
   /** Whether a module with a Modular PlusCal algorithm has been read. */
@@ -98,6 +101,8 @@ export class ModuleFiles {
     const translated = withAlgorithm(module, this.#use, weakenings);
     this.isWeakened ||= weakenings !== undefined && translated !== module;
     if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
+    if (translated.translatorFlags?.length)
+      this.flagWarnings.push(aboutFlags(module.name.text, translated.translatorFlags));
     this.isModular ||= findAlgorithm(module)?.isModular === true;
     return translated;
   }

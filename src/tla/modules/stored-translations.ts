@@ -29,3 +29,7 @@ export const aboutStoredText = (modules: readonly string[]): string =>
 /** The warning for a second check that did not pass. */
 export const aboutAlgorithm = (modules: readonly string[]): string =>
   `this result is about the PlusCal algorithm of ${modules.join(', ')}, whose stored translation passes; if you edited the translation by hand, use --stored`;
+
+/** A removed `fair` looks the same as a flag of the translator, so the author has to know which one was assumed. */
+export const aboutFlags = (module: string, flags: readonly string[]): string =>
+  `the algorithm of ${module} is checked with ${flags.map((flag) => `-${flag}`).join(' and ')}, as its stored translation suggests; confirm that with the comment "PlusCal options (${flags.join(', ')})", or check the algorithm as written with ironkeel explore --translate`;

@@ -127,7 +127,7 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   const problem = generalProblemOf(claim);
   const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
   findings.assumptions = [...assumptionsOf(problem), ...(plan ? citationsOf(plan) : [])];
-  findings.warnings = omissionsOf(problem.claim);
+  findings.warnings = [...omissionsOf(problem.claim), ...claim.files.flagWarnings];
   findings.obligations = [...safety, ...liveness].map(({ subject }) => ({ ...subject, result: 'skipped' }));
   const context = { problem, solver: new Solver(options), reload };
   try {

@@ -130,6 +130,8 @@ export interface Module {
   readonly algorithm?: { readonly span: Span; readonly variables: readonly string[] };
   /** The local variables of its algorithm whose names the standard translator gives to other variables. */
   readonly ambiguousLocals?: readonly Name[];
+  /** The PlusCal options that were taken from its stored translation. */
+  readonly translatorFlags?: readonly string[];
   readonly name: Name;
   readonly extends: readonly Name[];
   readonly units: readonly Unit[];

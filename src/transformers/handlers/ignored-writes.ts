@@ -1,5 +1,5 @@
 /** Notices that `onInput` has passed its frozen state to a library that writes to it outside strict mode. */
-import { isScreeningWrites, writesTo } from '../../protocol/purity/ignored-writes.js';
+import { breaksWriteRule, screenedWrites } from '../../protocol/purity/ignored-writes.js';
 import { unlessInMemory } from '../../protocol/purity/pure.js';
 import { requestsDuring } from '../../refinement/user-code.js';
 import type { ParameterTable } from '../../spec/constants.js';
@@ -9,15 +9,19 @@ type OnInput<S, M, In, Out, P extends ParameterTable> = NonNullable<Handlers<S, 
 
 export class IgnoredWrite extends Error {}
 
-const skip = (): void => undefined;
-const noEffects = { send: skip, broadcast: skip, reply: skip, redirect: skip, setTimeout: skip, clearTimeout: skip };
+const effectNames = ['send', 'broadcast', 'reply', 'redirect', 'setTimeout', 'clearTimeout'] as const;
+
+/** The functions of a context that have an effect. These only add their arguments to `effects`. */
+const recording = (effects: unknown[]): object =>
+  Object.fromEntries(effectNames.map((name) => [name, (...args: unknown[]) => void effects.push([name, args])]));
 
 /** `onInput`, which throws an `IgnoredWrite` after such a write. */
 export const noticingWrites = <S, M, In, Out, P extends ParameterTable>(
   onInput: OnInput<S, M, In, Out, P>,
 ): OnInput<S, M, In, Out, P> =>
   unlessInMemory((state, input, id, context) => {
-    if (!isScreeningWrites()) return onInput(state, input, id, context);
+    const rule = screenedWrites();
+    if (rule === undefined) return onInput(state, input, id, context);
     const draws: number[] = [];
     const random = (min: number, max: number): number => draws[draws.push(context.random(min, max)) - 1] as number;
     let next: S | undefined;
@@ -26,9 +30,15 @@ export const noticingWrites = <S, M, In, Out, P extends ParameterTable>(
     });
     const again = (view: S, given: In): unknown => {
       const same = [...draws];
-      return onInput(view, given, id, { ...context, ...noEffects, random: (min) => same.shift() ?? min });
+      const effects: unknown[] = [];
+      const after = onInput(view, given, id, {
+        ...context,
+        ...recording(effects),
+        random: (min) => same.shift() ?? min,
+      });
+      return [after, effects];
     };
     // `api.apply` checks its own writes, and cannot run on a view.
-    if (applied.length === 0 && writesTo([state, input], again)) throw new IgnoredWrite();
+    if (applied.length === 0 && breaksWriteRule(rule, 'onInput', [state, input], again)) throw new IgnoredWrite();
     return next;
   }, onInput);

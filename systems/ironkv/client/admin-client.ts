@@ -11,10 +11,11 @@ import type {
   MembershipView,
 } from '../../../src/system/clients/membership-admin.js';
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
-import { bytesOfKey } from '../shared/commands.js';
 import type { MemberRefusal, MemberVerdict } from '../shared/messages.js';
 import { Administrator, type AdministratorOptions } from './administrator.js';
-import { ownedParts, silentHosts } from './coverage.js';
+import { drain, drainObstacle } from './balance/drain.js';
+import { Surveyor } from './balance/surveyor.js';
+import { silentHosts } from './coverage.js';
 import { addressingOf } from './groups.js';
 import { askStatus, type HostStatus } from './status.js';
 
@@ -63,26 +64,6 @@ const ask: MembershipAdmin['ask'] = async (config, timeoutMs) => {
   return told === undefined ? E.left('no reachable host knows the member list') : E.right(told);
 };
 
-/** Moves each range of a leaving host to the member with the fewest keys. Returns an error message on failure. */
-const emptied = async (by: Administrator, leaver: EndPoint, deadlineMs: number): Promise<string | undefined> => {
-  for (;;) {
-    const statuses = await by.status();
-    const keysAt = new Map(
-      statuses.flatMap(({ address, answer, standing }): [EndPoint, number][] =>
-        answer !== undefined && standing === 'member' && address !== leaver ? [[address, answer.keys]] : [],
-      ),
-    );
-    const mine = ownedParts(statuses, '', null).find(({ owner }) => statuses[owner]?.address === leaver);
-    if (mine === undefined) return undefined;
-    const [recipient] = [...keysAt].sort(([, a], [, b]) => a - b)[0] ?? [];
-    if (recipient === undefined) return 'no other reachable host can take its keys';
-    const hi = mine.hi === null ? null : bytesOfKey(mine.hi);
-    const leftMs = Math.max(1, deadlineMs - monotonicNowMs());
-    const moved = await by.shard({ lo: bytesOfKey(mine.lo), hi, recipient }, leftMs);
-    if (E.isLeft(moved)) return moved.left.message;
-  }
-};
-
 /**
  * Repeats a membership command until it is refused, its verdict is in `until`, or the deadline passes. Returns the
  * verdict, or `undefined` if it is unknown.
@@ -128,28 +109,37 @@ const silence = (statuses: readonly HostStatus[], by: Administrator): string | u
     : `${names.join(', ')} did not answer. A host can leave only after it has moved its keys and notified every other host. Restart the stopped hosts first`;
 };
 
-const removed = async (by: Administrator, host: EndPoint, deadlineMs: number): Promise<End> => {
+const removed = async (by: Administrator, surveyor: Surveyor, host: EndPoint, deadlineMs: number): Promise<End> => {
+  // A host that has begun to leave can never stay, so check first that its keys fit elsewhere.
+  const hasBegun = (await by.status()).some(({ address, standing }) => address === host && standing === 'leaving');
+  const obstacle = hasBegun ? undefined : await drainObstacle(surveyor, host, deadlineMs);
+  if (obstacle !== undefined) return E.left(obstacle);
   const early = unbegun(host, await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs }));
   if (early !== undefined) return early;
-  const unmoved = await emptied(by, host, deadlineMs);
+  const unmoved = await drain(by, surveyor, host, deadlineMs);
   const again = 'the host leaves once its ranges have moved, so repeat the removal';
   if (unmoved !== undefined) return E.right(`${again} (${unmoved})`);
   const end = await ordered(by, host, '', 'leave', { until: ['done'], deadlineMs });
   return E.right(end === 'done' ? undefined : again);
 };
 
-const changed = async (by: Administrator, { add, remove }: MemberChange, timeoutMs: number): Promise<End> => {
+const changed = async (
+  by: Administrator,
+  surveyor: Surveyor,
+  { add, remove }: MemberChange,
+  timeoutMs: number,
+): Promise<End> => {
   const deadlineMs = monotonicNowMs() + timeoutMs;
   // Check before adding the new host, or a replacement would stop halfway.
   const silent = remove === null ? undefined : silence(await by.status(), by);
   if (silent !== undefined) return E.left(silent);
-  if (add === null) return remove === null ? E.right(undefined) : removed(by, remove, deadlineMs);
+  if (add === null) return remove === null ? E.right(undefined) : removed(by, surveyor, remove, deadlineMs);
   const joined = await ordered(by, add.address, add.key, 'join', { until: ['done'], deadlineMs });
   const early = unbegun(add.address, joined);
   if (early !== undefined) return early;
   const stays = remove === null ? '' : `; ${by.nameOf(remove)} is still a member, so remove it afterwards`;
   if (joined !== 'done') return E.right(`some hosts have yet to learn of the new host${stays}`);
-  const left = remove === null ? E.right(undefined) : await removed(by, remove, deadlineMs);
+  const left = remove === null ? E.right(undefined) : await removed(by, surveyor, remove, deadlineMs);
   return E.isLeft(left) ? E.right(`the new host has joined, but ${left.left}${stays}`) : left;
 };
 
@@ -158,7 +148,9 @@ const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) 
   if (E.isLeft(administrator)) return administrator;
   const by = administrator.right;
   try {
-    const end = await changed(by, change, timeoutMs);
+    const surveyor = await Surveyor.open(config);
+    if (E.isLeft(surveyor)) return surveyor;
+    const end = await changed(by, surveyor.right, change, timeoutMs).finally(() => surveyor.right.close());
     if (E.isLeft(end)) return E.left(end.left);
     const now = membershipFrom(await by.status()) ?? told;
     const rest = end.right;

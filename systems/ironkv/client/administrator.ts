@@ -48,6 +48,8 @@ export interface ShardOrder {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
   readonly recipient: EndPoint;
+  /** If set, only the keys of this host move. The rest of the range stays with its owners. */
+  readonly owner?: EndPoint;
 }
 
 const answerTimeoutMs = 1000;
@@ -149,6 +151,7 @@ export class Administrator {
    */
   async shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>> {
     const { recipient } = order;
+    const mustMove = (owner: EndPoint | undefined): boolean => owner !== recipient && owner === (order.owner ?? owner);
     const [lo, hi] = [textOfKey(order.lo), order.hi === null ? null : textOfKey(order.hi)];
     if (hi !== null && lo >= hi) return E.left(refused('BAD_RANGE'));
     const deadlineMs = monotonicNowMs() + timeoutMs;
@@ -159,7 +162,7 @@ export class Administrator {
       if (taker === undefined) return E.left(refused('UNKNOWN_HOST'));
       if (taker.standing === 'left') return E.left(refused('HAS_LEFT'));
       const parts = ownedParts(statuses, lo, hi);
-      const foreign = parts.filter(({ owner }) => statuses[owner]?.address !== recipient);
+      const foreign = parts.filter(({ owner }) => mustMove(statuses[owner]?.address));
       if (foreign.length === 0 && covers(parts, lo, hi)) return E.right({ orders: progress.done });
       progress.waiting = false;
       if (foreign.length > 0) progress.last = 'moving';

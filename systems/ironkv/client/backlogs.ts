@@ -45,6 +45,8 @@ export interface BacklogEffects {
   /** Whether more than one host is known. */
   areSeveral(): boolean;
   wakeBy(timeMs: number): void;
+  /** Whether a host's requests must stay queued. They would otherwise fill the windows that all hosts share. */
+  readonly isSuspected?: ((host: number) => boolean) | undefined;
 }
 
 /** The backlogs of an unordered client. */
@@ -103,7 +105,7 @@ export class Backlogs {
     for (let left = this.#byHost.length; left > 0; left--) {
       this.#turn = (this.#turn + 1) % this.#byHost.length;
       const backlog = this.of(this.#turn);
-      if (backlog.waiting.empty || !this.#allows(backlog, nowMs)) continue;
+      if (backlog.waiting.empty || !this.#allows(this.#turn, nowMs)) continue;
       const request = this.#takeFrom(backlog.waiting, nowMs);
       if (request !== undefined) return request;
     }
@@ -115,6 +117,13 @@ export class Backlogs {
     return this.#byHost.flatMap(({ waiting, hopelessMs }) => waiting.takeExpired(nowMs, hopelessMs));
   }
 
+  /** Removes and returns the queued requests of suspected hosts, so that their owners are looked up again. */
+  takeSuspected(): readonly Request<Command>[] {
+    return this.#byHost.flatMap(({ waiting }, host) =>
+      !waiting.empty && this.#effects.isSuspected?.(host) ? waiting.takeExpired(Infinity) : [],
+    );
+  }
+
   /** When `takeHopeless` should be called next. */
   wakeAtMs(nowMs: number): number {
     return Math.min(...this.#byHost.map(({ waiting, hopelessMs }) => waiting.lookAtMs(nowMs, hopelessMs)));
@@ -123,22 +132,26 @@ export class Backlogs {
   /** Looks up each owner again, because a key may have moved while its request was queued. */
   #takeFrom(queue: WaitingQueue<Request<Command>>, nowMs: number): Request<Command> | undefined {
     for (let request = queue.shift(); request !== undefined; request = queue.shift()) {
-      const backlog = this.of(this.#effects.ownerOf(request.asked));
-      if (backlog.waiting === queue || this.#allows(backlog, nowMs)) return request;
+      const host = this.#effects.ownerOf(request.asked);
+      const backlog = this.of(host);
+      if (backlog.waiting === queue || this.#allows(host, nowMs)) return request;
       backlog.waiting.push(request);
       this.#effects.wakeBy(request.deadlineMs - backlog.hopelessMs(request));
     }
     return undefined;
   }
 
-  /** When a silent host is presumed down. Its window is then ignored, so that each request can probe other hosts. */
+  /** When a silent host is presumed down. Without `isSuspected` its window is then ignored. */
   #goneAtMs({ silentSinceMs }: Backlog): number {
     return this.#effects.areSeveral() ? silentSinceMs + this.#options.retryMsMax : Infinity;
   }
 
-  #allows(backlog: Backlog, nowMs: number): boolean {
+  #allows(host: number, nowMs: number): boolean {
+    const { isSuspected, areSeveral } = this.#effects;
+    if (isSuspected?.(host) && areSeveral()) return false;
+    const backlog = this.of(host);
     const { pace, underWay } = backlog;
-    const goneAtMs = this.#goneAtMs(backlog);
+    const goneAtMs = isSuspected === undefined ? this.#goneAtMs(backlog) : Infinity;
     if (pace.allows(underWay, nowMs) || nowMs >= goneAtMs) return true;
     this.#effects.wakeBy(Math.min(pace.roomAtMs, goneAtMs));
     return false;

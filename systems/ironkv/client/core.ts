@@ -4,7 +4,7 @@
  * `ClientPort` and the Redis gateway drive it.
  */
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
-import { type Ended, RequestCore } from '../../../src/client/request-core.js';
+import { type Ended, type Request, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { type Command, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
@@ -13,11 +13,13 @@ import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import { HostsWatch } from './hosts-watch.js';
 import { LargeValues } from './large-values.js';
-import type { ClientCoreOptions, ClientEffects } from './options.js';
+import type { ClientCoreOptions, ClientEffects, ScaleOptions } from './options.js';
 import { OrderedSender } from './ordered-sender.js';
+import { Outages } from './outages.js';
 import { type ClientError, failed, orderLost, outOfWindow, type Settlement, sessionGone } from './outcome.js';
 import { endOf, isAstray, overdue, type Pending, partsOf, pendingOf, silencesPerHost, type Window } from './pending.js';
 import { RangeCache } from './range-cache.js';
+import { ReadRuns } from './read-runs.js';
 import { Repeats } from './repeats.js';
 import { fits, fitsMessages, problemOf } from './requests.js';
 import { Retries } from './retries.js';
@@ -27,10 +29,14 @@ import { Sessions } from './sessions.js';
 const redirectsAtOnce = 4;
 /** How long to wait before resending when the in-process queue to `reliableHost` is full. */
 const fullWaitMs = 5;
+/** The shortest run of reads. A group answers a single read without its log, so it pays to send a few in turn. */
+const runLengthMin = { host: 2, group: 3 };
+/** A gateway limits its own bytes in flight, so requests up to this size need no slow start. */
+const unpacedValueBytesMax = 1024;
 
 /** A client and its session. */
 export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
-  readonly #options: ClientCoreOptions;
+  readonly #options: ScaleOptions;
   readonly #directory: HostDirectory;
   readonly #hosts: HostsWatch;
   readonly #ranges: RangeCache;
@@ -42,6 +48,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   /** Present only for an unordered client with congestion control. */
   readonly #backlogs: Backlogs | undefined;
   readonly #large: LargeValues;
+  readonly #reads: ReadRuns | undefined;
+  readonly #outages: Outages | undefined;
+  /** Set if this client probes silent hosts itself. */
+  readonly #ownOutages: Outages | undefined;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
@@ -58,7 +68,14 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#repeats = options.repeats ?? new Repeats();
     const anyHost =
       options.firstHost ?? reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
-    this.#sessions = new Sessions(options, this.clock, { anyHost, directory: this.#directory }, effects);
+    const { scales = false, outages } = this.#options;
+    const directory = this.#directory;
+    if (scales && options.paced === true && !options.ordered)
+      this.#ownOutages = new Outages({ directory, ranges: this.#ranges, suspectMs: options.retryMsMax });
+    this.#outages = outages ?? this.#ownOutages;
+    if (scales && options.ordered) this.#reads = this.#readRuns();
+    const onAsked = (host: number): void => this.#asked(host);
+    this.#sessions = new Sessions(options, this.clock, { anyHost, directory, onAsked }, effects);
     this.#lane = new OrderedSender({
       targetOf: (pending) => this.#targetOf(pending),
       send: (window, pending, host, nowMs) => this.#send(window, pending, host, nowMs),
@@ -76,6 +93,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       ownerOf: ({ key }) => this.#ownerOf(textOfKey(key)),
       areSeveral: () => this.#directory.after(0, 1) !== 0,
       wakeBy: (timeMs) => this.clock.wakeBy(timeMs),
+      isSuspected: this.#outages?.isSuspected.bind(this.#outages),
     });
   }
 
@@ -84,6 +102,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const problem = problemOf(command);
     if (problem !== undefined) throw new RangeError(problem);
     if (!fitsMessages(command)) throw new RangeError('the key or the value is too large for a message');
+    this.clock.wakeBy(this.#ownOutages?.wakeAtMs ?? Infinity);
     return super.request(nowMs, command, timeoutMs);
   }
 
@@ -92,7 +111,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const host = this.#directory.numberOf(source);
     if (host === undefined) return;
     this.#backlogs?.heard(host, nowMs);
-    if (message.tag === 'status') this.#hosts.onStatus(message);
+    // A reply to a settled request calls no `advance`, although it may end a suspicion.
+    if (this.#ownOutages?.isSuspected(host)) this.clock.wakeBy(nowMs);
+    this.#outages?.heard(host);
+    if (message.tag === 'status') this.#onStatus(host, message, nowMs);
     else if (message.tag === 'opened') {
       this.#large.onOpened(host, message.session.nonce, this.#sessions.outstanding(), nowMs);
       if (!this.#sessions.onOpened(message.session, nowMs)) return;
@@ -103,7 +125,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       const pending = window?.get(message.seqno);
       if (window === undefined || pending === undefined) return;
       this.#times.heard(host, message.time, nowMs);
-      if (message.tag === 'reply') this.#onReply(window, host, pending, message.outcome, nowMs);
+      if (this.#reads?.isInFlight) this.#onRunAnswer(this.#reads, host, pending, message, nowMs);
+      else if (message.tag === 'reply') this.#onReply(window, host, pending, message.outcome, nowMs);
       else if (message.tag === 'refused') this.#onRefused(window, host, pending, message, nowMs);
       else if (pending.target === host) this.#onRedirect(window, host, pending, message, nowMs);
     }
@@ -126,24 +149,30 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   protected askAgain(nowMs: number): void {
+    this.#ownOutages?.onTime(nowMs, this.effects);
+    this.#reads?.onTime(nowMs);
     this.#large.probe(this.#sessions.outstanding(), nowMs);
     if (this.busy) this.#retries.askAgain(nowMs);
     else this.#sessions.endQuestion();
   }
 
   protected nextWakeMs(nowMs: number): number {
-    return Math.min(this.#retries.wakeAtMs(nowMs), this.#backlogs?.wakeAtMs(nowMs) ?? Infinity);
+    const timerMs = (this.#reads ?? this.#ownOutages)?.wakeAtMs ?? Infinity;
+    return Math.min(this.#retries.wakeAtMs(nowMs), this.#backlogs?.wakeAtMs(nowMs) ?? Infinity, timerMs);
   }
 
   protected leaveAll(): readonly Ended<Settlement>[] {
     const sent = this.#sessions.outstanding();
     this.#sessions.close();
+    this.#reads?.forget();
     this.waiting.putBack(this.#backlogs?.takeHopeless(Infinity) ?? []);
     for (const pending of sent) this.#repeats.forget(pending);
     return sent.map(({ id, sentAtMs }) => [id, failed(closedError(sentAtMs !== undefined))]);
   }
 
   protected advance(nowMs: number): void {
+    // The session must not be replaced under a run, which may still give back the requests behind it.
+    if (this.#reads?.isInFlight) return;
     const { ordered } = this.#options;
     const { current } = this.#sessions;
     const someWait = !this.waiting.empty || this.#backlogs?.empty === false;
@@ -151,10 +180,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const window = this.#sessions.windowFor(nowMs, someWait);
     if (window === undefined) {
       // Pending requests finish in the old session.
-      if (ordered && current !== undefined) this.#lane.advance(current, nowMs);
+      if (ordered && current !== undefined) this.#sendInOrder(current, nowMs);
       return;
     }
-    while (!window.full && this.clock.allows(window.size, nowMs)) {
+    while (!window.full && (this.#isUnpaced(this.waiting.first) || this.clock.allows(window.size, nowMs))) {
       const request = this.#backlogs === undefined ? this.waiting.shift() : this.#backlogs.take(this.waiting, nowMs);
       if (request === undefined) break;
       const pending = pendingOf(request, window, this.clock.firstWaitMs);
@@ -165,7 +194,62 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       pending.waitMs = this.#backlogs?.firstWaitMs(host) ?? pending.waitMs;
       this.#send(window, pending, host, nowMs);
     }
-    if (ordered) this.#lane.advance(window, nowMs);
+    if (ordered) this.#sendInOrder(window, nowMs);
+  }
+
+  #sendInOrder(window: Window, nowMs: number): void {
+    if (!this.#reads?.advance(window, nowMs)) this.#lane.advance(window, nowMs);
+  }
+
+  #isUnpaced(request: Request<Command> | undefined): boolean {
+    const { outages, reliableHost } = this.#options;
+    if (outages === undefined || reliableHost !== undefined) return false;
+    return request === undefined || longestIn(request.asked).valueBytes <= unpacedValueBytesMax;
+  }
+
+  #readRuns(): ReadRuns {
+    const { reliableHost, unorderedReads, outages } = this.#options;
+    return new ReadRuns(this.clock, runLengthMin[unorderedReads ? 'group' : 'host'], {
+      targetOf: (pending) => {
+        const host = this.#targetOf(pending);
+        return host === reliableHost || outages?.isSuspected(host) ? undefined : host;
+      },
+      send: (pending, host, nowMs) => this.#send(pending.window, pending, host, nowMs),
+      settle: (pending, host, outcome, nowMs) => this.#onReply(pending.window, host, pending, outcome, nowMs),
+      requeue: (window) => {
+        const all = window.all();
+        for (const pending of all) this.#remove(window, pending);
+        this.waiting.putBack(all);
+      },
+    });
+  }
+
+  #onRunAnswer(
+    reads: ReadRuns,
+    host: number,
+    pending: Pending,
+    message: Message<'reply' | 'refused' | 'redirect'>,
+    nowMs: number,
+  ): void {
+    const outcome = message.tag === 'reply' ? message.outcome : undefined;
+    if (message.tag === 'refused' && message.reason === 'SESSION_EXPIRED') {
+      reads.cancel();
+      this.#onRefused(pending.window, host, pending, message, nowMs);
+    } else if (outcome === undefined || fits(pending.asked, outcome)) reads.onAnswer(pending, host, outcome, nowMs);
+    this.advance(nowMs);
+  }
+
+  #onStatus(host: number, status: Message<'status'>, nowMs: number): void {
+    this.#hosts.onStatus(status);
+    if (this.#ownOutages === undefined) return;
+    this.waiting.putBack(this.#backlogs?.takeSuspected() ?? []);
+    this.#ownOutages.onStatus(host, status, this.effects);
+    this.advance(nowMs);
+  }
+
+  #asked(host: number): void {
+    if (host !== this.#options.reliableHost) this.#outages?.asked(host);
+    this.clock.wakeBy(this.#ownOutages?.wakeAtMs ?? Infinity);
   }
 
   #onReply(window: Window, host: number, pending: Pending, outcome: Outcome, nowMs: number): void {
@@ -176,6 +260,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
     pending.backlog?.pace.answeredAfter(nowMs - redirectedAtMs, nowMs);
     this.#backlogs?.answeredAfter(host, nowMs - redirectedAtMs);
+    this.#reads?.note(outcome);
     this.#settle(window, pending, { tag: 'outcome', outcome }, nowMs);
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }
@@ -243,7 +328,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const host = this.#directory.learn(address);
     if (host === source) return;
     if (pending.key < from || (to !== null && pending.key >= to)) return;
-    this.#ranges.learn(from, to, host);
+    if (this.#outages === undefined) this.#ranges.learn(from, to, host);
+    else this.#outages.onRedirect([from, to], { source, host, presumed: this.#ownerOf(pending.key) });
     if (this.#options.localOnly?.has(pending.asked)) {
       this.#settle(window, pending, { tag: 'outcome', outcome: { tag: 'failed', error: 'KEYS_APART' } }, nowMs);
       return;
@@ -276,6 +362,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       this.#repeats.forget(pending);
       charge(pending, undefined);
     }
+    this.#reads?.forget();
     const { lost, again } = partsOf(window, this.#options.ordered, nowMs, errorOf);
     this.#sessions.leave(window);
     this.waiting.putBack(again);
@@ -287,20 +374,51 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
    * request could execute its requests out of order.
    */
   protected takeOverdue(nowMs: number): readonly Ended<Settlement>[] {
+    const refused = this.#takeRefused();
     const due = this.#sessions.outstanding().filter((p) => nowMs >= p.deadlineMs);
     const { current } = this.#sessions;
     const hopeless = this.#backlogs?.takeHopeless(nowMs) ?? [];
-    const unsent = hopeless.map(({ id, timeoutMs }) => [id, failed(overloaded(timeoutMs))] as const);
+    const unsent = [...refused, ...hopeless.map((request) => [request.id, failed(this.#whyUnsent(request))] as const)];
     if (due.length === 0) return unsent;
     this.clock.gaveUp(due.length, nowMs);
-    if (this.#options.ordered && current !== undefined) return this.#abandon(current, nowMs, () => orderLost);
+    if (this.#options.ordered && current !== undefined)
+      return [...refused, ...this.#abandon(current, nowMs, () => orderLost)];
     for (const { backlog } of due) backlog?.pace.gaveUp(1, nowMs);
     for (const pending of due) this.#remove(pending.window, pending);
     return [...due.map(overdue), ...unsent];
   }
 
+  #whyUnsent({ asked, timeoutMs }: Request<Command>): ClientError {
+    const host = this.#ownerOf(textOfKey(asked.key));
+    const isHeld = this.#directory.addresses.length > 1 && this.#outages?.isSuspected(host);
+    return (isHeld && this.#outages?.errorAt(host, timeoutMs)) || overloaded(timeoutMs);
+  }
+
+  /** Fails the requests whose owner is down. A write that was sent may still execute, so it waits for its deadline. */
+  #takeRefused(): readonly Ended<Settlement>[] {
+    const { outages, ordered } = this.#options;
+    if (!outages?.isWaiting || this.#reads?.isInFlight) return [];
+    const refused: Ended<Settlement>[] = [];
+    const refuses = ({ id, asked }: Request<Command>): boolean => {
+      const host = this.#ownerOf(textOfKey(asked.key));
+      return outages.isDown(host) && refused.push([id, failed(outages.errorAt(host))]) > 0;
+    };
+    for (const pending of this.#sessions.outstanding()) {
+      const isHarmless = pending.sentAtMs === undefined || isRead(pending.asked);
+      if (isHarmless && refuses(pending)) this.#remove(pending.window, pending);
+      else if (ordered) return refused;
+    }
+    while (this.waiting.first !== undefined && refuses(this.waiting.first)) this.waiting.shift();
+    return refused;
+  }
+
   #send(window: Window, pending: Pending, host: number, nowMs: number): boolean {
-    const { reliableHost, unorderedReads = false } = this.#options;
+    const { reliableHost, outages } = this.#options;
+    if (pending.sentAtMs === undefined && outages?.isSuspected(host)) {
+      this.#hold(pending, nowMs + outages.periodMs / 4);
+      return false;
+    }
+    const unorderedReads = this.#options.unorderedReads === true && !this.#reads?.isInFlight;
     const { session, floor } = window;
     const { seqno, asked: command } = pending;
     const ordered = this.#options.ordered && !(unorderedReads && seqno === floor && isRead(command));
@@ -311,6 +429,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       return false;
     }
     this.#backlogs?.asked(host, nowMs);
+    this.#asked(host);
     this.#large.sent(pending, host);
     pending.target = host;
     pending.until = until;
@@ -327,7 +446,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   #ownerOf(key: string): number {
-    return this.#ranges.hostOf(key) ?? this.#sessions.anyHost;
+    // A gateway's sessions must guess as its routing does. A lucky guess gets no redirect, so the key would stay
+    // uncached, and the gateway would refuse it during an outage of the first host.
+    const { outages, firstHost } = this.#options;
+    return this.#ranges.hostOf(key) ?? (outages && firstHost) ?? this.#sessions.anyHost;
   }
 
   /** The host to send to: the key's presumed owner, or another host when a probe is due. */

@@ -1,11 +1,13 @@
 /**
- * The backend of a gateway in a host's process (README.md, "The gateway of the Redis protocol"). It uses ordered
+ * The backend of a gateway in a host's process (README.md, "The gateway of the Redis protocol"). It uses
  * sessions, whose requests reach the host as ordinary packets, and so are journaled and checked.
  */
 
 import { drawToken } from '../../../src/client/draw-token.js';
-import { type GatewayPlace, GatewaySessions } from '../../../src/client/gateway-sessions.js';
+import { type GatewayPlace, type GatewaySession, GatewaySessions } from '../../../src/client/gateway-sessions.js';
+import type { ClientMachine } from '../../../src/client/session-port.js';
 import type { Transport } from '../../../src/network/transport.js';
+import type { Shards } from '../../../src/redis/sharded/shards.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { KvHost } from '../host/host.js';
 import { type Command, textOfKey } from '../shared/commands.js';
@@ -14,7 +16,9 @@ import { type KvMessage, kvCodec } from '../shared/messages.js';
 import { ClientCore } from './core.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
-import type { ClientCoreOptions } from './options.js';
+import { HostsWatch } from './hosts-watch.js';
+import type { ClientEffects, ScaleOptions } from './options.js';
+import { Outages } from './outages.js';
 import type { Settlement } from './outcome.js';
 import { type ClientOptions, defaultRetries, naming, openClientTransport } from './port.js';
 import { RangeCache } from './range-cache.js';
@@ -37,42 +41,92 @@ export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Ui
 export const valueBytesAt = (host: Pick<KvHost, 'table' | 'map' | 'index'>, key: Uint8Array): number | undefined =>
   host.table.get(textOfKey(key))?.length ?? (isOwnedBy(host, key) ? 0 : undefined);
 
-/** A gateway's sessions. */
-export type KvSessions = GatewaySessions<KvMessage, Command, Settlement>;
+type Session = GatewaySession<Command, Settlement>;
 
-type Opened = Promise<E.Either<string, KvSessions>>;
+/** A gateway's sessions. */
+export interface KvSessions {
+  /** Lends an ordered session, until its `close`. */
+  session(): Session;
+  close(): Promise<void>;
+  /** Absent if the cores' `scales` is off. */
+  readonly routing?: Omit<Shards, 'unordered'> & { readonly unordered: () => Session };
+}
+
+/** Overrides the options of a gateway's cores. */
+export type GatewayChoices = Partial<ScaleOptions>;
+
+/** An owner is down after this many of the longest retry delays, or after this share of a longer timeout. */
+const down = { retries: 5, timeoutShare: 1 / 6 };
+
+/** A client that only probes. The gateway's other clients are idle while it refuses their requests. */
+const proberOf = (
+  outages: Outages,
+  directory: HostDirectory,
+  effects: ClientEffects,
+): ClientMachine<KvMessage, Command> => {
+  const hosts = new HostsWatch(directory, effects);
+  return {
+    busy: true,
+    get wakeAtMs() {
+      return outages.wakeAtMs;
+    },
+    request: () => {
+      throw new Error('the client that probes hosts takes no requests');
+    },
+    onTime: (nowMs) => outages.onTime(nowMs, effects),
+    onPacket: (source, message) => {
+      const host = directory.numberOf(source);
+      if (host === undefined || message.tag !== 'status') return;
+      hosts.onStatus(message);
+      outages.heard(host);
+      outages.onStatus(host, message, effects);
+    },
+    close: () => undefined,
+  };
+};
 
 /** A gateway's sessions share their range cache, host clock estimates and retry budget. */
 const sessionsOn = (
   transport: Transport<KvMessage>,
   place: GatewayPlace<KvMessage> | { readonly timeoutMs: number },
-  chosen: Partial<ClientCoreOptions> & Pick<ClientCoreOptions, 'hosts' | 'window' | 'directory'>,
+  chosen: GatewayChoices & Pick<ScaleOptions, 'hosts' | 'window'> & { readonly directory: HostDirectory },
 ): KvSessions => {
-  const shared = {
-    ranges: new RangeCache(),
-    times: new HostTimes(),
-    repeats: new Repeats(),
-  };
-  const options = {
-    ordered: true,
-    survivesExpiry: true,
-    nonce: drawToken,
-    ...retries,
-    ...shared,
-    ...chosen,
-  };
-  return new GatewaySessions(transport, place, {
-    codec: kvCodec,
-    core: (effects) => new ClientCore(options, effects),
-    ...naming,
+  const shared = { ranges: new RangeCache(), times: new HostTimes(), repeats: new Repeats() };
+  const fixed = { ordered: true, scales: true, survivesExpiry: true, nonce: drawToken };
+  const options = { ...fixed, ...retries, ...shared, ...chosen };
+  const { directory, ranges, retryMsMax, reliableHost = 0, scales } = options;
+  const downMs = Math.max(down.retries * retryMsMax, down.timeoutShare * place.timeoutMs);
+  const outages = new Outages({
+    directory,
+    ranges,
+    suspectMs: retryMsMax,
+    gateway: { downMs, localHost: options.reliableHost },
   });
+  const coreWith = (own: ScaleOptions) => (effects: ClientEffects) => new ClientCore(own, effects);
+  const core = coreWith(scales ? { ...options, outages } : options);
+  const sessions = new GatewaySessions(transport, place, { codec: kvCodec, core, ...naming });
+  if (!scales) return sessions;
+  sessions.session((effects) => proberOf(outages, directory, effects));
+  const unordered = coreWith({ ...options, outages, ordered: false, paced: false });
+  const ownerOf = (key: Uint8Array): number => ranges.hostOf(textOfKey(key)) ?? reliableHost;
+  return {
+    session: () => sessions.session(),
+    close: () => sessions.close(),
+    routing: {
+      window: options.window,
+      count: () => directory.addresses.length,
+      ownerOf,
+      outageAt: (owner) => (outages.isDown(owner) ? { tag: 'failed', error: outages.errorAt(owner) } : undefined),
+      unordered: () => sessions.session(unordered),
+    },
+  };
 };
 
-/** The sessions of a gateway in the process of an unreplicated host. `chosen` overrides the options of their cores. */
+/** The sessions of a gateway in the process of an unreplicated host. */
 export const kvSessionsOn = (
   transport: Transport<KvMessage>,
   parts: Omit<GatewayParts, 'cluster'>,
-  chosen: Partial<ClientCoreOptions>,
+  chosen: GatewayChoices,
 ): KvSessions => {
   const { hosts, parameters } = parts.configuration;
   const directory = new HostDirectory(hosts);
@@ -87,19 +141,25 @@ export const kvSessionsOn = (
 };
 
 /** Opens a socket, and creates the sessions of `kvSessionsOn` on it. `Left` explains a failure. */
-export const openKvGateway = async (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
+export const openKvGateway = async (
+  parts: GatewayParts,
+  localOnly = new WeakSet<Command>(),
+): Promise<E.Either<string, KvSessions>> => {
   const transport = await openClientTransport(parts.cluster);
   return E.isLeft(transport) ? transport : E.right(kvSessionsOn(transport.right, parts, { localOnly }));
 };
 
-/** Opens the sessions of a gateway to replicated groups. Its own group is the first host. `Left` explains a failure. */
-export const openGroupGateway = async (cluster: ClientOptions, window: number, timeoutMs: number): Opened => {
-  const transport = await openClientTransport(cluster);
-  if (E.isLeft(transport)) return transport;
-  const { hosts } = cluster;
-  const chosen = { hosts, window, directory: new HostDirectory(hosts), firstHost: 0, unorderedReads: true };
-  return E.right(sessionsOn(transport.right, { timeoutMs }, chosen));
-};
+/** The sessions of a gateway to replicated groups. Its own group is the first host. */
+export const groupSessionsOn = (
+  transport: Transport<KvMessage>,
+  timeoutMs: number,
+  chosen: GatewayChoices & Pick<ScaleOptions, 'hosts' | 'window'>,
+): KvSessions =>
+  sessionsOn(
+    transport,
+    { timeoutMs },
+    { directory: new HostDirectory(chosen.hosts), firstHost: 0, unorderedReads: true, ...chosen },
+  );
 
 /** The total number of keys on all hosts, or `undefined` if a host does not answer. */
 export const countKeys = async (cluster: ClientOptions, timeoutMs: number): Promise<number | undefined> => {

@@ -10,14 +10,13 @@ import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.j
 import { groupMembersOf } from '../../../src/system/cluster-file/groups.js';
 import type { RespStoreParts } from '../../../src/system/serve/serve.js';
 import { defaultParameters } from '../shared/configuration.js';
-import { countKeys, openGroupGateway } from './gateway.js';
-import { Cursors, KvRespSession } from './resp-session.js';
-import { type Nearby, Runs } from './runs.js';
+import { countKeys, groupSessionsOn } from './gateway.js';
+import { withFills } from './owner-fills.js';
+import { openClientTransport } from './port.js';
+import { groupStoreOn } from './resp-store.js';
 
 /** Long enough for a group to elect a leader. */
 const countKeysTimeoutMs = 3000;
-
-const nothingNearby: Nearby = { owns: () => false, valueAt: () => undefined };
 
 /** Sends each command to the leader of the group that owns its key. */
 export const groupRespStore = async ({
@@ -31,21 +30,9 @@ export const groupRespStore = async ({
   const hosts = [...new Set([...own, ...groups.filter(({ joined }) => !joined)])].map(({ address }) => address);
   const cluster = { ...clientSocketFor(config), hosts, groups: groupMembersOf(config.nodes) };
   const { keyBytesMax, valueBytesMax, sessionWindowMax } = { ...defaultParameters, ...config.parameters };
-  const opened = await openGroupGateway(cluster, sessionWindowMax, timeoutMs);
-  if (E.isLeft(opened)) return opened;
-  const gateway = opened.right;
-  const parts = {
-    cursors: new Cursors(),
-    valueBytesMax,
-    countKeys: () => countKeys(cluster, countKeysTimeoutMs),
-    hasVersions: () => true,
-  };
-  return E.right({
-    keyBytesMax,
-    valueBytesMax,
-    apart: true,
-    session: (onHeldBytes) => new KvRespSession(new Runs(gateway.session(), nothingNearby), parts, onHeldBytes),
-    sizeOf: () => undefined,
-    close: () => gateway.close(),
-  });
+  const transport = await openClientTransport(cluster);
+  if (E.isLeft(transport)) return transport;
+  const gateway = groupSessionsOn(transport.right, timeoutMs, { hosts, window: sessionWindowMax });
+  const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
+  return E.right(withFills(groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted }), config));
 };

@@ -6,6 +6,7 @@ import type { Command } from '../shared/commands.js';
 import type { KvMessage } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';
 import type { HostTimes } from './host-times.js';
+import type { Outages } from './outages.js';
 import type { Settlement } from './outcome.js';
 import type { RangeCache } from './range-cache.js';
 import type { Repeats } from './repeats.js';
@@ -59,4 +60,12 @@ export interface ClientCoreOptions extends RetryOptions {
    * host.
    */
   readonly repeats?: Repeats;
+}
+
+/** Further options of Ironkeel's own clients. Simulated runs that were saved up to 0.5.0 have neither. */
+export interface ScaleOptions extends ClientCoreOptions {
+  /** Whether an ordered client pipelines its reads, and an unordered one holds back the requests for a silent host. */
+  readonly scales?: boolean;
+  /** What a gateway knows of silent hosts. The client refuses requests for those that are down. */
+  readonly outages?: Outages;
 }

@@ -8,7 +8,7 @@ interface Range {
 }
 
 /** The maximum number of cached ranges. A full cache is cleared and refilled on demand. */
-const rangesMax = 4096;
+const rangesMax = 32_768;
 
 /** A partial map from key texts (`textOfKey`) to the hosts' numbers in the client's `HostDirectory`. */
 export class RangeCache {

@@ -129,6 +129,7 @@ const bestOf = (
   candidates: readonly Candidate[],
   ranges: readonly RangeLoad[],
   { most, least, mean }: Gap,
+  allows: (candidate: Candidate) => boolean,
 ): Candidate | undefined => {
   const wanted = Math.min(most - mean, mean - least);
   const costOf = (candidate: Candidate): number => {
@@ -144,7 +145,7 @@ const bestOf = (
   let best: { readonly candidate: Candidate; readonly cost: number } | undefined;
   for (const candidate of candidates) {
     const cost = costOf(candidate);
-    if (cost < (best?.cost ?? Number.POSITIVE_INFINITY)) best = { candidate, cost };
+    if (cost < (best?.cost ?? Number.POSITIVE_INFINITY) && allows(candidate)) best = { candidate, cost };
   }
   return best?.candidate;
 };
@@ -154,17 +155,21 @@ const nextMove = (
   ranges: readonly RangeLoad[],
   hosts: readonly number[],
   options: PlanOptions,
+  allows: (candidate: Candidate) => boolean,
 ): Candidate | undefined => {
   let others = [...totalsOf(ranges, hosts)].sort(([, a], [, b]) => b - a);
   while (others.length > 1) {
     const all = others.reduce((sum, [, total]) => sum + total, 0);
     const mean = all / others.length;
-    const [[from, most], [to, least]] = [others[0], others.at(-1)] as [[number, number], [number, number]];
+    const [from, most] = others[0] as [number, number];
     const uneven = Math.max((options.imbalanceMax - 1) * mean, noiseDeviations * Math.sqrt(mean));
     if (all < options.requestsMin || most <= mean + uneven) return undefined;
-    const candidates = ranges.filter(({ host }) => host === from).flatMap((range) => candidatesOf(range, to));
-    const best = bestOf(candidates, ranges, { most, least, mean });
-    if (best !== undefined) return best;
+    // The idlest host may have no room.
+    for (const [to, least] of others.filter(([, total]) => total < mean).reverse()) {
+      const candidates = ranges.filter(({ host }) => host === from).flatMap((range) => candidatesOf(range, to));
+      const best = bestOf(candidates, ranges, { most, least, mean }, allows);
+      if (best !== undefined) return best;
+    }
     // No move helps the busiest host, so balance the others among themselves.
     others = others.slice(1);
   }
@@ -181,15 +186,31 @@ export const planMoves = (
   ranges: readonly RangeLoad[],
   hosts: readonly number[],
   options: PlanOptions = planDefaults,
+): readonly Proposal[] => planAllowedMoves(ranges, hosts, options, () => true);
+
+const proposalOf = ({ range, moved: { lo, hi, host: to, requests }, kept }: Candidate): Proposal => ({
+  lo,
+  hi,
+  from: range.host,
+  to,
+  requests: Math.round(requests),
+  isPart: kept.length > 0,
+});
+
+/** Like `planMoves`, but proposes only moves that `allows` accepts after the earlier ones. */
+export const planAllowedMoves = (
+  ranges: readonly RangeLoad[],
+  hosts: readonly number[],
+  options: PlanOptions,
+  allows: (proposal: Proposal, earlier: readonly Proposal[]) => boolean,
 ): readonly Proposal[] => {
   const proposals: Proposal[] = [];
   let current = ranges.filter(({ host }) => hosts.includes(host));
   while (proposals.length < options.movesMax) {
-    const next = nextMove(current, hosts, options);
+    const next = nextMove(current, hosts, options, (candidate) => allows(proposalOf(candidate), proposals));
     if (next === undefined) break;
     const { range, moved, kept } = next;
-    const { lo, hi, host: to, requests } = moved;
-    proposals.push({ lo, hi, from: range.host, to, requests: Math.round(requests), isPart: kept.length > 0 });
+    proposals.push(proposalOf(next));
     current = current.flatMap((r) => (r === range ? [...kept, moved] : [r]));
   }
   return proposals;

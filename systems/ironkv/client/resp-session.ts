@@ -3,10 +3,11 @@
  * the gateway reads the keys and computes the result. Their owner commits it if they have not changed.
  */
 
-import { applied, type Held } from '../../../src/key-value/applied.js';
-import * as kv from '../../../src/key-value/commands.js';
+import type { Held } from '../../../src/key-value/applied.js';
+import type * as kv from '../../../src/key-value/commands.js';
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { eventLoop } from '../../../src/network/event-loop.js';
+import type { Refusal } from '../../../src/redis/sharded/shards.js';
 import {
   type Condition,
   partlyFailed,
@@ -18,8 +19,9 @@ import {
   splitConditions,
   storeIsFull,
 } from '../../../src/redis/store.js';
-import { compact, equalBytes } from '../../../src/spec/bytes.js';
+import { compact } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
+import { byText, bytesHeldBy, commitOf, commitOfKnown, draftOf, sameValue, valuesBytesMax } from './drafts.js';
 import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
 import type { Runs } from './runs.js';
@@ -61,9 +63,13 @@ export interface SessionParts {
   readonly countKeys: () => Promise<number | undefined>;
   /** Whether the hosts serve key versions. */
   readonly hasVersions?: () => boolean;
+  /** Whether a transaction skips reads that it does not need, and sorts the others so that each range is asked once. */
+  readonly savesRounds?: boolean;
 }
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
+
+const refused = (message: string): Refusal => ({ tag: 'failed', error: { message, known: 'not executed' } });
 
 const strange = failed('the host sent an unexpected reply');
 
@@ -77,21 +83,9 @@ const storeSettlement = (command: kv.Command, ended: Settlement): StoreSettlemen
 /** The maximum number of attempts of a transaction that conflicts with other clients. */
 const triesMax = 1000;
 
-/** The maximum total size of the values that a transaction reads, and separately of those that it returns. */
-const valuesBytesMax = 4 * wireMax.valueBytes;
-
-const tooMuch = failed(
+const tooMuch = refused(
   'the commands and the values of their keys exceed the limits of one request; nothing was executed',
 );
-
-/** An uncommitted transaction: the values read, and the resulting writes and outcomes. */
-interface Draft {
-  readonly expected: readonly kv.Expected[];
-  readonly writes: readonly kv.Write[];
-  readonly outcomes: readonly kv.Outcome[];
-  /** Whether an outcome may depend on a TTL that was read. */
-  readonly usesTtl: boolean;
-}
 
 /** Executes one connection's requests in order. */
 export class KvRespSession implements StoreSession {
@@ -215,10 +209,17 @@ export class KvRespSession implements StoreSession {
   /** Runs an optimistic transaction: reads, computes and commits, and retries on a conflict. */
   async #all(commands: readonly kv.Command[], conditions: readonly Condition[]): Promise<StoreSettlements> {
     const { versions: watched, expected } = splitConditions(conditions);
-    const read = byText([...expected, ...commands]);
-    const keys = byText([...conditions, ...commands]);
+    const { savesRounds = false, valueBytesMax } = this.#parts;
+    const read = byText([...expected, ...commands], savesRounds);
+    const keys = byText([...conditions, ...commands], savesRounds);
     // Fail before reading the values, which would take memory for a request that cannot be sent.
     if (keys.size > wireMax.together) return tooMuch;
+    const known =
+      savesRounds && watched.length === 0 ? commitOfKnown(commands, expected, read, valueBytesMax) : undefined;
+    if (known !== undefined) {
+      const ended = await this.#settlement(known.command);
+      return resultOf(known.command, known.outcomes, ended) ?? { tag: 'outcomes', outcomes: null };
+    }
     for (let tries = 0; tries < triesMax; tries++) {
       // Request the versions first. In the other order, a write between the two reads would go unnoticed at commit.
       const [found, held] = await Promise.all([this.#versionsOf([...keys.values()]), this.#held(read)]);
@@ -229,16 +230,14 @@ export class KvRespSession implements StoreSession {
         watched.every(({ key, version }) => versionAt.get(textOfKey(key)) === version) &&
         expected.every(({ key, value }) => sameValue(held.get(textOfKey(key))?.value, value));
       if (!isSo) return { tag: 'outcomes', outcomes: null };
-      const draft = draftOf(held, read, commands, this.#parts.valueBytesMax);
+      const draft = draftOf(held, read, commands, valueBytesMax);
       if (draft === undefined) return tooMuch;
       this.#onHeldBytes(bytesHeldBy(draft));
       const command = commitOf(draft, [...keys.values()], found.versions);
       if (command === undefined) return { tag: 'outcomes', outcomes: draft.outcomes };
       if (!fitsMessages(command)) return tooMuch;
-      const ended = await this.#settlement(command);
-      if (ended.tag === 'failed') return ended;
-      if (ended.outcome.tag === 'failed') return isOutOfMemory(command, ended.outcome) ? storeIsFull : apart;
-      if (ended.outcome.tag === 'done' && ended.outcome.done) return { tag: 'outcomes', outcomes: draft.outcomes };
+      const result = resultOf(command, draft.outcomes, await this.#settlement(command));
+      if (result !== undefined) return result;
     }
     return failed(`CONFLICT: other clients changed the keys during each of ${triesMax} attempts; nothing was executed`);
   }
@@ -268,68 +267,17 @@ export class KvRespSession implements StoreSession {
   }
 }
 
-const apart = failed(
+const apart = refused(
   'KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed',
 );
 
-/** The total size of the values that a transaction read or will return. A value that is in both sets counts once. */
-const bytesHeldBy = ({ expected, outcomes }: Draft): number => {
-  const values = new Set(expected.map(({ value }) => value));
-  for (const outcome of outcomes) if (outcome.tag === 'value') values.add(outcome.value);
-  return [...values].reduce((sum, value) => sum + (value?.length ?? 0), 0);
-};
-
-const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<string, Uint8Array> =>
-  new Map(all.map(({ key }) => [textOfKey(key), key]));
-
-/**
- * The request that commits a draft unless one of `keys` has changed. It compares their `versions`, or else the values
- * that were read. Returns `undefined` if no commit is needed, because there is no key, or a single key that is only
- * watched or (without versions) of which only the value is read.
- */
-const commitOf = (
-  { expected, writes: commands, usesTtl }: Draft,
-  keys: readonly Uint8Array[],
-  versions: readonly number[] | null,
-): Together | undefined => {
-  const [key] = keys;
-  // The TTL is a second read. A write between the two would pair the old value with the new TTL.
-  const isOneRead =
-    keys.length === 1 && (versions === null ? commands.length === 0 && !usesTtl : expected.length === 0);
-  if (key === undefined || isOneRead) return undefined;
-  if (versions === null) return { tag: 'together', key, expected, commands };
-  const current = keys.map((one, i) => ({ key: one, version: versions[i] as number }));
-  return { tag: 'togetherIf', key, versions: current, expected: [], commands };
-};
-
-const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
-  found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);
-
-/** Executes the commands locally on `held`. Returns `undefined` if their replies are too large. */
-const draftOf = (
-  held: ReadonlyMap<string, Held>,
-  keys: ReadonlyMap<string, Uint8Array>,
-  commands: readonly kv.Command[],
-  valueBytesMax: number,
-): Draft | undefined => {
-  const now = new Map(held);
-  const writes: kv.Write[] = [];
-  const outcomes: kv.Outcome[] = [];
-  let answerPayloadBytes = 0;
-  for (const command of commands) {
-    const key = textOfKey(command.key);
-    const made = applied(now.get(key) as Held, command, { timeMs: 0, valueBytesMax });
-    now.set(key, made);
-    const { outcome } = made;
-    answerPayloadBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
-    if (answerPayloadBytes > valuesBytesMax) return undefined;
-    const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
-    // Send an `expire` without its condition. The reply is already computed, and by commit time the remaining TTL is
-    // shorter, so the host could evaluate the condition differently.
-    if (!kv.isRead(command) && tookPlace)
-      writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
-    outcomes.push(outcome);
-  }
-  const expected = [...keys].map(([text, key]) => ({ key, value: held.get(text)?.value ?? null }));
-  return { expected, writes, outcomes, usesTtl: commands.some(({ tag }) => tag === 'ttl' || tag === 'expire') };
+/** The result of a commit; `undefined` if a key had changed. */
+const resultOf = (
+  command: Together,
+  outcomes: readonly kv.Outcome[],
+  ended: Settlement,
+): StoreSettlements | undefined => {
+  if (ended.tag === 'failed') return ended;
+  if (ended.outcome.tag === 'failed') return isOutOfMemory(command, ended.outcome) ? storeIsFull : apart;
+  return ended.outcome.tag === 'done' && ended.outcome.done ? { tag: 'outcomes', outcomes } : undefined;
 };

@@ -1,4 +1,5 @@
 /** IronKV behind a gateway of the Redis protocol. */
+import { localOwner, type ShardedStore } from '../../../src/redis/sharded/shards.js';
 import type { RespStore } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
@@ -6,6 +7,7 @@ import type { RespStoreParts } from '../../../src/system/serve/serve.js';
 import type { KvTypes } from '../refinement/types.js';
 import type { Command } from '../shared/commands.js';
 import { countKeys, isOwnedBy, type KvSessions, openKvGateway, valueBytesAt } from './gateway.js';
+import { withFills } from './owner-fills.js';
 import { Cursors, KvRespSession, type SessionParts } from './resp-session.js';
 import { type Nearby, Runs } from './runs.js';
 import { sharedRuns } from './shared-runs.js';
@@ -17,11 +19,12 @@ interface LocalHost extends Omit<SessionParts, 'cursors'>, Pick<RespStore, 'keyB
   readonly nearby: Nearby;
 }
 
-/** Builds the Redis store on a gateway's sessions, which must have been created with the same `localOnly` set. */
-export const kvStoreOn = (gateway: KvSessions, localOnly: WeakSet<Command>, local: LocalHost): RespStore => {
+const nothingNearby: Nearby = { owns: () => false, valueAt: () => undefined };
+
+const storeOn = (gateway: KvSessions, connect: KvSessions['session'], local: LocalHost): RespStore | ShardedStore => {
   const { keyBytesMax, valueBytesMax, nearby, sizeOf } = local;
-  const parts = { ...local, cursors: new Cursors() };
-  const connect = sharedRuns(() => gateway.session(), nearby, localOnly);
+  const { routing } = gateway;
+  const parts = { ...local, cursors: new Cursors(), savesRounds: routing !== undefined };
   return {
     keyBytesMax,
     valueBytesMax,
@@ -29,8 +32,35 @@ export const kvStoreOn = (gateway: KvSessions, localOnly: WeakSet<Command>, loca
     session: (onHeldBytes) => new KvRespSession(new Runs(connect(), nearby), parts, onHeldBytes),
     sizeOf,
     close: () => gateway.close(),
+    ...(routing && {
+      shards: {
+        ...routing,
+        ownerOf: (key: Uint8Array) => (nearby.owns(key) ? localOwner : routing.ownerOf(key)),
+        unordered: () => new KvRespSession(new Runs(routing.unordered(), nothingNearby), parts),
+      },
+    }),
   };
 };
+
+/** Builds the Redis store on a gateway's sessions, which must have been created with the same `localOnly` set. */
+export const kvStoreOn = (gateway: KvSessions, localOnly: WeakSet<Command>, local: LocalHost): RespStore =>
+  storeOn(
+    gateway,
+    sharedRuns(() => gateway.session(), local.nearby, localOnly),
+    local,
+  );
+
+/** Builds the Redis store on the sessions of a gateway to replicated groups. */
+export const groupStoreOn = (
+  gateway: KvSessions,
+  cluster: Pick<LocalHost, 'keyBytesMax' | 'valueBytesMax' | 'countKeys'>,
+): RespStore =>
+  storeOn(gateway, () => gateway.session(), {
+    ...cluster,
+    nearby: nothingNearby,
+    hasVersions: () => true,
+    sizeOf: () => undefined,
+  });
 
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
@@ -54,5 +84,5 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
     return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);
   }, undefined);
   const local = { keyBytesMax, valueBytesMax, countKeys: counted, hasVersions, nearby, sizeOf };
-  return E.right(kvStoreOn(opened.right, localOnly, local));
+  return E.right(withFills(kvStoreOn(opened.right, localOnly, local), config));
 };

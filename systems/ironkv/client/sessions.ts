@@ -21,6 +21,7 @@ const leftOpenMax = 8;
 export interface Openers {
   readonly anyHost: number;
   readonly directory: HostDirectory;
+  readonly onAsked: (host: number) => void;
 }
 
 /**
@@ -38,15 +39,22 @@ export class Sessions {
   /** Retired sessions with requests in flight. */
   readonly #leftOpen = new Set<Window>();
   readonly #directory: HostDirectory;
+  readonly #onAsked: Openers['onAsked'];
   #wasAnswered = false;
   #anyHost: number;
 
-  constructor(options: ClientCoreOptions, clock: RetryClock, { anyHost, directory }: Openers, effects: ClientEffects) {
+  constructor(
+    options: ClientCoreOptions,
+    clock: RetryClock,
+    { anyHost, directory, onAsked }: Openers,
+    effects: ClientEffects,
+  ) {
     this.#options = options;
     this.#effects = effects;
     this.#opener = new SessionOpener(options, clock);
     this.#directory = directory;
     this.#anyHost = anyHost;
+    this.#onAsked = onAsked;
   }
 
   /** The session in use. */
@@ -182,5 +190,6 @@ export class Sessions {
 
   #ask(message: Message<'open'>): void {
     this.#effects.send([this.#directory.at(this.#anyHost)], message);
+    this.#onAsked(this.#anyHost);
   }
 }

@@ -40,22 +40,21 @@ export interface HostStatus {
 
 const lowestKey = new Uint8Array();
 
-const askPage = (
+/** Requests one page from each target. The nonce filters out stale replies to earlier requests from the same port. */
+export const askPage = (
   transport: Transport<KvMessage>,
   targets: readonly EndPoint[],
   from: Uint8Array,
   timeoutMs: number,
-): Promise<ReadonlyMap<EndPoint, Message<'status'>>> => {
-  // The nonce filters out stale replies to earlier requests from the same port.
-  const nonce = randomInt(2 ** 32);
-  return askAll<KvMessage, Message<'status'>>(transport, kvCodec, {
+  nonce: number = randomInt(2 ** 32),
+): Promise<ReadonlyMap<EndPoint, Message<'status'>>> =>
+  askAll<KvMessage, Message<'status'>>(transport, kvCodec, {
     targets,
     message: { tag: 'statusRequest', nonce, from },
     answerIn: (message) => (message.tag === 'status' && message.nonce === nonce ? message : undefined),
     goneBy: ({ hosts }) => hosts.flatMap(({ address, standing }) => (standing === 'left' ? [address] : [])),
     timeoutMs,
   });
-};
 
 /** Whether a host answers within `timeoutMs`, with retries. Nothing else may read from `transport` meanwhile. */
 export const doesAnswer = async (

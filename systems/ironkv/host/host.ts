@@ -22,6 +22,7 @@ import {
   type Roster,
   textOfSession,
 } from '../shared/messages.js';
+import { asksForSizes, countersOfQuota } from '../shared/size-report.js';
 import { type KvAction, TakenPackets } from './action.js';
 import { Announcer } from './announcer.js';
 import { isAcceptable } from './body-check.js';
@@ -41,6 +42,7 @@ import { OrderedTable } from './ordered-table.js';
 import { OwnedKeys } from './owned-keys.js';
 import { outcomeOf } from './records.js';
 import { type KnownSessions, type SessionEntry, SessionTable } from './session-table.js';
+import { sizePage } from './size-page.js';
 import { type KvIo, StepScope } from './step-scope.js';
 import { Ttls } from './ttls.js';
 import { ValueStore } from './value-store.js';
@@ -67,6 +69,11 @@ export interface PastState extends KnownSessions {
   readonly pausedMs?: number | undefined;
   readonly quota?: Quota | undefined;
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
+}
+
+interface Observer {
+  readonly loadAt: (position: number) => Load;
+  readonly counters: KvCounters;
 }
 
 /** An IronKV host. Other code may read its state, but must not modify it. */
@@ -495,19 +502,36 @@ export class KvHost implements Host<KvMessage, KvAction> {
     const end = Math.min(this.#map.length, first + this.#cluster.parameters.rangesPerStatusMax);
     const ranges: RangeStatus[] = [];
     const loads: Load[] = [];
+    const observer = this.#observerFor(nonce, from);
     for (let position = first; position < end; position++) {
       const host = this.#map.hostAt(position);
-      const load = host === this.#cluster.myIndex ? this.#loadAt(position) : null;
+      const load = host === this.#cluster.myIndex ? observer.loadAt(position) : null;
       if (load !== null) loads.push(load);
       ranges.push({ lo: bytesOfKey(this.#map.loAt(position)), hi: this.#hiAt(position), host, load });
     }
-    const counters = { ...this.#counters };
+    const { counters } = observer;
     this.#scope.record({ action: 'answerStatus', index, witness: { loads, counters } });
     const next = end < this.#map.length ? bytesOfKey(this.#map.loAt(end)) : null;
     const moves = this.#mover.status();
     const sizes = { keys: this.#table.size, sessions: this.sessions.size };
     const { hosts } = this.roster;
     this.#scope.send(asker, { tag: 'status', nonce, ranges, next, hosts, moves, ...sizes, counters });
+  }
+
+  /** The source of a status's loads and counters. */
+  #observerFor(nonce: number, from: Uint8Array): Observer {
+    // Not simulated: only tools request size reports.
+    if (asksForSizes(nonce)) return this.#sizeObserver(textOfKey(from));
+    return { loadAt: (position) => this.#loadAt(position), counters: { ...this.#counters } };
+  }
+
+  // Not simulated: only tools request size reports.
+  #sizeObserver(from: string): Observer {
+    const measure = sizePage(this.#table, from);
+    return {
+      loadAt: (position) => measure(this.#map.loAt(position), this.#map.hiAt(position)),
+      counters: countersOfQuota(this.quota ?? { usedBytes: this.#table.usedBytes, limitBytes: 0 }),
+    };
   }
 
   #loadAt(position: number): Load {

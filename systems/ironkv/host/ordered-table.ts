@@ -16,6 +16,8 @@ interface Chunk {
   readonly values: Uint8Array[];
   /** The total size of the keys and values. */
   bytes: number;
+  /** The total size of the keys. */
+  keyBytes: number;
 }
 
 /** A range's number of keys, and the total size of its keys and values. */
@@ -50,7 +52,7 @@ export const floorPosition = (texts: readonly string[], text: string): number =>
 
 /** A mutable ordered map. It does not copy values, so storing a view keeps its whole buffer alive. */
 export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
-  readonly #chunks: Chunk[] = [{ keys: [], values: [], bytes: 0 }];
+  readonly #chunks: Chunk[] = [{ keys: [], values: [], bytes: 0, keyBytes: 0 }];
   /** Each chunk's lower bound, which is above all keys of the previous chunk. The first is the empty string. */
   readonly #los: string[] = [''];
   readonly #sizes: Sizes;
@@ -113,6 +115,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     if (chunk.keys[at] !== key) return false;
     this.#usedBytes -= entryBytes(key, chunk.values[at]);
     chunk.bytes -= key.length + (chunk.values[at] as Uint8Array).length;
+    chunk.keyBytes -= key.length;
     chunk.keys.splice(at, 1);
     chunk.values.splice(at, 1);
     this.#size--;
@@ -149,12 +152,47 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return { keys, bytes };
   }
 
+  // Not simulated: only tools request size reports.
+  /** What `[lo, hi)` counts toward the memory quota. */
+  usedBytesIn(lo: string, hi: string | null): number {
+    return this.#advance(lo, hi, Infinity).bytes;
+  }
+
+  // Not simulated: only tools request size reports.
+  /** The first key with which the entries from `lo` on count more than `bytes` toward the quota, if any. */
+  keyBeyond(lo: string, bytes: number): string | undefined {
+    return this.#advance(lo, null, bytes).key;
+  }
+
+  // Not simulated: only tools request size reports.
+  /** Sums entries from `lo` until one reaches `hi` or exceeds `bytesMax`. Scans only the first and the last chunk. */
+  #advance(lo: string, hi: string | null, bytesMax: number): { readonly bytes: number; readonly key?: string } {
+    const first = floorPosition(this.#los, lo);
+    const last = hi === null ? this.#chunks.length - 1 : floorPosition(this.#los, hi);
+    let bytes = 0;
+    for (let c = first; c <= last; c++) {
+      const { keys, values, keyBytes, bytes: pairBytes } = this.#chunks[c] as Chunk;
+      const whole = pairBytes + keyBytes + keys.length * entryBytes('', '');
+      if (c > first && c < last && bytes + whole <= bytesMax) {
+        bytes += whole;
+        continue;
+      }
+      for (let at = lowerBound(keys, lo); at < keys.length; at++) {
+        const key = keys[at] as string;
+        const after = bytes + entryBytes(key, values[at]);
+        if (after > bytesMax || (hi !== null && key >= hi)) return { bytes, key };
+        bytes = after;
+      }
+    }
+    return { bytes };
+  }
+
   // Not simulated: only the snapshots of replicated IronKV call this.
   /** A copy that shares the keys and values. It copies whole chunks, which is far faster than iterating. */
   copy(): OrderedTable {
     const copy = new OrderedTable(this.#sizes);
-    for (const [c, { keys, values, bytes }] of this.#chunks.entries()) {
-      copy.#chunks[c] = { keys: keys.slice(), values: values.slice(), bytes };
+    for (const [c, { keys, values, ...sizes }] of this.#chunks.entries()) {
+      copy.#chunks[c] = { keys: keys.slice(), values: values.slice(), ...sizes };
       copy.#los[c] = this.#los[c] as string;
     }
     [copy.#size, copy.#usedBytes, copy.#longest] = [this.#size, this.#usedBytes, this.#longest];
@@ -193,9 +231,11 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const { chunkKeysMax } = this.#sizes;
     // Appending to a full chunk starts a new one, so that sequential inserts fill chunks completely.
     const cut = at === chunkKeysMax ? at : chunkKeysMax / 2;
-    const upper: Chunk = { keys: chunk.keys.splice(cut), values: chunk.values.splice(cut), bytes: 0 };
+    const upper: Chunk = { keys: chunk.keys.splice(cut), values: chunk.values.splice(cut), bytes: 0, keyBytes: 0 };
     upper.bytes = bytesBetween(upper, 0, upper.keys.length);
     chunk.bytes -= upper.bytes;
+    for (const moved of upper.keys) upper.keyBytes += moved.length;
+    chunk.keyBytes -= upper.keyBytes;
     if (at < cut) insertAt(chunk, at, key, value);
     else insertAt(upper, at - cut, key, value);
     this.#chunks.splice(c + 1, 0, upper);
@@ -212,6 +252,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     for (const key of next.keys) chunk.keys.push(key);
     for (const value of next.values) chunk.values.push(value);
     chunk.bytes += next.bytes;
+    chunk.keyBytes += next.keyBytes;
     this.#chunks.splice(c + 1, 1);
     this.#los.splice(c + 1, 1);
   }
@@ -221,6 +262,7 @@ const insertAt = (chunk: Chunk, at: number, key: string, value: Uint8Array): voi
   chunk.keys.splice(at, 0, key);
   chunk.values.splice(at, 0, value);
   chunk.bytes += key.length + value.length;
+  chunk.keyBytes += key.length;
 };
 
 const bytesBetween = ({ keys, values }: Chunk, from: number, to: number): number => {

@@ -11,7 +11,10 @@ export const clientOptionsFor = (config: ClusterConfig): AdministratorOptions =>
   ...clientSocketFor(config),
   ...addressingOf(config),
   administrators: config.administrators ?? [],
-  nameOf: (host) => groupNameOf(host) ?? `${config.nodes.find(({ address }) => address === host)?.id} (${host})`,
+  nameOf: (host) => {
+    const node = config.nodes.find(({ address }) => address === host);
+    return groupNameOf(host) ?? (node === undefined ? host : `${node.id} (${host})`);
+  },
   window: config.parameters.sessionWindowMax ?? defaultParameters.sessionWindowMax,
   keyBytesMax: config.parameters.keyBytesMax ?? defaultParameters.keyBytesMax,
   valueBytesMax: config.parameters.valueBytesMax ?? defaultParameters.valueBytesMax,

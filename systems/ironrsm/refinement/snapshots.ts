@@ -5,6 +5,7 @@
  */
 
 import { batchIn, type Machine, ran } from '../../../src/replication/protocol/machine.js';
+import { below } from '../../../src/replication/protocol/transfer.js';
 import { serviceSnapshots } from '../../../src/replication/refinement/snapshots.js';
 import type { Configuration } from '../../../src/replication/shared/configuration.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -45,6 +46,11 @@ const chosen = (then: Then, c: Configuration, { executor }: Replica): E.Either<s
 /** Restores from the snapshots of a majority of the old replicas, or of a single replica. */
 export const ironrsmSnapshots: SnapshotParts<Replica> = serviceSnapshots<Replica>({
   recovered: chosen,
+  withLog: (initial, { acceptor: { votes, truncationPoint }, executor }) => ({
+    ...initial,
+    acceptor: { ...initial.acceptor, truncationPoint, votes: below(votes, executor.opsComplete) },
+  }),
+  afterFirstEntry: (s) => ({ ...s, acceptor: { ...s.acceptor, truncationPoint: 1 } }),
   clockOf: ({ acceptor }) => acceptor.clock,
   withClock: (s, clock) => ({ ...s, acceptor: { ...s.acceptor, clock } }),
 });

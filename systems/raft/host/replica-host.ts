@@ -13,6 +13,7 @@ import {
   type Executor,
   isConsistent,
   type Members,
+  repetitionVersion,
   ServiceHost,
   type ServiceRoles,
   Ticker,
@@ -85,6 +86,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
         capture: () => ({ ...executor.sessions.encodeParts(executor.time, members.current), app: executor.app }),
         install: (index, image) => this.#install(index, image),
         mayStream: () => members.version >= streamingVersion,
+        mayRepeat: () => members.version >= repetitionVersion,
       },
     );
     this.requests = new Requests(service, this.consensus);
@@ -265,6 +267,9 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
       this.#digestDueMs = nowMs + this.#service.cluster.parameters.heartbeatPeriodMs;
       this.executor.comparison.heartbeat();
     }
+    // A leader's digest waits for its next message to a follower, so that they share a sync.
+    const { server } = this.consensus;
+    if (this.members.version >= repetitionVersion && server.lead?.peers.length && server.sentMs !== nowMs) return;
     while (this.#service.tellDigest());
   }
 }

@@ -5,12 +5,13 @@ import { type Measurement, measuredSince, type SeenBatch } from '../../../src/re
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
 import { Log } from './log.js';
+import { RepeatedHeartbeats } from './repeated-heartbeats.js';
 
 /** A generous estimate of the time that a busy server needs to store and apply `bytes`. */
 export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
 
 /** What the core does with the I/O of a step. */
-export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch' | 'links'>;
+export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch' | 'links' | 'durability'>;
 
 /** What a server knows from its cluster configuration. */
 export interface ServerOptions {
@@ -35,6 +36,8 @@ export interface HostFront {
   firstEntry?(): Uint8Array;
   /** Whether a leader may keep several pieces of a snapshot in flight; by default it may. */
   mayStream?(): boolean;
+  /** Whether a repeated heartbeat may leave without a sync; by default it may not. */
+  mayRepeat?(): boolean;
 }
 
 /** What a leader knows of one follower. */
@@ -117,6 +120,9 @@ export class Server {
   now = 0;
   /** The I/O of the current step; `undefined` before the first. */
   io: PeerIo | undefined;
+  /** The time of the last message to a peer. */
+  sentMs = -1;
+  readonly #repeated = new RepeatedHeartbeats();
   /** The transport's hints, if there are any. */
   links?: PeerIo['links'];
   readonly me: EndPoint;
@@ -179,7 +185,10 @@ export class Server {
   }
 
   send(target: EndPoint, message: PeerMessage): void {
-    this.io?.send(target, message);
+    const isSettled =
+      this.front.mayRepeat?.() && this.#repeated.isSettled(target, message, this.now, this.io?.durability);
+    this.io?.send(target, message, isSettled);
+    this.sentMs = this.now;
   }
 
   record(action: ActionRecord): void {

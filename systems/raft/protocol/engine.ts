@@ -111,11 +111,11 @@ const transferAsked = (s: Replica, { source, message }: Packet<TransferRequest>,
 type StateDigest = Omit<Message<'stateDigest'>, 'tag'>;
 
 /** An observation of the host. Any digest is allowed, because no step depends on it. */
-const digestSent = (s: Replica, { opn, digest }: StateDigest): Effect => ({
+const digestSent = (s: Replica, digest: StateDigest): Effect => ({
   state: s,
   sends: membershipOf(s)
     .members.filter(({ address }) => address !== s.constants.me)
-    .map(({ address }) => packetTo(s, address, { tag: 'stateDigest', opn, digest })),
+    .map(({ address }) => packetTo(s, address, { tag: 'stateDigest', ...digest })),
 });
 
 const { on, onAt, when, choosing } = actionsOf<Replica, RaftMessage>();

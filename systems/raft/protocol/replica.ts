@@ -112,7 +112,9 @@ export const serviceFront: Front<Replica> = {
   baseMin: ({ constants, executor: { logStart }, raft }) => {
     const entry = constants.configuration.app.command && raft.log.entries.get(logStart);
     return entry &&
-      batchIn(entry.data).requests.some((r) => r.tag === 'upgrade' && r.command === 'switch' && r.values?.length === 3)
+      batchIn(entry.data).requests.some(
+        (r) => r.tag === 'upgrade' && r.command === 'switch' && r.values?.[2] !== undefined,
+      )
       ? logStart
       : 0;
   },

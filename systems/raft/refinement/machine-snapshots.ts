@@ -4,6 +4,7 @@ import { appliedAfter, type MachineServer } from '../protocol/machine.js';
 import { hasVoter } from '../protocol/quorum.js';
 import { entriesToRecover } from '../protocol/recovery.js';
 import type { Executable } from '../shared/machine.js';
+import { machineReplicas } from './saved-log.js';
 
 /** `application` is the service's name and version, as the engines record them. */
 export const machineSnapshots = <A>(
@@ -37,6 +38,7 @@ export const machineSnapshots = <A>(
     // A service counts its data when it gets its first quota.
     usedBytes: ({ machine }) => executable.serviceLimits?.configured({}, machine.app, Infinity)?.usedBytes,
     restored: restoredBy(portable),
+    replicas: machineReplicas(),
     fromPeer: (initial, { machine }) => ({ ...initial, machine }),
     portable: {
       ...portable,

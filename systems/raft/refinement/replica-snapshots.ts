@@ -5,6 +5,7 @@ import { serviceSnapshots } from '../../../src/replication/refinement/index.js';
 import type { Configuration } from '../../../src/replication/shared/index.js';
 import { entriesToRecover } from '../protocol/recovery.js';
 import type { Replica } from '../protocol/replica.js';
+import { afterFirstEntry, withLog } from './saved-log.js';
 
 const recovered = (
   voters: readonly SnapshotNode<Replica>[],
@@ -26,6 +27,8 @@ const recovered = (
 
 export const replicaSnapshots: SnapshotParts<Replica> = serviceSnapshots<Replica>({
   recovered,
+  withLog,
+  afterFirstEntry,
   clockOf: ({ raft: { clock, lastBatch } }) => ({ ...clock, ...(lastBatch && { lastBatch }) }),
   withClock: (s, { lastBatch, ...clock }) => ({ ...s, raft: { ...s.raft, clock, ...(lastBatch && { lastBatch }) } }),
 });

@@ -19,7 +19,7 @@ afterEach(() => void vi.restoreAllMocks());
 const firstViolation = async (seeds: number): Promise<object | undefined> => {
   for (let seed = 1; seed <= seeds; seed++) {
     const model = new KvModelCheck();
-    const violation = (await runLocalRedis(new Random(seed), model)).judge() ?? model.judge();
+    const violation = (await runLocalRedis(new Random(seed), model, seed % 2 === 1)).judge() ?? model.judge();
     if (violation !== undefined) return { seed, ...violation };
   }
   return undefined;
@@ -34,7 +34,7 @@ const setting = { ...limits, slackMs: 0, isSharded: false, isContended: false, h
 
 test('clients draw every command, subcommand and option that the gateway serves', () => {
   const scope = { ...setting, prefix: '', keys: ['k'], isAlone: true, hasVersions: () => true, dateMs: () => 1 };
-  const commands = new RedisCommands(new Random(1), scope, '');
+  const commands = new RedisCommands(new Random(1), { ...scope, hasDumps: true }, '');
   // A client sends QUIT itself, as one way to hang up.
   const drawn = new Set(['quit']);
   for (let i = 0; i < 5000; i++)
@@ -43,6 +43,7 @@ test('clients draw every command, subcommand and option that the gateway serves'
   const options: Record<string, string> = {
     ...{ set: 'nx xx get keepttl ex px exat pxat', getex: 'persist ex px exat pxat', expire: 'nx xx gt lt' },
     ...{ copy: 'replace db', scan: 'match count type', flushall: 'async sync', hello: '2 3 auth setname' },
+    restore: 'replace absttl',
   };
   const served = [...commandTable].flatMap(([name, command]) => {
     const words = ('run' in command && command.subcommands?.keys()) || (options[name]?.split(' ') ?? []);
@@ -90,4 +91,33 @@ test.each<[string, string, Operation[][]]>([
   ['an abort without a change', 'wrong', [watching(nullArray)]],
 ])('%s is %s', (_, tag, connections) => {
   expect(explain(connections, setting).tag).toBe(tag);
+});
+
+/** All commands are sent before the first reply. */
+const pipelined = (...lines: readonly (readonly [string, Resp])[]): Operation[] =>
+  lines.map(([line, reply], i) => op(line, reply, i, 100 + i));
+const [setA, setB] = [
+  ['set a 1', '+OK'],
+  ['set b 1', '+OK'],
+] as const;
+const multi = (...lines: readonly string[]): (readonly [string, Resp])[] => [
+  ['multi', '+OK'],
+  ...lines.map((line) => [line, '+QUEUED'] as const),
+  ['exec', ['*', ...lines.map(() => '+OK')]],
+];
+
+test.each<[string, string, Operation[]]>([
+  ['a write that overtakes one of another key', 'reordered', pipelined(setA, ['ping', '+PONG'], setB)],
+  ['a transaction that overtakes one on other keys', 'reordered', pipelined(...multi('set a 1'), ...multi('set b 1'))],
+  ['a read that overtakes a write of its key', 'wrong', pipelined(setA, setB, ['get a', nullBulk])],
+  ['a write that overtakes a transaction on its key', 'wrong', pipelined(...multi('set a 1', 'set b 2'), setB)],
+  ['half of a transaction', 'wrong', pipelined(...multi('set a 1', 'set b 1'))],
+  ['a write that overtakes an answered one', 'wrong', [op(...setA, 0), op(...setB, 2)]],
+  ['a visible write after CLUSTERDOWN', 'wrong', pipelined(['set b 1', '-CLUSTERDOWN'])],
+  ['an invisible write after CLUSTERDOWN', 'explained', pipelined(['set a 1', '-CLUSTERDOWN'], setB)],
+])('in key order, %s is %s', (_, tag, writer) => {
+  const connections = [writer, [op('get b', '$1', 50), op('get a', nullBulk, 52)]];
+  const sharded = { ...setting, isSharded: true };
+  expect(explain(connections, sharded, { connections: new Set([0]), keys: ['a', 'b'] }).tag).toBe(tag);
+  expect(explain(connections, sharded).tag).toBe(tag === 'explained' ? tag : 'wrong');
 });

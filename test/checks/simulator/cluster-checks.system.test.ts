@@ -31,7 +31,7 @@ describe.each(['full', 'light'] as const)('the self-tests of %s runs', (tier) =>
     ['raft', 2],
     ['wormpaxos', 2],
     ['ironkv', 1],
-    ['ironkv-replicated', 0],
+    ['ironkv-replicated', 1],
   ])('break a rule of each check of %s', async (name, redisChecks) => {
     expect(await rulesOf(name)).toEqual(containing([...ofStores, ...Array<string>(redisChecks).fill('Redis model')]));
   });

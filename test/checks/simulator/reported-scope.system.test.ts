@@ -14,7 +14,7 @@ it('lists the linearizability of answered requests, and counts no read as linked
   const { checked, actions = {}, linkedSteps = {} } = await simulate(system, run);
   expect(checked?.linearizability).toBe(true);
   expect(actions.answerReads).toBeGreaterThan(0);
-  expect(Object.keys(linkedSteps)).toHaveLength(3);
+  expect(Object.keys(linkedSteps)).toEqual(['MultiPaxos', 'Execution', 'LiveViews']);
   for (const { linked, total } of Object.values(linkedSteps))
     expect(total - linked).toBeGreaterThan(actions.answerReads ?? 0);
 });

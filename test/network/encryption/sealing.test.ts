@@ -287,3 +287,26 @@ describe('under a flood of handshakes', () => {
     expect(atA.counters.droppedBusy).toBeGreaterThan(1_000);
   });
 });
+
+test('a node forgets a client whose keys have expired, refuses its old datagrams, and lets it return', async () => {
+  const { network, seen, atA } = await opened();
+  const visit = async (me: EndPoint, pauseMs: number) => {
+    const transport = await network.open(me, { keys: keysOf(members, me) });
+    say(transport, a, 'first');
+    network.run(pauseMs);
+    expect(heardBy(atA)).toEqual([`${me} first`]);
+    return transport;
+  };
+  const departed = await visit(client, 300_000);
+  const recent = await visit(endPoint('10.0.0.9:10'), 100_000);
+  expect(atA.keyHeardFrom(client)).toBeDefined();
+  await visit(endPoint('10.0.0.9:11'), 100);
+  expect(atA.keyHeardFrom(client)).toBeUndefined();
+  for (const datagram of seen.splice(0)) network.inject(datagram);
+  network.run(1000);
+  expect(heardBy(atA)).toEqual([]);
+  expect(atA.keyHeardFrom(recent.me)).toBeDefined();
+  say(departed, a, 'again');
+  network.run(1000);
+  expect(heardBy(atA)).toEqual([`${client} again`]);
+});

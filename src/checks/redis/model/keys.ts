@@ -3,6 +3,7 @@ import { sumOfDecimals } from '../../linearizability/models/decimals.js';
 import type { Words } from '../wire.js';
 import { between, type Expected, integerOf, refuse } from './expected.js';
 import { floatSum } from './floats.js';
+import { payloadOf, valueIn } from './payloads.js';
 import type { Commands, Context, Modeled } from './state.js';
 
 const timeUnits = ['ex', 'px', 'exat', 'pxat'];
@@ -172,6 +173,18 @@ const copy: Modeled[1] = (c, from, to, ...options) => {
   return ':1';
 };
 
+const restore: Modeled[1] = (c, key, time, payload, ...options) => {
+  const given = options.map((option) => option.toLowerCase());
+  if (given.some((option) => option !== 'replace' && option !== 'absttl')) refuse();
+  if (!given.includes('replace') && c.has(key)) refuse('Target key name already exists.', 'BUSYKEY');
+  if (integerOf(time) < 0n) refuse('Invalid TTL value, must be >= 0');
+  const endsAtMs = time === '0' ? Infinity : dateOf(c, given.includes('absttl') ? 'pxat' : 'px', time, 'restore');
+  const value = valueIn(payload);
+  if (endsAtMs <= c.nowMs) c.remove(key);
+  else c.put(key, value, endsAtMs);
+  return '+OK';
+};
+
 const exists: Modeled = [-2, (c, ...keys) => `:${keys.filter((key) => c.has(key)).length}`];
 const del: Modeled = [-2, (c, ...keys) => `:${keys.filter((key) => c.remove(key)).length}`];
 
@@ -179,6 +192,7 @@ const del: Modeled = [-2, (c, ...keys) => `:${keys.filter((key) => c.remove(key)
 export const keyReads: Commands = {
   get: [2, (c, key) => c.bulk(c.get(key))],
   mget: [-2, (c, ...keys) => ['*', ...keys.map((key) => c.bulk(c.get(key)))]],
+  dump: [2, (c, key) => c.bulk(c.has(key) ? payloadOf(c.get(key) ?? '') : undefined)],
   strlen: [2, strlen],
   getrange: [4, getrange],
   substr: [4, getrange],
@@ -220,4 +234,6 @@ export const keyModels: Commands = {
   rename: rename(true),
   renamenx: rename(false),
   copy: [-3, copy],
+  restore: [-4, restore],
+  'restore-asking': [-4, restore],
 };

@@ -30,8 +30,9 @@ const pcall = ({ c, isReadOnly }: Run, words: Words): Expected => {
 
 const call = (run: Run, words: Words): Expected => {
   const reply = pcall(run, words);
-  if (typeof reply !== 'string' || !reply.startsWith('-ERR ')) return reply;
-  return refuse(`${reply.slice('-ERR '.length)} script: ${run.sha}, on @user_script:2.`);
+  if (typeof reply !== 'string' || !reply.startsWith('-')) return reply;
+  const space = reply.indexOf(' ');
+  return refuse(`${reply.slice(space + 1)} script: ${run.sha}, on @user_script:2.`, reply.slice(1, space));
 };
 
 /** ARGV holds commands, each after its number of words. */

@@ -133,13 +133,13 @@ export class BulkScript {
 
   *#outage(leader: EndPoint, follower: EndPoint): Task {
     const { links, link, time } = this.#parts;
-    links.isolated = follower;
+    links.isolated = [follower];
     // Such a follower elects itself. On its return, it may be deposed by a peer that still suspects it.
     if (this.#store.lacksPreVote) this.#electionsMax = 3;
     yield* this.#measured('large writes without a follower', keys.length, this.#each(keys, link.valueBytes));
     // Outlast the transport's own retransmissions, so that the engine has to repair the gap.
     yield* this.#sleep(pacingDefaults.giveUpMs + 1000);
-    links.isolated = undefined;
+    links.isolated = [];
     yield* this.#measured('the return of a follower', keys.length, this.#caughtUp(leader, follower, time.nowMs));
     this.#electionsMax = 0;
   }

@@ -36,6 +36,11 @@ export interface BulkWorkload {
   readonly retainBytesMax: number | undefined;
   /** Whether each host is a replicated group. */
   readonly isGrouped?: boolean;
+  /**
+   * Takes down the links of `hosts`, and restores all others. The reported costs end at the first call. Present only if
+   * neither faults nor the link can cause a retry.
+   */
+  readonly cutOff?: ((hosts: readonly EndPoint[]) => void) | undefined;
   /** Starts the workload, and returns the cluster's liveness goal. */
   drive<M>(store: BulkStore<M>): Progress;
 }

@@ -10,7 +10,7 @@ import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
 import { BulkScript } from './bulk-script.js';
 import type { BulkStore, BulkWorkload } from './bulk-workload.js';
-import type { Link, LinkCosts } from './link.js';
+import { isClean, type Link, type LinkCosts } from './link.js';
 import { SimulatedLinks } from './simulated-links.js';
 
 /** A seed offset. The links have their own random stream. */
@@ -34,6 +34,7 @@ export class LinkRun {
   /** The sizes of the clients' messages, by checksum, so that a retry does not count. */
   readonly #requests = new Map<string, number>();
   #store: BulkStore | undefined;
+  #finalCosts: LinkCosts | undefined;
   #script: BulkScript | undefined;
 
   constructor(link: Link, { options, time, nodes, deliver }: LinkRunParts) {
@@ -42,7 +43,12 @@ export class LinkRun {
     const health = () => new Map([...nodes].map(([me, node]) => [me, node.health]));
     this.links = links;
     this.#nodes = nodes;
+    const cutOff = (hosts: readonly EndPoint[]): void => {
+      this.#finalCosts = this.costs();
+      links.isolated = hosts;
+    };
     this.workload = {
+      cutOff: !hasFaults && isClean(link) ? cutOff : undefined,
       retainBytesMax: options.seed % 2 === 1 ? Math.max(2 ** 16, Math.ceil(2.5 * link.valueBytes)) : undefined,
       drive: (store) => {
         this.#store = store as BulkStore;
@@ -80,6 +86,7 @@ export class LinkRun {
 
   /** Call it once, at the end. */
   costs(): LinkCosts {
+    if (this.#finalCosts !== undefined) return this.#finalCosts;
     const { wireBytes, overflows } = this.links;
     const requestBytes = [...this.#requests.values()].reduce((sum, bytes) => sum + bytes, 0);
     const wirePerByte = Number((this.links.takeBusiestBytes() / requestBytes).toFixed(2));

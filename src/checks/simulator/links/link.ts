@@ -54,6 +54,10 @@ export const tcpMs = ({ rttMs, mbit, lossPercent, reorderPercent }: Link, bytes:
   return Math.max(bytes / (mbit * 125), (bytes / bytesPerTrip) * rttMs);
 };
 
+/** Whether a burst of small requests crosses the link in order, without loss, and well within a client's timeouts. */
+export const isClean = ({ rttMs, mbit, queueMs, lossPercent, reorderPercent }: Link): boolean =>
+  lossPercent + reorderPercent === 0 && rttMs <= 150 && mbit >= 100 && queueMs >= 10;
+
 /** The links of default campaigns: between regions, slow and lossy, and between zones. */
 export const campaignLinks: readonly Link[] = [
   { ...defaultLink, rttMs: 150, valueBytes: 600_000 },

@@ -17,8 +17,8 @@ export class SimulatedLinks {
   fullDatagrams = 0;
   /** The lost datagrams of at most that size. The transport does not repeat a small message. */
   smallLosses = 0;
-  /** A node whose links are down. */
-  isolated: EndPoint | undefined;
+  /** The nodes whose links are down. */
+  isolated: readonly EndPoint[] = [];
   readonly #link: Link;
   readonly #time: VirtualTime;
   readonly #random: Random;
@@ -35,7 +35,7 @@ export class SimulatedLinks {
   }
 
   send(datagram: SimulatedDatagram): void {
-    if (datagram.source === this.isolated || datagram.target === this.isolated) return;
+    if (this.isolated.includes(datagram.source) || this.isolated.includes(datagram.target)) return;
     const [from, to] = [addressOf(datagram.source), addressOf(datagram.target)];
     const atMs = from === to ? this.#time.nowMs : this.#arrivalMs(from, to, datagram.bytes.length + headerBytes);
     if (atMs !== undefined) this.#time.at(atMs, () => this.#deliver(datagram));

@@ -97,8 +97,10 @@ export const tryCanaries = async <T extends SystemTypes>(
   patience: Patience = {},
   tiers: readonly Tier[] = ['full', 'light'],
 ): Promise<CanaryReport> => {
+  // A node's monitor would report some injected bugs before the check under test does.
+  const unmonitored = { ...system, definition: { ...system.definition, monitor: undefined } };
   for (const tier of tiers) {
-    const report = await tryTier(system, simulate, patience, tier);
+    const report = await tryTier(unmonitored, simulate, patience, tier);
     if (!hasPassed(report) || report.violating !== undefined) return report;
   }
   return { silent: [], untried: [], violating: undefined };

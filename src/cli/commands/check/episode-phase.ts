@@ -10,17 +10,25 @@ import type { TypedSystem } from '../../../system/define-system.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
 import { counted, type Phase, workClock } from './phase.js';
+import { unexercised } from './warnings.js';
 
 const coverageOf = (counts: EpisodeCounts): Phase => {
-  const { behaviors, steps, replies, cutShort, undecided, unconfirmed } = counts;
+  const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates, converged, unsettled } =
+    counts;
   const some = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${counted(count, 'behavior')} of the episode search: ${what}`];
   return {
     name: 'episode search',
     extent: `${counted(behaviors, 'behavior')} in episodes`,
-    details: [`the protocol alone, ${counted(steps, 'step')}, ${counted(replies, 'result')} checked`],
+    details: [
+      `the protocol alone, ${counted(steps, 'step')}, ${counted(replies, 'result')} checked`,
+      ...(deadlines > 0 ? [`time moved to ${counted(deadlines, 'deadline')}`] : []),
+      ...(converged > 0 ? [`"eventually" came to hold in ${counted(converged, 'healed behavior')}`] : []),
+    ],
     notCovered: [
       ...some(cutShort, 'the nodes kept sending, so delivery stopped at a limit'),
+      ...some(largeStates, 'a state was too large to search for all of its deadlines'),
+      ...some(unsettled, 'the search met a limit while it waited for "eventually"'),
       ...some(undecided, 'the replies had too many possible orders to check'),
       ...some(unconfirmed, 'a failure did not recur in the replay'),
     ],
@@ -29,7 +37,12 @@ const coverageOf = (counts: EpisodeCounts): Phase => {
 };
 
 /** Searches the protocol of the system `name`. A string says why the search does not apply. */
-export const episodePhase = async (name: string, seed: number, timeLimitMs: number): Promise<Phase | string> => {
+export const episodePhase = async (
+  name: string,
+  seed: number,
+  timeLimitMs: number,
+  warn: (lines: readonly string[]) => void,
+): Promise<Phase | string> => {
   const typed = (await checkedAlone(await systemNamed(name))) as Partial<TypedSystem<ActionTypes & SystemTypes>>;
   if (typed.simulated === undefined) return 'the system does not come from defineSystem';
   const { plain = typed.parts?.plain, ...system } = await typed.simulated();
@@ -40,6 +53,7 @@ export const episodePhase = async (name: string, seed: number, timeLimitMs: numb
   );
   // The system could not generate a cluster or its requests. The simulator follows, and usually says more.
   if (E.isLeft(searched)) return { name: 'episode search', extent: 'no result', error: [searched.left], fields: {} };
+  warn(unexercised(system, typeof searched.right === 'string' ? undefined : searched.right.counts));
   if (typeof searched.right === 'string') return searched.right;
   const { counts, finding } = searched.right;
   if (finding === undefined) return coverageOf(counts);

@@ -35,7 +35,12 @@ const specPhase = async (path: string, ms: number, isAlone: boolean): Promise<Ph
   (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone);
 
 /** Yields each search before the simulation. A string says which one does not apply, and why. */
-async function* searchesOf(name: string, ms: number, seed: number): AsyncGenerator<Phase | string> {
+async function* searchesOf(
+  name: string,
+  ms: number,
+  seed: number,
+  warn: (lines: readonly string[]) => void,
+): AsyncGenerator<Phase | string> {
   const { api, explorations, name: own } = await systemNamed(name);
   if (api !== undefined) {
     const alone = servicePhase(api, `ironkeel check ${name}`, seed, ms * shares.api);
@@ -56,7 +61,7 @@ async function* searchesOf(name: string, ms: number, seed: number): AsyncGenerat
     yield search;
     if (!search.error && (search.fields.complete !== true || entry.sampled !== undefined)) sampled = entry;
   }
-  const episodes = await episodePhase(name, seed, ms * shares.episodes);
+  const episodes = await episodePhase(name, seed, ms * shares.episodes, warn);
   const isSkipped = typeof episodes === 'string';
   yield isSkipped ? `episode search: ${episodes}` : episodes;
   if (sampled)
@@ -94,11 +99,12 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
   await simulationNamed(system, 'host');
   const clock = workClock();
   const [phases, skipped]: [Phase[], string[]] = [[], []];
-  for await (const search of searchesOf(name, ms, seed)) {
+  const warnings: string[] = [];
+  for await (const search of searchesOf(name, ms, seed, (lines) => warnings.push(...lines))) {
     if (typeof search === 'string') skipped.push(search);
     else phases.push(search);
     if (phases.some(endsCheck)) return verdictOf(name, phases, skipped);
   }
   const leftMs = Math.max(ms - clock(), ms * simulationShareMin);
-  return verdictOf(name, [...phases, await simulationPhase(name, options, leftMs)], skipped);
+  return verdictOf(name, [...phases, await simulationPhase(name, options, leftMs)], skipped, warnings);
 };

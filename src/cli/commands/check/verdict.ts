@@ -32,7 +32,12 @@ const coverageLines = ({ name, extent, details: [first, ...others] = [], checked
 ];
 
 /** `skipped` says which phases did not run, and why. */
-export const verdictOf = (system: string, phases: readonly Phase[], skipped: readonly string[]): Verdict => {
+export const verdictOf = (
+  system: string,
+  phases: readonly Phase[],
+  skipped: readonly string[],
+  warnings: readonly string[] = [],
+): Verdict => {
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),
@@ -66,13 +71,14 @@ export const verdictOf = (system: string, phases: readonly Phase[], skipped: rea
     ]),
   ];
   const gaps = notCovered.length === 0 ? [] : ['not covered:', ...notCovered.map(coverageLabel).map(indented)];
-  const coverage = ['', ...phases.flatMap(coverageLines), ...gaps];
+  const coverage = [...warnings.map((line) => `warning: ${line}`), '', ...phases.flatMap(coverageLines), ...gaps];
   const [doubt, ...others] = doubts;
   if (doubt !== undefined)
     return verdict('inconclusive', [doubt, ...others.map(indented), ...coverage], {
       notCovered,
+      warnings,
       inconclusive: doubts.join('\n'),
     });
   const extent = new Intl.ListFormat('en-GB').format(phases.map((phase) => phase.extent));
-  return verdict('passed', [`no violation in ${extent}`, ...coverage], { notCovered });
+  return verdict('passed', [`no violation in ${extent}`, ...coverage], { notCovered, warnings });
 };

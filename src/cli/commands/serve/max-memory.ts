@@ -25,5 +25,5 @@ const bytesIn = (text: string): number => {
 export const maxMemoryOption = (): Option =>
   new Option(
     '--max-memory <size>',
-    'memory quota of a key-value store, such as 2GiB (default: about a fifth of the heap limit or a tenth of the container, whichever is less)',
+    'memory quota of a key-value store, such as 2GiB (default: about two fifths of the heap limit or a fifth of the container for kv and etcd, and otherwise half of that)',
   ).argParser(bytesIn);

@@ -1,4 +1,5 @@
 /** The table of groups that `ironkeel status` and `ironkeel group` print. */
+import { quotaWords } from '../../../system/monitoring/byte-words.js';
 import type { ClusterView } from '../../../system/monitoring/cluster-view.js';
 import { table } from '../../../system/tools/table.js';
 import { printable } from '../../../text/printable.js';
@@ -7,9 +8,12 @@ import { printable } from '../../../text/printable.js';
 export const groupTable = ({ groups, nodes }: Pick<ClusterView, 'groups' | 'nodes'>): string => {
   if (groups === undefined) return '';
   const isUp = (member: string): boolean => nodes.some(({ id, state }) => id === member && state === 'up');
-  const rows = groups.map(({ name, state, leader = '', members }) => {
+  const hasQuotas = groups.some(({ quota }) => quota !== undefined);
+  const rows = groups.map(({ name, state, leader = '', members, quota }) => {
     const up = members.length === 0 ? '' : `${members.filter(isUp).length} of ${members.length}`;
-    return [name, state, members.join(', '), up, leader].map(printable);
+    return [name, state, members.join(', '), up, leader, ...(hasQuotas ? [quota ? quotaWords(quota) : ''] : [])].map(
+      printable,
+    );
   });
-  return table(['group', 'state', 'members', 'up', 'leader'], rows);
+  return table(['group', 'state', 'members', 'up', 'leader', ...(hasQuotas ? ['quota'] : [])], rows);
 };

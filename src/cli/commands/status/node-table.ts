@@ -1,7 +1,7 @@
 /** The table of nodes that `ironkeel status` prints. */
 
 import type { StatusFields } from '../../../system/clients/status.js';
-import { byteWords } from '../../../system/monitoring/byte-words.js';
+import { byteWords, quotaWords } from '../../../system/monitoring/byte-words.js';
 import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
 import { transferWords } from '../../../system/monitoring/transfer-watch.js';
 import { table } from '../../../system/tools/table.js';
@@ -29,8 +29,8 @@ const shownAmount = (amount: Amount | undefined): string | undefined => {
 
 const quotaOf = ({ view: { quota } }: NodeRow): string | undefined => {
   if (quota === undefined) return undefined;
-  const { usedBytes, limitBytes, isReached, setBy } = quota;
-  const used = `${Math.floor((100 * usedBytes) / limitBytes)}% of ${byteWords(limitBytes)}`;
+  const { isReached, setBy } = quota;
+  const used = quotaWords(quota);
   return `${isReached ? 'FULL: ' : ''}${used}${setBy === undefined ? '' : `, set by ${setBy}`}`;
 };
 

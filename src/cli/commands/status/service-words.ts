@@ -30,7 +30,8 @@ const switchWords = (known: readonly Known[]): string => {
     return `${now} ${next} waits for ${first.waitingFor.join(', ')} to run the same code.\n`;
   const blocked = ahead.filter(({ isBlocked }) => isBlocked).map(({ id }) => id);
   if (blocked.length === 0) return `${now} The switch to ${next.toLowerCase()} is in progress.\n`;
-  return `${now} It cannot ${isNewVersion ? 'migrate' : 'switch'} to ${next.toLowerCase()} on ${blocked.join(', ')}: see serviceBlocked in the log.\n`;
+  const reason = ahead.find(({ misfit }) => misfit !== undefined)?.misfit ?? 'see serviceBlocked in the log';
+  return `${now} It cannot ${isNewVersion ? 'migrate' : 'switch'} to ${next.toLowerCase()} on ${blocked.join(', ')}: ${printable(reason)}.\n`;
 };
 
 /** Empty unless the cluster runs a service on an engine. */

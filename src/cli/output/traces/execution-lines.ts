@@ -1,11 +1,18 @@
 /** An executed counterexample as text: what each step received, changed and sent. */
 import type { ShownExecutedStep, ShownExecution } from '../../../checks/counterexamples/counterexamples.js';
+import type { ActionStep } from '../../../protocol/actions.js';
 import { listed } from '../../../protocol/sent-packets.js';
+import type { Tagged } from '../../../refinement/cluster/cluster.js';
+import type { Packet } from '../../../spec/packet.js';
+import { versionSource } from '../../../spec/version-source.js';
 import { brief, stateChanges } from './state-changes.js';
 
 /** A whole run ends in a stall or a failed restart, and most of its steps are unrelated to that. */
 const stepsMax = { schedule: 40, wholeRun: 6 };
 const linesPerPartMax = 12;
+const actionsMax = 24;
+
+const restartLine = 'has restarted without its state';
 
 const clipped = (lines: readonly string[], what: string): readonly string[] =>
   lines.length <= linesPerPartMax + 1
@@ -26,13 +33,56 @@ export const sendLines = (sends: readonly Readonly<Record<'message' | 'target', 
   return [...targets].map(([message, to]) => `sends ${message} to ${to.sort().join(', ')}`);
 };
 
-const stepLines = (step: ShownExecutedStep, { decode }: ShownExecution): readonly string[] => {
+type Taken = ShownExecutedStep['transitions'][number];
+
+const packetOf = ({ step }: Taken): Packet<Tagged> | undefined => (step as ActionStep<Tagged>).packet;
+
+const runtimeName = (source: string, message: Tagged | undefined, execution: ShownExecution): string | undefined =>
+  message && source === versionSource ? execution.runtimeInputName?.(message) : undefined;
+
+/** One action: its name, its packet, and its effects. */
+const actionLines = (taken: Taken, prefix: string, execution: ShownExecution): readonly string[] => {
+  const { host, step, before, after, sends } = taken;
+  const nameOf = (node: string): string => (node === host ? 'itself' : node);
+  const packet = packetOf(taken);
+  const input = packet && runtimeName(packet.source, packet.message, execution);
+  return [
+    `${prefix}: ${input === undefined ? step.tag : 'runtime input'}`,
+    ...(packet ? [`receives ${input ?? brief(packet.message)} from ${nameOf(packet.source)}`] : []),
+    ...clipped(stateChanges(before, after), 'changes'),
+    ...clipped(
+      sendLines(sends.map(({ target, message }) => ({ target: nameOf(target), message: brief(message) }))),
+      'packets',
+    ),
+  ];
+};
+
+/** A host may take many actions in one step. Each gets its own lines, unless the host's judge refused the step. */
+const stepLines = (number: number, step: ShownExecutedStep, execution: ShownExecution): readonly string[] => {
+  const { node, timeMs, receives, life } = step.scheduled;
+  const [first, ...others] = step.transitions;
+  if (first === undefined || (receives.length > 0 && !step.transitions.some(packetOf)))
+    return numbered(number, wholeStepLines(step, execution));
+  const lines = actionLines(first, `${node} at ${timeMs} ms`, execution);
+  return [
+    ...numbered(number, life === undefined ? lines : lines.toSpliced(1, 0, restartLine)),
+    ...(others.length > actionsMax ? [`     (${others.length - actionsMax} more actions)`] : []),
+    ...others
+      .slice(-actionsMax)
+      .flatMap((taken) => actionLines(taken, 'then', execution).map((line, i) => ' '.repeat(i === 0 ? 5 : 7) + line)),
+  ];
+};
+
+const wholeStepLines = (step: ShownExecutedStep, execution: ShownExecution): readonly string[] => {
+  const { decode } = execution;
   const { scheduled, before, after, watched, transitions, refused } = step;
   const message = (bytes: Uint8Array): string => {
     const decoded = decode(bytes);
     return decoded === undefined ? `${bytes.length} invalid bytes` : brief(decoded);
   };
-  const receives = scheduled.receives.map(({ source, bytes }) => `receives ${message(bytes)} from ${source}`);
+  const receives = scheduled.receives.map(
+    ({ source, bytes }) => `receives ${runtimeName(source, decode(bytes), execution) ?? message(bytes)} from ${source}`,
+  );
   if (before === undefined) return receives.map((line) => `${scheduled.node} ${line}`);
   const sends = sendLines(
     (watched?.events ?? []).flatMap((event) =>
@@ -46,7 +96,7 @@ const stepLines = (step: ShownExecutedStep, { decode }: ShownExecution): readonl
   const actions = actionsOf(step).join(', ');
   return [
     `${scheduled.node} at ${scheduled.timeMs} ms${actions === '' ? '' : `: ${actions}`}`,
-    ...(scheduled.life === undefined ? [] : ['has restarted without its state']),
+    ...(scheduled.life === undefined ? [] : [restartLine]),
     ...clipped(receives, 'packets'),
     ...clipped(stateChanges(was, is), 'changes'),
     ...clipped(sends, 'packets'),
@@ -69,9 +119,9 @@ export const executionLines = (execution: ShownExecution, recordedSteps = 0): re
   const origin = recordedSteps > total ? `, shrunk from ${recordedSteps}` : '';
   const changes = (window?.lastChanges ?? []).filter(({ number }) => number <= skipped);
   return [
-    ...(changes.length === 0 ? [] : ['the last state changes before the trace, apart from timers:']),
-    ...changes.flatMap(({ number, step }) => numbered(number, stepLines(step, execution))),
+    ...(changes.length === 0 ? [] : ['the last requests and state changes before the trace, apart from timers:']),
+    ...changes.flatMap(({ number, step }) => stepLines(number, step, execution)),
     `trace (${part}${total} ${total === 1 ? 'step' : 'steps'}${origin}):`,
-    ...shown.flatMap((step, i) => numbered(skipped + i + 1, stepLines(step, execution))),
+    ...shown.flatMap((step, i) => stepLines(skipped + i + 1, step, execution)),
   ];
 };

@@ -103,7 +103,7 @@ class Execution {
     const { value } = (put.ignoreValue && previous) || put;
     const { lease } = (put.ignoreLease && previous) || put;
     this.writes.push({ key: put.key, value, lease });
-    requireSpace(this.#model, bytesOfWrites(this.writes));
+    requireSpace(this.#model, bytesOfWrites(this.#model, this.writes));
     return { prevKv: put.prevKv ? previous : undefined };
   }
 

@@ -64,8 +64,13 @@ const cut = <V>({ keys, values }: Leaf<V>, owner: Maybe): Branch<V> => {
   const branch = new Branch<V>(owner, place, 0, [], keys.length);
   for (let from = 0; from < keys.length; ) {
     const digit = digitAt(keys[from] as string, place);
+    // A binary search, because a checkpoint is loaded as one leaf with all keys.
     let to = from + 1;
-    while (to < keys.length && digitAt(keys[to] as string, place) === digit) to++;
+    for (let above = keys.length; to < above; ) {
+      const middle = (to + above) >>> 1;
+      if (digitAt(keys[middle] as string, place) === digit) to = middle + 1;
+      else above = middle;
+    }
     branch.digits |= 1 << digit;
     branch.children.push(new Leaf(owner, keys.slice(from, to), values.slice(from, to)));
     from = to;

@@ -1,10 +1,10 @@
 /** Executes the commands of `redis.call` through the gateway's command table, on the script's copy of its keys. */
 import { textOfKey } from '../../../key-value/commands.js';
 import { type Args, databaseError, fitsArity, lower, wrongNumber } from '../../arguments.js';
-import { type KeyCommand, keysOf } from '../../commands.js';
+import { expandsBeyond, type KeyCommand, keysOf } from '../../commands.js';
 import type { ConnectionCommand, ConnectionState } from '../../connection-state.js';
 import { commandTable } from '../../dispatch.js';
-import { refusalOf } from '../../execution.js';
+import { refusalOf, valueTooLarge } from '../../execution.js';
 import { bulk, errorReply, ok, type Reply } from '../../resp-reply.js';
 import type { Changes } from '../changes.js';
 import { Abort, type StoreLimits } from '../jobs.js';
@@ -29,7 +29,9 @@ export const isServed = (word: Uint8Array): boolean => commandNamed(word) !== un
 
 const onKeys = (command: KeyCommand, words: Args, { changes, limits, isReadOnly }: CallContext): Reply => {
   if (isReadOnly && command.writes) return errorReply('ERR Write commands are not allowed from read-only scripts.');
-  const planned = command.plan(words.slice(1));
+  const args = words.slice(1);
+  if (expandsBeyond(command, args, limits.valueBytesMax)) return valueTooLarge(limits);
+  const planned = command.plan(args);
   if ('tag' in planned) return planned;
   const keys = keysOf(command, words);
   const refused = refusalOf(

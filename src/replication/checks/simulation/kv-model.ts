@@ -24,8 +24,20 @@ const valueOrError = <A>(decoded: E.Either<string, A>): A | string =>
 
 const storedIn = ({ values, ends }: KvState): Map<string, Entry> => entriesOf(values.keys(), values, ends);
 
-const bytesOf = (entries: Iterable<readonly [string, Entry]>): number =>
-  [...entries].reduce((sum, [key, { value }]) => sum + 2 * key.length + value.length + 256, 0);
+type Entries = Iterable<readonly [string, Entry]>;
+
+/** What keys and values count toward the quota of `state`. */
+const dataBytesOf = ({ quota }: KvState, entries: Entries): number =>
+  [...entries].reduce((sum, [key, { value }]) => {
+    const packed = value.length > 256 ? 176 : 88;
+    return sum + key.length + value.length + (quota?.ttlBytes === undefined ? key.length + 256 : packed);
+  }, 0);
+
+/** The same with their TTLs. */
+const bytesOf = (state: KvState, entries: Entries): number =>
+  [...entries]
+    .filter(([, { endsAtMs }]) => endsAtMs < Infinity && state.quota?.ttlBytes !== undefined)
+    .reduce((sum, [key]) => sum + key.length + 80, dataBytesOf(state, entries));
 
 /** An expiry ends a key's version, even while the key is still stored. */
 const versionsIn = ({ watched, ends }: KvState, timeMs: number): Map<string, number> =>
@@ -55,8 +67,8 @@ class KvModel {
     table.changed.clear();
     const reply = this.#reply(operation, found);
     const { limitBytes = Infinity } = this.#before.quota ?? {};
-    const [used, margin] = [bytesOf(table.entries), bytesOf(this.#expired)];
-    const growth = used - bytesOf(earlier);
+    const [used, margin] = [bytesOf(this.#before, table.entries), bytesOf(this.#before, this.#expired)];
+    const growth = dataBytesOf(this.#before, table.entries) - dataBytesOf(this.#before, earlier);
     if (
       isOutOfMemory(operation, found) ? growth > 0 && used + margin > limitBytes : growth > margin && used > limitBytes
     ) {
@@ -136,7 +148,7 @@ export class KvModelCheck implements ReplyCheck {
     this.#compare(
       'a step leaves the keys, TTLs, versions and memory use of the key-value model',
       [liveIn(stored, timeMs), [...versionsIn(state, timeMs)].sort(), state.quota?.usedBytes],
-      [liveIn(model.table.entries, timeMs), [...model.versions].sort(), state.quota && bytesOf(stored)],
+      [liveIn(model.table.entries, timeMs), [...model.versions].sort(), state.quota && bytesOf(state, stored)],
       { commands, timeMs },
     );
   }

@@ -67,7 +67,7 @@ class LocalKv {
 }
 
 /** Runs one group of connections to its end, in a simulated time of its own. */
-export const runLocalRedis = async (random: Random, model: KvModelCheck): Promise<RedisWorkload> => {
+export const runLocalRedis = async (random: Random, model: KvModelCheck, hasDumps = false): Promise<RedisWorkload> => {
   const time = new VirtualTime();
   const turns: (() => Promise<void>)[] = [];
   const after = (ms: number, callback: () => void): void => void time.after(ms, callback);
@@ -76,7 +76,7 @@ export const runLocalRedis = async (random: Random, model: KvModelCheck): Promis
   const sizeOf = (key: Uint8Array): number => local.state.values.get(stateKey(key))?.length ?? 0;
   const open = () => rsmStoreOn(local, defaultServiceParameters.requestBytesMax, sizeOf, () => Infinity);
   const stores = Array.from({ length: random.int(1, 2) }, open);
-  const conditions = { hasVersions: () => true, isResting: () => false, hasExactClock: true };
+  const conditions = { hasVersions: () => true, isResting: () => false, hasExactClock: true, hasDumps };
   const workload = new RedisWorkload({ loop, random, stores, ...conditions });
   do await turns.pop()?.();
   while (!loop.isStopped && time.nowMs < durationMsMax && time.runNext());

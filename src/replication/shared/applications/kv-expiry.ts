@@ -1,10 +1,10 @@
 /** Removes the expired keys of the key-value application in bulk, when the log executes a tick. */
 
 import { isOver } from '../../../key-value/applied.js';
-import { charged, type Quota } from '../../../key-value/quota.js';
 import { BytesMap } from '../../../protocol/maps/bytes-map.js';
 import type { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Expiry } from '../application.js';
+import { charged, type KvQuota } from './kv-quota.js';
 import { type Watched, withoutVersion } from './kv-versions.js';
 
 /** The application's state. `swept` is the position in `ends` at which the next search starts. */
@@ -13,7 +13,7 @@ export interface Swept {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched;
-  readonly quota?: Quota;
+  readonly quota?: KvQuota;
 }
 
 /**
@@ -61,7 +61,7 @@ export const kvExpiry: Expiry<Swept> = {
   sweep: (state, timeMs) => {
     const { expired, position } = inspect(state, sweptPerTick, timeMs);
     let { watched, quota } = state;
-    for (const key of expired) quota = charged(quota, key, BytesMap.sizeAt(state.values, key), undefined);
+    for (const key of expired) quota = charged(quota, key, BytesMap.sizeAt(state.values, key), undefined, -1);
     for (const key of expired) watched = withoutVersion(watched, key);
     const values = without(state.values, expired);
     return {

@@ -2,7 +2,7 @@
 
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
-import { charged, exceeds, outOfMemory, type Quota, withLimit } from '../../../key-value/quota.js';
+import { outOfMemory, packedChargesVersion, type Quota, withLimit } from '../../../key-value/quota.js';
 import { isChange, versionWeight } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
@@ -25,7 +25,7 @@ import {
   valueBytesMax,
 } from './kv-commands.js';
 import { kvExpiry } from './kv-expiry.js';
-import { quotaIn, quotaPiece } from './kv-quota.js';
+import { charged, emptied, exceeds, type KvQuota, quotaIn, quotaPiece, withPackedCharges } from './kv-quota.js';
 import {
   isVersionsPiece,
   joinVersions,
@@ -51,8 +51,8 @@ export interface KvState {
    * replica of an older build.
    */
   readonly watched?: Watched;
-  /** Absent until the log sets one, from protocol version 3 on. */
-  readonly quota?: Quota;
+  /** Absent until the log sets one, from protocol version 3 on. From version 6 on, it is always present. */
+  readonly quota?: KvQuota;
 }
 
 /** Builds a state field by field, because each Set needs one and a spread costs several times as much. */
@@ -61,7 +61,7 @@ const stateOf = (
   ends: KvState['ends'],
   swept: number,
   watched: Watched | undefined,
-  quota: Quota | undefined,
+  quota: KvQuota | undefined,
 ): KvState => {
   if (watched === undefined) return { values, ends, swept };
   return quota === undefined ? { values, ends, swept, watched } : { values, ends, swept, watched, quota };
@@ -79,7 +79,8 @@ const pool = new BytePool();
  */
 const kept = (value: Uint8Array, values: KvState['values']): Uint8Array => {
   if (value.length <= stringBytesMax) return values instanceof BytesMap ? value : pool.copy(value);
-  return value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
+  // In a pooled block, one value that stays would keep a dozen overwritten ones alive, which the quota does not count.
+  return value.buffer.byteLength > 2 * value.length ? new Uint8Array(value) : value;
 };
 
 /**
@@ -108,7 +109,8 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
   const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value, state.values));
   let { ends } = state;
   if (endsAtMs !== endsBefore) ends = endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
-  const quota = state.quota && charged(state.quota, key, BytesMap.sizeAt(state.values, key), value);
+  const addedTtls = Number(endsAtMs !== Infinity) - Number(endsBefore !== Infinity);
+  const quota = state.quota && charged(state.quota, key, BytesMap.sizeAt(state.values, key), value, addedTtls);
   return stateOf(values, ends, state.swept, withoutVersion(state.watched, key), quota);
 };
 
@@ -173,7 +175,7 @@ const applyVersions = (
     const endsAtMs = ends.get(key) ?? Infinity;
     timeless &&= endsAtMs === Infinity;
     if (isOver({ endsAtMs }, timeMs)) {
-      quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined);
+      quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined, -1);
       values = values.delete(key);
       ends = ends.delete(key);
       // Not simulated: `withoutVersion` returns a table whenever it gets one.
@@ -209,7 +211,7 @@ const cleared = ({ values, watched, quota }: KvState): KvState => {
   const versions = watched.versions.withMutations((draft) => {
     for (const key of watched.versions.keys()) if (values.has(key)) draft.delete(key);
   });
-  return { ...initial, watched: { ...watched, versions }, ...(quota && { quota: { ...quota, usedBytes: 0 } }) };
+  return { ...initial, watched: { ...watched, versions }, ...(quota && { quota: emptied(quota) }) };
 };
 
 /** Applies the commands in order. Has no effect if an expected value differs or the reply would be too large. */
@@ -265,7 +267,7 @@ const swept = (state: KvState, timeMs: number): KvState => {
   let { values, ends, watched, quota } = state;
   for (const [key, endsAtMs] of entries) {
     if (!isOver({ endsAtMs }, timeMs)) continue;
-    quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined);
+    quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined, -1);
     values = values.delete(key);
     ends = ends.delete(key);
     watched = withoutVersion(watched, key);
@@ -421,7 +423,7 @@ const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piec
   return part && { bytes: part.bytes, next: part.next && cursorOf(cursorKinds.afterVersion, part.next) };
 };
 
-const withQuota = ({ values, ends, swept, watched }: KvState, quota: Quota): KvState =>
+const withQuota = ({ values, ends, swept, watched }: KvState, quota: KvQuota): KvState =>
   stateOf(values, ends, swept, watched, quota);
 
 const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
@@ -474,12 +476,17 @@ export const kv = {
   applyMany,
   piece,
   join,
-  upgraded: (state: KvState): KvState =>
-    stateOf(state.values, state.ends, state.swept, state.watched ?? nothingWatched, state.quota),
+  upgraded: (state: KvState, protocolVersion: number = 2): KvState => {
+    const { values, ends } = state;
+    const quota = protocolVersion < packedChargesVersion ? state.quota : withPackedCharges(state.quota, values, ends);
+    return stateOf(values, ends, state.swept, state.watched ?? nothingWatched, quota);
+  },
   expiry: kvExpiry,
   quota: {
-    of: ({ quota }: KvState): Quota | undefined => quota,
+    isShared: true,
+    of: ({ quota }: KvState): Quota | undefined =>
+      quota && { limitBytes: quota.limitBytes, usedBytes: quota.usedBytes },
     set: (state: KvState, limitBytes: number): KvState =>
-      withQuota(state, withLimit(state.quota, limitBytes, BytesMap.borrowed(state.values))),
+      withQuota(state, { ...state.quota, ...withLimit(state.quota, limitBytes, BytesMap.borrowed(state.values)) }),
   },
 } satisfies Application<KvState> & Pick<AnyApplication, 'upgraded' | 'expiry' | 'quota'>;

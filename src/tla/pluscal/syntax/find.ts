@@ -61,8 +61,8 @@ const meaningful = ['wf', 'sf', 'wfNext', 'nof', 'termination', 'label', 'noDone
 /** These affect only the files and messages of the standard translator. */
 const ignored = ['nocfg', 'reportLabels', 'unixEOL', 'debug'];
 
-/** The options may be anywhere in the file. Throws a `TlaError` for an unknown one. */
-export const optionsOf = ({ span: { source } }: AlgorithmText): AlgorithmOptions => {
+/** The options may be anywhere in the file, and `flags` adds to them. Throws a `TlaError` for an unknown one. */
+export const optionsOf = ({ span: { source } }: AlgorithmText, flags: readonly string[] = []): AlgorithmOptions => {
   const found = /PlusCal\s+options\s*\(([^)]*)\)/.exec(source.text);
   const words: readonly string[] = found?.[1]?.replace(/(?:lineWidth|version)\s+[\d.]+/g, '').match(/\w+/g) ?? [];
   const unknown = words.find((word) => !meaningful.includes(word) && !ignored.includes(word));
@@ -73,7 +73,7 @@ export const optionsOf = ({ span: { source } }: AlgorithmText): AlgorithmOptions
       `found the PlusCal option "${unknown}"; expected one of ${meaningful.join(', ')}`,
     );
   }
-  const has = (word: string): boolean => words.includes(word);
+  const has = (word: string): boolean => words.includes(word) || flags.includes(word);
   const isWeak = has('wf') || (has('termination') && !has('nof') && !has('wfNext'));
   return {
     fairness: has('sf') ? 'strong' : isWeak ? 'weak' : 'unfair',

@@ -1,8 +1,8 @@
-/** Redis gateways in the processes of simulated hosts. */
+/** The Redis gateways of simulated hosts and groups. */
 import type { RedisBackend } from '../../../../src/checks/redis/cluster.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
-import { kvSessionsOn } from '../../client/gateway.js';
-import { kvStoreOn } from '../../client/resp-store.js';
+import { groupSessionsOn, kvSessionsOn } from '../../client/gateway.js';
+import { groupStoreOn, kvStoreOn } from '../../client/resp-store.js';
 import { ownerOf } from '../../protocol/delegation-map.js';
 import { type HostState, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
@@ -21,17 +21,39 @@ export const redisSizes = { versionsKept: 128 };
 
 const isSwitched = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= 2;
 
+/** A real gateway asks the hosts through a second socket. */
+const keysIn = (states: ReadonlyMap<EndPoint, HostState>): number =>
+  [...states.values()].reduce((sum, { table }) => sum + table.size, 0);
+
+/** A gateway on a member of each of the groups `hosts`. It reaches its own group over the network too. */
+export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters }, hosts, scales) => ({
+  codec: kvCodec,
+  hosts,
+  isInProcess: false,
+  hasVersions: () => true,
+  open: ({ me, transport, timeoutMs, retries, random }, states) => {
+    const cluster = { hosts: [...new Set([me, ...all])], window: parameters.sessionWindowMax };
+    const chosen = { ...retries, ...cluster, scales, nonce: () => random.int(0, wireMax.nonce) };
+    const sessions = groupSessionsOn(transport, timeoutMs, chosen);
+    return groupStoreOn(sessions, { ...parameters, countKeys: async () => keysIn(states) });
+  },
+});
+
 /**
  * A gateway on each of `hosts`. It guesses the results of batched GETs from its host's durable state, which may lag.
  */
-export const redisBackend = (configuration: Configuration, hosts: readonly EndPoint[]): RedisBackend<KvTypes> => ({
+export const redisBackend = (
+  configuration: Configuration,
+  hosts: readonly EndPoint[],
+  scales: boolean,
+): RedisBackend<KvTypes> => ({
   codec: kvCodec,
   hosts,
   isInProcess: true,
   hasVersions: (states) => hosts.every((host) => isSwitched(states.get(host))),
   open: ({ me, transport, openDoor, timeoutMs, retries, random }, states) => {
     const localOnly = new WeakSet<Command>();
-    const chosen = { ...retries, localOnly, nonce: () => random.int(0, wireMax.nonce) };
+    const chosen = { ...retries, scales, localOnly, nonce: () => random.int(0, wireMax.nonce) };
     const valueAt = (key: string): Uint8Array | undefined => states.get(me)?.table.get(key);
     const owns = (key: Uint8Array): boolean => {
       const state = states.get(me);
@@ -42,8 +64,7 @@ export const redisBackend = (configuration: Configuration, hosts: readonly EndPo
       nearby: { owns, valueAt },
       sizeOf: (key) => (owns(key) ? (valueAt(textOfKey(key))?.length ?? 0) : undefined),
       hasVersions: () => isSwitched(states.get(me)),
-      // A real gateway asks the hosts through a second socket.
-      countKeys: async () => [...states.values()].reduce((sum, { table }) => sum + table.size, 0),
+      countKeys: async () => keysIn(states),
     });
   },
 });

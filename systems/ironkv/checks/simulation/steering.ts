@@ -8,6 +8,10 @@ export type KvSteering = {
   readonly machines?: number;
   /** The share of client machines that act as gateways; 0.3 by default. */
   readonly gatewayShare?: number;
+  /** The seeds with Redis clients keep them despite other options, and use the gateway of replicated groups. */
+  readonly groupGateways?: boolean;
+  /** The option `scales` of all clients and gateways. By default it is on from simulator version 4. */
+  readonly scales?: boolean;
   /** Gateways never give up on a request. */
   readonly patientGateways?: boolean;
   /** Fixed habits of every session. */

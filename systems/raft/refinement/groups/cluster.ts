@@ -91,6 +91,11 @@ export const groupsCluster = (
   constants: GroupConstants,
 ): ClusterModel<Member, ReplicatedMessage, GroupsHistory, unknown, unknown> => {
   const { invariants, refinement } = checked.model(constants.inner);
+  const timed = invariants.find(({ isTimed }) => isTimed);
+  if (timed !== undefined)
+    throw new Error(
+      `replicated cannot check the timed invariant "${timed.name}", because a group's clock is its log's. Check it on the inner system, and leave it out here`,
+    );
   const { service } = refinement;
   // A spec sees the packets of a cluster, but not its history, which has the inner ones.
   const histories = new WeakMap<SentSet<ReplicatedMessage>, GroupsHistory>();

@@ -16,6 +16,7 @@ import type { GroupMemberState as Member } from '../../protocol/groups/member.js
 import { entriesToRecover, mostUpToDate } from '../../protocol/recovery.js';
 import { estimatedTime, type Raft } from '../../protocol/state.js';
 import type { Config } from '../../shared/messages.js';
+import { machineReplicas } from '../saved-log.js';
 
 type Portable = NonNullable<SnapshotParts<Member>['portable']>;
 type Cluster = Parameters<Portable['exported']>[2];
@@ -130,6 +131,7 @@ export const groupSnapshots = (
     usedBytes: ({ machine }) => usedBytes?.(machine.inner),
     rebased: rebasedMember,
     restored: restoredBy(ofMembers),
+    replicas: machineReplicas(),
     fromPeer: (initial, { machine }) => ({ ...initial, machine }),
     portable: ofMembers,
   };

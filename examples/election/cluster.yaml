@@ -1,0 +1,7 @@
+# Three nodes on this machine. Start each with "ironkeel serve".
+cluster: election
+system: ./system.ts
+nodes:
+  - { id: a, address: 127.0.0.1:7601 }
+  - { id: b, address: 127.0.0.1:7602 }
+  - { id: c, address: 127.0.0.1:7603 }

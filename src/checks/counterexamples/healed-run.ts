@@ -1,0 +1,80 @@
+/** Executes a schedule that ends on a healed network, and checks `eventually` over that end. */
+import { reported } from '../../refinement/check-kind.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import { noProgress, type Progress } from '../simulator/checkers/progress.js';
+import { answersTo } from '../simulator/users/simulated-users.js';
+import type { Counterexample } from './counterexample.js';
+import type { ShownExecutedStep, ShownExecution, ShownWindow } from './counterexample-results.js';
+import { LastChanges } from './last-changes.js';
+import type { DrawnCluster } from './recorder.js';
+import { receivesIn, type Schedule } from './schedule.js';
+import {
+  type ExecutedStep,
+  type Execution,
+  type ExecutionOptions,
+  execute,
+  type ScheduledSystem,
+} from './scheduled-run.js';
+
+/** The steps before the faults healed, the nodes that ran on, and for how long. */
+export type HealedEnd = NonNullable<Counterexample['run']['healed']>;
+
+/** The simulator adds the time that it allows for the clients' last replies, so a stall must outlast that too. */
+export const withClients = (goal: Progress): Progress => {
+  const { withinMs, withinSteps } = answersTo([]);
+  return { ...goal, withinMs: goal.withinMs + withinMs, withinSteps: goal.withinSteps + withinSteps };
+};
+
+/**
+ * Like `execute`. Changed code may send packets that the schedule never delivers, and would then stall through no fault
+ * of its own. A stall therefore counts only if the steps still have the recorded `traceHash`.
+ */
+export const executeHealed = <T extends SystemTypes>(
+  system: ScheduledSystem<T>,
+  cluster: DrawnCluster<T['constants']>,
+  schedule: Schedule,
+  {
+    healed,
+    traceHash,
+    ...options
+  }: ExecutionOptions<T> & { readonly healed: HealedEnd | undefined; readonly traceHash?: string },
+): Execution => {
+  if (healed === undefined || system.eventually === undefined) return execute(system, cluster, schedule, options);
+  const { constants, hosts } = cluster;
+  const states = new Map(hosts.map((me) => [me, system.definition.refinement.protocol.init(constants, me)]));
+  const running = hosts.filter((host) => healed.running.includes(host));
+  const goal = system.eventually(constants, { running, stateOf: (host) => states.get(host) as T['state'] });
+  let isReached = false;
+  const onStep = (step: ExecutedStep<T>): void => {
+    if (step.after !== undefined) states.set(step.scheduled.node, step.after);
+    isReached ||= step.scheduled.id >= healed.after && goal.reached();
+    options.onStep?.(step);
+  };
+  const execution = execute(system, cluster, schedule, { ...options, onStep });
+  const isFair =
+    receivesIn(execution.happened) === receivesIn(schedule) &&
+    execution.traceHash === (traceHash ?? execution.traceHash);
+  if (execution.found !== undefined || isReached || !isFair) return execution;
+  const crashes = hosts.filter((host) => !running.includes(host)).map((host) => `  ${host} has crashed`);
+  const stall = reported(
+    noProgress(system.askedService ? withClients(goal) : goal, schedule.length - healed.after, healed.forMs, crashes),
+  );
+  return {
+    ...execution,
+    found: { ...stall, node: 'cluster', at: schedule.length - 1, stoppedBeforeRelease: undefined },
+  };
+};
+
+/** The steps that explain a stall. Those before the heal are chosen by themselves, because they hold its cause. */
+export const windowOf = (
+  { hosts, steps }: Pick<ShownExecution, 'hosts' | 'steps'>,
+  { after }: HealedEnd,
+): ShownWindow => {
+  const changesIn = (part: readonly ShownExecutedStep[], offset: number) => {
+    const last = new LastChanges<SystemTypes>(hosts);
+    for (const step of part) last.add(step);
+    return last.changes.map(({ number, step }) => ({ number: number + offset, step }));
+  };
+  const lastChanges = [...changesIn(steps.slice(0, after), 0), ...changesIn(steps.slice(after), after)];
+  return { leftOut: 0, healedAfter: after, lastChanges };
+};

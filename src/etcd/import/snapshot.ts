@@ -1,0 +1,58 @@
+/** Presents etcd to `snapshot restore` as one more engine of the replicated service (docs/guides/move-data.md). */
+import type { Carried } from '../../replication/refinement/snapshots.js';
+import { E } from '../../spec/prelude.js';
+import type { NewNode } from '../../system/snapshots/new-node.js';
+import type { SnapshotFacts } from '../../system/snapshots/snapshot-file.js';
+import { firstEntryTerm } from '../../system/snapshots/snapshot-marks.js';
+import { BoltFile } from './bolt.js';
+import { withFile } from './file.js';
+import { type ImportReport, reportOf } from './report.js';
+import { changesOf, checkSchema, leasesOf, revisionsOf } from './schema.js';
+import { type ImportOptions, importStore } from './store.js';
+
+/** etcd's snapshot names neither its cluster nor its node, and has no date. */
+const facts: SnapshotFacts = {
+  system: 'etcd server',
+  cluster: '',
+  node: '',
+  application: 'etcd',
+  nodes: [],
+  parameters: {},
+  terms: [firstEntryTerm],
+  birth: 0,
+  holds: '',
+  savedAt: '',
+};
+
+const withSnapshot = <A>(path: string, work: (file: BoltFile) => A): E.Either<string, A> =>
+  withFile(path, (source) => {
+    const file = new BoltFile(source);
+    checkSchema(file);
+    return work(file);
+  });
+
+/** The input of a restore, and its description. */
+export interface EtcdImport extends Pick<NewNode, 'snapshots' | 'source'> {
+  readonly report: ImportReport;
+}
+
+/** Reads the file of `etcdctl snapshot save`. `Left` is an error message. */
+export const readEtcdSnapshot = (path: string, options: ImportOptions): E.Either<string, EtcdImport> =>
+  withSnapshot(path, (file) => {
+    const app = importStore(file, options);
+    const state: Carried = { app, time: 0 };
+    return {
+      snapshots: [{ path, facts, state, digest: file.digest }],
+      source: { service: 'replication', exported: async () => E.right({ state }) },
+      report: reportOf(file, app),
+    };
+  });
+
+/** Verifies the checksum and each record without building a store, and summarizes the file. */
+export const checkEtcdSnapshot = (path: string): E.Either<string, string> =>
+  withSnapshot(path, (file) => {
+    let records = 0;
+    for (const _change of changesOf(file, 'after', -1)) records++;
+    for (const _lease of leasesOf(file)) records++;
+    return `revision ${revisionsOf(file).revision}, ${records} ${records === 1 ? 'record' : 'records'}`;
+  });

@@ -1,0 +1,50 @@
+/** The build that a cluster configuration names. Node's own loader runs it. */
+import { E } from '../../spec/prelude.js';
+import { requiringFrom } from '../modules/late-require.js';
+import { commonJsOf, importApart, surroundingsOf } from '../modules.js';
+import { type AnyService, isService } from '../service/api.js';
+import { definitionOf } from '../service/definition.js';
+import { buildId, hasSloppyCode } from './build.js';
+import { type Captured, captureApart } from './capture.js';
+import type { ConfiguredBuild, LoadedBuild } from './service-code.js';
+import { wrapService } from './wrap-service.js';
+
+const knownIds = new WeakMap<Captured, Map<string, readonly [id: number, former: number]>>();
+
+/** A node loads several copies, and hashing a large build takes long. */
+const idsOf = (captured: Captured, exported: string): readonly [id: number, former: number] => {
+  const { modules, further } = captured;
+  const known = knownIds.get(captured) ?? new Map<string, readonly [number, number]>();
+  const ids =
+    known.get(exported) ?? ([buildId({ modules, exported, further }), buildId({ modules, exported })] as const);
+  knownIds.set(captured, known.set(exported, ids));
+  return ids;
+};
+
+/** `service` is an export of the copy `copy` of `file`. Returns the form in which it must run, and its build. */
+export const configuredBuild = async (
+  service: AnyService,
+  file: string,
+  exported: string,
+  copy: string,
+): Promise<readonly [AnyService, ConfiguredBuild]> => {
+  const captured = await captureApart(file, copy);
+  const { modules, further, kept, index } = captured;
+  const source = { modules, exported, further, kept };
+  const surroundings = surroundingsOf(file);
+  const isSloppy = hasSloppyCode(source);
+  const [id, formerId] = idsOf(captured, exported);
+  const load = async (): Promise<E.Either<string, LoadedBuild>> => {
+    const loaded = await importApart(file, `${copy}-former`);
+    if (E.isLeft(loaded)) return loaded;
+    const api = loaded.right[exported];
+    return isService(api)
+      ? E.right({ id: formerId, latest: definitionOf(api), isSloppy })
+      : E.left(`${file} has changed while the node started`);
+  };
+  const former = further === undefined ? undefined : { id: formerId, load };
+  const around = requiringFrom(commonJsOf(file, copy), index, surroundings.sharedFiles);
+  const api = former === undefined ? service : wrapService(service, around);
+  const origin = { file, source, captured, surroundings, former };
+  return [api, { id, latest: definitionOf(api), isSloppy, origin }];
+};

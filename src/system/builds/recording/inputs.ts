@@ -1,0 +1,133 @@
+/** Everything that a copy of a build reads from outside itself. One copy records it, and all later ones replay it. */
+import { readFileSync } from 'node:fs';
+import { dirname, relative, sep } from 'node:path';
+import { OutsideRecording } from '../../../spec/stop-node.js';
+import { type FileIndex, withoutBom } from '../file-index.js';
+import { resolveNow } from '../further-code.js';
+import { isVolatile, type Outcome, type Recording, shortDigest, variableWords } from './recording.js';
+
+const outcomeOf = (read: () => unknown): Outcome => {
+  try {
+    return { value: read() };
+  } catch (error) {
+    return { error: { ...(error as object), message: (error as Error).message } };
+  }
+};
+
+const cloned = <A>(value: A): A => (typeof value === 'object' ? JSON.parse(JSON.stringify(value)) : value);
+
+export interface InputParts {
+  /** Without one, the copy reads the real environment and files, as the stored builds of release 0.5.0 did. */
+  readonly recording: Recording | undefined;
+  readonly index: FileIndex;
+  /** The process's environment before any application changed it. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** The application's directory. Set only for the copy that makes the recording. */
+  readonly recordsIn?: string | undefined;
+  /** Called at each miss after the copy has loaded. */
+  readonly onMiss?: ((what: string) => void) | undefined;
+}
+
+export class Inputs {
+  /** The first thing that the copy has asked for in vain, as a clause. It stays, even if the copy catches the error. */
+  fault: string | undefined;
+  isLoading = true;
+  /** Whether the copy has listed the environment. */
+  hasListedEnv = false;
+  readonly recording: Recording | undefined;
+  readonly index: FileIndex;
+  readonly #parts: InputParts;
+
+  constructor(parts: InputParts) {
+    this.#parts = parts;
+    this.recording = parts.recording;
+    this.index = parts.index;
+  }
+
+  get cwd(): string {
+    return this.recording?.cwd ?? realCwd();
+  }
+
+  miss(what: string): never {
+    this.fault ??= what;
+    if (!this.isLoading) this.#parts.onMiss?.(what);
+    throw new OutsideRecording(what);
+  }
+
+  get variableNames(): readonly string[] {
+    return Object.keys(this.recording?.envDigests ?? realEnv);
+  }
+
+  hasVariable(name: string): boolean {
+    const has = Object.hasOwn(this.recording?.envDigests ?? realEnv, name);
+    if (!has) this.#see(variableWords(name), undefined);
+    return has;
+  }
+
+  /** The value of a variable that exists. */
+  variable(name: string): string | undefined {
+    if (this.recording === undefined) return realEnv[name];
+    const { env, envDigests, salt } = this.recording;
+    const isKept = Object.hasOwn(env, name);
+    const value = isKept ? env[name] : this.#parts.env[name];
+    if (value === undefined || (!isKept && shortDigest(salt + value) !== envDigests[name]))
+      this.miss(`reads ${variableWords(name)} (which has changed)`);
+    if (this.#isRecording) env[name] = value;
+    if (Object.hasOwn(env, name) && !isVolatile(name)) this.#see(variableWords(name), value);
+    return value;
+  }
+
+  /** The result that `read` had in the recording. `derived` may know it from the kept files. */
+  value(key: string, read: () => unknown, derived?: () => Outcome | undefined): unknown {
+    if (this.recording === undefined) return read();
+    const { calls } = this.recording;
+    if (this.#isRecording) calls[key] ??= cloned(outcomeOf(read));
+    const { value, error } = calls[key] ?? derived?.() ?? this.miss(`asks for ${key}`);
+    if (error !== undefined) throw Object.assign(new Error(error.message), error);
+    return cloned(value);
+  }
+
+  /** Like `value`, for the contents or the existence of a file. A change of it is reported at the next start. */
+  ofFile(call: string, path: string, read: () => unknown, derived: () => Outcome | undefined): unknown {
+    const { recordsIn = sep } = this.#parts;
+    // The next release may be in another directory.
+    const name = path.startsWith(recordsIn + sep) ? relative(recordsIn, path) : path;
+    const outcome = outcomeOf(() => this.value(`${call} ${path}`, read, derived));
+    this.#see(call === 'open' ? `the file ${name}` : `the presence of ${name}`, outcome.value);
+    return this.value(`${call} ${path}`, read, derived);
+  }
+
+  /** The file of a module; `null` if there is none. */
+  locate(from: string, specifier: string): string | null {
+    const what = `${specifier} from ${dirname(from)}`;
+    const known = this.index.locate(from, specifier);
+    if (known !== undefined) return known;
+    const missing = (): never => this.miss(`requires ${what}`);
+    const file = this.value(`module ${what}`, () => resolveNow(from, specifier), missing);
+    return file === undefined ? missing() : (file as string | null);
+  }
+
+  /** The text of a module that is not among the build's. */
+  textOf(file: string): string {
+    const kept = this.index.textOf(file);
+    if (kept !== undefined && this.recording?.named.texts[file] === undefined) return kept;
+    const derived = (): Outcome => ({
+      value: Buffer.from(this.index.contentOf(file) ?? this.miss(`requires ${file}`)).toString('base64'),
+    });
+    const bytes = this.ofFile('open', file, () => readFileSync(file, 'base64'), derived) as string;
+    return withoutBom(Buffer.from(bytes, 'base64').toString());
+  }
+
+  get #isRecording(): boolean {
+    return this.isLoading && this.#parts.recordsIn !== undefined;
+  }
+
+  #see(name: string, value: unknown): void {
+    if (this.recording !== undefined && this.#parts.recordsIn !== undefined)
+      this.recording.seen[name] ??= shortDigest(JSON.stringify([value]));
+  }
+}
+
+// While a copy runs, the global `process` and its `cwd` lead back here.
+const realEnv = process.env;
+const realCwd = process.cwd;

@@ -1,0 +1,92 @@
+/**
+ * What a build has read from outside itself on one node. It may differ between nodes, so the build's ID leaves it out.
+ */
+import { hash, randomUUID } from 'node:crypto';
+import type { Surroundings } from '../../modules/shared-objects.js';
+import type { KeptFiles } from '../kept-files.js';
+
+/** The result of a call, or its error. */
+export interface Outcome {
+  readonly value?: unknown;
+  readonly error?: { readonly message: string; readonly [field: string]: unknown };
+}
+
+export interface Recording {
+  /** The version of Node.js. */
+  readonly runtime: string;
+  readonly cwd: string;
+  /** The environment variables that the build has read, or that its source names. */
+  readonly env: Record<string, string>;
+  /** For every variable. A stored copy gets one of the others only if it is unchanged. */
+  readonly envDigests: Readonly<Record<string, string>>;
+  readonly salt: string;
+  /** The results of reading files, resolving modules and asking the operating system. */
+  readonly calls: Record<string, Outcome>;
+  /** The files that its source names, which a request may read. */
+  readonly named: KeptFiles;
+  /** Digests of the variables and files that it has read, by their names in messages. */
+  readonly seen: Record<string, string>;
+  /** The global variables of the program that embeds the node. */
+  readonly foreignGlobals: readonly string[];
+  /** What all copies in a process share. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+export const shortDigest = (text: string): string => hash('sha256', text).slice(0, 24);
+
+export const variableWords = (name: string): string => `the environment variable ${name}`;
+
+/** Shells, service managers and container runtimes set these anew at each start. They hold no secrets. */
+export const isVolatile = (name: string): boolean =>
+  /^(_|(OLD)?PWD|SHLVL|HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_EXEC_PID|(MAIN|MANAGER|LISTEN_|WATCHDOG_)PID|NOTIFY_SOCKET|MEMORY_PRESSURE_\w+|XDG_SESSION_ID|SSH_(CLIENT|CONNECTION|TTY|AUTH_SOCK)|INIT_CWD|npm_package_(version|json))$/.test(
+    name,
+  );
+
+const settingsIn = ({ functions }: Surroundings): Recording['settings'] => {
+  const { timeZone, locale } = new Intl.DateTimeFormat().resolvedOptions();
+  const added = functions.map((one) => `${one.split(' ')[0]} (${shortDigest(one).slice(0, 6)})`);
+  return {
+    'the time zone': String(timeZone),
+    'the locale': locale,
+    'the additions to built-in objects': added.join(', ') || 'none',
+  };
+};
+
+/** A recording in which nothing has been read yet. */
+export const newRecording = (surroundings: Surroundings, named: KeptFiles): Recording => {
+  const salt = randomUUID();
+  const digests = Object.entries(surroundings.env).map(([name, value]) => [name, shortDigest(salt + value)]);
+  return {
+    runtime: process.versions.node,
+    cwd: process.cwd(),
+    env: {},
+    envDigests: Object.fromEntries(digests),
+    salt,
+    calls: {},
+    named,
+    seen: {},
+    foreignGlobals: surroundings.globals.map(([, key]) => (typeof key === 'string' ? key : `@@${key.description}`)),
+    settings: settingsIn(surroundings),
+  };
+};
+
+/** Why this process cannot replay `recording`, as a clause; `undefined` if it can. */
+export const otherSetting = ({ settings }: Recording, surroundings: Surroundings): string | undefined => {
+  const now = settingsIn(surroundings);
+  const name = Object.keys(settings).find((one) => settings[one] !== now[one]);
+  return name && `it ran with ${name} ${settings[name]}, and this process has ${now[name]}`;
+};
+
+/** The variables and files that the same code has read with different results in two recordings. */
+export const changedInputs = (before: Recording, now: Recording): readonly string[] =>
+  Object.keys(now.seen).filter((name) => name in before.seen && before.seen[name] !== now.seen[name]);
+
+/** The variables and files that the source names, and that differ between two recordings of the same code. */
+export const changedNames = (before: Recording, now: Recording): readonly string[] => [
+  ...Object.keys({ ...before.env, ...now.env })
+    .filter((name) => !isVolatile(name) && before.env[name] !== now.env[name])
+    .map(variableWords),
+  ...Object.entries(now.named.texts)
+    .filter(([file, text]) => (before.named.texts[file] ?? text) !== text)
+    .map(([file]) => `the file ${file}`),
+];

@@ -1,0 +1,305 @@
+/**
+ * Translates expressions over one node's state to JavaScript. There is no translation for another node's state, a
+ * channel or a ghost, so this is also the check of what an action reads.
+ */
+import { argOf, type Local, type Term, type TermOf } from '../modules/terms.js';
+import { misshapen, notLocal, propertyName, type Role, unsupported } from './refusals.js';
+import {
+  type Bound,
+  boundsOf,
+  constantOf,
+  fieldsOf,
+  isBinder,
+  isLocal,
+  mentions,
+  nativeOf,
+  opened,
+  partsOf,
+  textOf,
+  variableOf,
+} from './shapes.js';
+
+type Kind = 'Boolean' | 'Integer' | 'String' | 'Record' | 'Set';
+
+/** A JavaScript expression that can be an operand without parentheses. */
+export interface Code {
+  readonly text: string;
+  /** If it is not known, the generated code checks it on use. */
+  readonly kind?: Kind;
+  /** Whether it may be the table of a variable, which later actions change in place. */
+  readonly isLive?: boolean;
+}
+
+/** What the link must supply for a constant. */
+export type ConstantUse = 'value' | 'set' | 'function' | 'quorums';
+
+const quorumForm = '\\E Q \\in Quorums : \\A a \\in Q : P, where P does not use Q';
+
+const typeTests: Readonly<Record<string, (x: string) => string>> = {
+  Nat: (x) => `(Number.isSafeInteger(${x}) && ${x} >= 0)`,
+  Int: (x) => `Number.isSafeInteger(${x})`,
+  BOOLEAN: (x) => `(typeof ${x} === 'boolean')`,
+  STRING: (x) => `(typeof ${x} === 'string')`,
+};
+
+const truth = (text: string): Code => ({ text, kind: 'Boolean' });
+const integer = (text: string): Code => ({ text, kind: 'Integer' });
+const table = (elements: string): Code => ({ text: `set(${elements})`, kind: 'Set' });
+const isScalar = ({ kind }: Code): boolean => kind === 'Boolean' || kind === 'Integer' || kind === 'String';
+
+export class Expressions {
+  /** The constants that the code uses. */
+  readonly constants = new Map<string, ConstantUse>();
+  /** How often the code selects records by each field. */
+  readonly #lookups = new Map<string, number>();
+  readonly #quorumMembers = new Set<Local>();
+  readonly #roles: ReadonlyMap<string, Role>;
+  readonly #locals = new Map<Local, Code>();
+  #node: Local | undefined;
+  #names = 0;
+
+  constructor(roles: ReadonlyMap<string, Role>) {
+    this.#roles = roles;
+  }
+
+  /** The fields by which the code selects records, the best index first. */
+  get keys(): readonly string[] {
+    return [...this.#lookups].sort((a, b) => b[1] - a[1]).map(([field]) => field);
+  }
+
+  /** Starts a function in which `node` is the monitor's own node. */
+  begin(node: Local | undefined): void {
+    this.#node = node;
+    this.#names = 0;
+    if (node !== undefined) this.#locals.set(node, { text: 'n' });
+  }
+
+  /** Gives a bound name its code, by default a new name. No TLA+ name has a `$`, so none can collide with it. */
+  bind(local: Local, code: Code = { text: `${local.name.replace(/^\d/, '_$&')}$${++this.#names}` }): string {
+    this.#locals.set(local, code);
+    return code.text;
+  }
+
+  as(kind: Kind, term: Term): string {
+    const code = this.value(term);
+    return code.kind === kind ? code.text : `as${kind}(${code.text})`;
+  }
+
+  /** The value as a part of a record or set, which must not change when a variable does. */
+  part(term: Term): string {
+    const { text, isLive } = this.value(term);
+    return isLive ? `copy(${text})` : text;
+  }
+
+  value(written: Term): Code {
+    const term = opened(written);
+    const test = (i: number): string => this.as('Boolean', argOf(term, i));
+    if (constantOf(term) !== undefined) return { text: `defined(${this.#constant(term, 'value')})` };
+    switch (term.kind) {
+      case 'value':
+        if (typeof term.value === 'object') return { text: JSON.stringify(textOf(term)), kind: 'String' };
+        return typeof term.value === 'boolean' ? truth(`${term.value}`) : integer(`(${term.value})`);
+      case 'local':
+        return this.#locals.get(term.local) ?? unsupported(term, `this use of ${term.local.name}`);
+      case 'call':
+        return this.#call(term);
+      case 'and':
+      case 'or':
+        return truth(`(${term.args.map((_, i) => test(i)).join(term.kind === 'and' ? ' && ' : ' || ')})`);
+      case 'not':
+        return truth(`(!${test(0)})`);
+      case 'implies':
+        return truth(`(!${test(0)} || ${test(1)})`);
+      case 'if': {
+        const yes = this.value(argOf(term, 1));
+        const no = this.value(argOf(term, 2));
+        return { text: `(${test(0)} ? ${yes.text} : ${no.text})`, isLive: yes.isLive === true || no.isLive === true };
+      }
+      case 'set':
+        return table(this.elements(term));
+      case 'record': {
+        const fields = fieldsOf(term).map(([name, value]) => `${name}: ${this.part(value)}`);
+        return { text: `({ ${fields.join(', ')} })`, kind: 'Record' };
+      }
+      case 'index':
+        return this.#index(term);
+      case 'binder':
+        if (term.form === 'filter') return table(this.select(term, true));
+        if (term.form !== 'exists' && term.form !== 'forall') return unsupported(term);
+        return truth(this.#quantifier(term, boundsOf(term)));
+      default:
+        return unsupported(term);
+    }
+  }
+
+  /** An array with the elements of a set. */
+  elements(written: Term): string {
+    const term = opened(written);
+    if (term.kind !== 'set') return `${this.as('Set', term)}.toJSON()`;
+    return `[${term.args.map((arg) => this.part(arg)).join(', ')}]`;
+  }
+
+  /** An array with the elements that `{x \in S : P}` keeps, or with those that it drops. */
+  select(filter: TermOf<'binder'>, keeps: boolean): string {
+    const { local, domain } = boundsOf(filter)[0] as Bound;
+    const body = argOf(filter, -1);
+    const from = this.as('Set', domain);
+    const test = `(${this.bind(local)}) => ${keeps ? '' : '!'}${this.as('Boolean', body)}`;
+    return `${from}.select(${test}${this.#lookup(local, body, keeps)})`;
+  }
+
+  /** An array with the elements of `A \ B` or `A \cap B`, as `isInSecond` says. */
+  selectBy(term: Term, isInSecond: boolean): string {
+    const x = this.bind({ name: 'x', arity: 0 });
+    const test = this.member(x, argOf(term, 1));
+    return `${this.as('Set', argOf(term, 0))}.select((${x}) => ${isInSecond ? '' : '!'}${test})`;
+  }
+
+  /** Tests whether `x` is in a set, which may be infinite. */
+  member(x: string, written: Term): string {
+    const term = opened(written);
+    const native = nativeOf(term) ?? '';
+    const inArg = (i: number): string => this.member(x, argOf(term, i));
+    const limit = (i: number): string => this.as('Integer', argOf(term, i));
+    if (Object.hasOwn(typeTests, native)) return typeTests[native]?.(x) as string;
+    if (native === '..') return `(Number.isSafeInteger(${x}) && ${limit(0)} <= ${x} && ${x} <= ${limit(1)})`;
+    if (native === '\\cup') return `(${inArg(0)} || ${inArg(1)})`;
+    if (native === '\\cap') return `(${inArg(0)} && ${inArg(1)})`;
+    if (native === '\\') return `(${inArg(0)} && !${inArg(1)})`;
+    if (native === 'SUBSET') return `(isSet(${x}) && ${this.#subset(x, argOf(term, 0))})`;
+    if (constantOf(term) !== undefined) return `asBoolean(apply(${this.#constant(term, 'set')}, ${x}))`;
+    if (term.kind !== 'recordSet') return `${this.as('Set', term)}.has(${x})`;
+    const tests = fieldsOf(term).map(
+      ([name, set]) => `${x}.${name} !== undefined && ${this.member(`${x}.${name}`, set)}`,
+    );
+    return `(fieldCount(${x}) === ${tests.length} && ${tests.join(' && ')})`;
+  }
+
+  #subset(subset: string, set: Term): string {
+    const x = this.bind({ name: 'x', arity: 0 });
+    return `(!${subset}.some((${x}) => !${this.member(x, set)}))`;
+  }
+
+  #call(term: TermOf<'call'>): Code {
+    const variable = variableOf(term);
+    if (variable !== undefined) return notLocal(term, this.#roles.get(variable) as Role, this.#reading(variable));
+    const name = nativeOf(term);
+    const left = argOf(term, 0);
+    const right = argOf(term, 1);
+    const operands = (separator: string): string => term.args.map((arg) => this.as('Integer', arg)).join(separator);
+    switch (name) {
+      case '=':
+      case '#': {
+        const a = this.value(left);
+        const b = this.value(right);
+        const equal = isScalar(a) || isScalar(b) ? `(${a.text} === ${b.text})` : `same(${a.text}, ${b.text})`;
+        return truth(name === '=' ? equal : `(!${equal})`);
+      }
+      case '<=>':
+        return truth(`(${this.as('Boolean', left)} === ${this.as('Boolean', right)})`);
+      case '<':
+      case '>':
+      case '<=':
+      case '>=':
+        return truth(`(${operands(` ${name} `)})`);
+      case '+':
+      case '-':
+      case '*':
+        return integer(`asInteger(${operands(` ${name} `)})`);
+      case '-.':
+        return integer(`(0 - ${operands('')})`);
+      case '\\div':
+        return integer(`asInteger(Math.floor(${operands(' / ')}))`);
+      case '%':
+        return integer(`modulo(${operands(', ')})`);
+      case '\\in':
+        return truth(this.member(this.value(left).text, right));
+      case '\\notin':
+        return truth(`(!${this.member(this.value(left).text, right)})`);
+      case '\\subseteq':
+        return truth(this.#subset(this.as('Set', left), right));
+      case '\\cup':
+        return table(`[...${this.elements(left)}, ...${this.elements(right)}]`);
+      case '\\cap':
+      case '\\':
+        return table(this.selectBy(term, name === '\\cap'));
+      case 'Cardinality':
+        return integer(`${this.as('Set', left)}.size`);
+      default:
+        return unsupported(term);
+    }
+  }
+
+  #reading(variable: string): string {
+    const role = this.#roles.get(variable);
+    return role === 'local' ? `this reads ${variable} of all nodes` : `this reads the ${role} ${variable}`;
+  }
+
+  #index(term: Term): Code {
+    const target = argOf(term, 0);
+    const variable = variableOf(target);
+    if (variable !== undefined && this.#roles.get(variable) === 'local')
+      return isLocal(argOf(term, 1), this.#node)
+        ? { text: `S.${variable}`, isLive: true }
+        : notLocal(term, 'local', `this reads ${variable} of another node`);
+    const record = this.as('Record', target);
+    const field = propertyName(term, textOf(argOf(term, 1)) ?? unsupported(term));
+    return { text: `(${record}.${field} ?? missing())` };
+  }
+
+  /** The link supplies a set as a predicate, which cannot be enumerated, so a constant may have only one use. */
+  #constant(written: Term, use: ConstantUse): string {
+    const term = opened(written);
+    if (term.kind === 'index')
+      return `apply(${this.#constant(argOf(term, 0), 'function')}, ${this.value(argOf(term, 1)).text})`;
+    const name = propertyName(term, constantOf(term) as string);
+    if (term.args.length > 0) unsupported(term, `the constant operator ${name}`);
+    const earlier = this.constants.get(name) ?? use;
+    if (earlier !== use)
+      misshapen(term, `the constant ${name} has two uses, "${earlier}" and "${use}"; declare a second constant`);
+    this.constants.set(name, use);
+    return `K.${name}`;
+  }
+
+  #quantifier(term: TermOf<'binder'>, [first, ...rest]: readonly Bound[]): string {
+    const body = argOf(term, -1);
+    if (first === undefined) return this.as('Boolean', body);
+    if (constantOf(first.domain) !== undefined) return this.#quorum(term);
+    const isExists = term.form === 'exists';
+    const not = isExists ? '' : '!';
+    const from = this.as('Set', first.domain);
+    const test = `(${this.bind(first.local)}) => ${not}${this.#quantifier(term, rest)}`;
+    return `(${not}${from}.some(${test}${rest.length === 0 ? this.#lookup(first.local, body, isExists) : ''}))`;
+  }
+
+  /** The link decides whether the members that satisfy `P` include a quorum, so no quorum is ever enumerated. */
+  #quorum(term: TermOf<'binder'>): string {
+    const [quorum, other] = boundsOf(term) as [Bound, Bound?];
+    const all = opened(argOf(term, -1));
+    const [member, another] = isBinder(all, 'forall') ? boundsOf(all) : [];
+    const isQuorum = term.form === 'exists' && other === undefined && another === undefined && member !== undefined;
+    if (isQuorum && isLocal(member.domain, quorum.local) && !mentions(argOf(all, -1), quorum.local)) {
+      this.#quorumMembers.add(member.local);
+      const test = `(${this.bind(member.local)}) => ${this.as('Boolean', argOf(all, -1))}`;
+      return `asBoolean(defined(${this.#constant(quorum.domain, 'quorums')}).within(${test}))`;
+    }
+    // If the body reads other nodes, that is the more useful error.
+    for (const { local } of boundsOf(term)) this.bind(local);
+    this.value(all);
+    return unsupported(term, `a quantifier over a constant, except ${quorumForm}`);
+  }
+
+  /** If `test` can be `result` only where `x.f = e`, the arguments that make a table visit only those records. */
+  #lookup(x: Local, test: Term, result: boolean): string {
+    const [term] = result ? partsOf('and', test) : [opened(test)];
+    if (term?.kind === 'implies' && !result) return this.#lookup(x, argOf(term, 0), true);
+    if (term === undefined || nativeOf(term) !== (result ? '=' : '#')) return '';
+    const left = opened(argOf(term, 0));
+    const field = left.kind === 'index' && isLocal(argOf(left, 0), x) ? textOf(argOf(left, 1)) : undefined;
+    if (field === undefined || mentions(argOf(term, 1), x)) return '';
+    // A field that names a member of a quorum has only a few values, so it makes a poor index.
+    const isMember = [...this.#quorumMembers].some((member) => isLocal(argOf(term, 1), member));
+    this.#lookups.set(field, isMember ? Number.MIN_SAFE_INTEGER : (this.#lookups.get(field) ?? 0) + 1);
+    return `, '${field}', () => ${this.value(argOf(term, 1)).text}`;
+  }
+}

@@ -1,0 +1,42 @@
+/** Finds the monitors that were generated from a module, and tells whether they are stale. */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { TlaError } from '../syntax/source.js';
+import { compileMonitor, type GeneratedMonitor, headerOf } from './compile.js';
+
+/** The names that a generated file can have. */
+const generatedNames = ['compiled.ts', 'compiled.js', 'compiled.mjs'];
+
+/** Git may have changed the line endings. */
+const textOf = (path: string): string => readFileSync(path, 'utf8').replaceAll('\r\n', '\n');
+
+/** The files in `directory` that were generated from the module `name`. */
+export const generatedFrom = (name: string, directory: string): readonly string[] =>
+  generatedNames
+    .map((file) => join(directory, file))
+    .filter((path) => existsSync(path) && textOf(path).startsWith(headerOf(name)));
+
+/**
+ * Says why a monitor of the module at `path` is not what the module compiles to, or returns `undefined`. It looks at
+ * the files beside the module, and at the monitor that a system's nodes are `running`.
+ */
+export const staleMonitorOf = (
+  path: string,
+  libraries: readonly string[],
+  running: Pick<GeneratedMonitor, 'name' | 'version'> | undefined,
+): string | undefined => {
+  const name = basename(path, '.tla');
+  const files = generatedFrom(name, dirname(path));
+  if (files.length === 0 && running?.name !== name) return undefined;
+  try {
+    const { code, version } = compileMonitor(path, { libraries });
+    const stale = files.find((file) => textOf(file) !== code);
+    const advice = `it is not what ${path} compiles to. Run "ironkeel compile ${path} --monitor"`;
+    if (stale !== undefined) return `The monitor ${stale} is stale: ${advice}.`;
+    if (running?.name !== name || running.version === version) return undefined;
+    return `The system's monitor is stale: ${advice}, and make sure that the system loads the new file.`;
+  } catch (error) {
+    if (!(error instanceof TlaError)) throw error;
+    return `The monitor of ${name} is stale, and the module no longer compiles to one: ${error.message}`;
+  }
+};

@@ -1,0 +1,12 @@
+/** Tags, which keep related keys on one host (docs/rebalance.md, "Keep keys together"). Keys are key texts. */
+
+// Not simulated in this file: only size reports and the rebalancer use tags.
+
+/** The key up to the end of its `{tag}`, if it has one. As in Redis Cluster, only the first `{` can start a tag. */
+export const tagPrefixOf = (key: string): string | undefined => /^[^{]*\{[^}]+\}/.exec(key)?.[0];
+
+/** The highest bound at or below `key` that separates no keys with the same tag prefix. */
+export const boundBefore = (key: string): string => tagPrefixOf(key) ?? key;
+
+/** The lowest such bound above `key`. The byte after `}` is `~`. */
+export const boundAfter = (key: string): string => tagPrefixOf(key)?.replace(/\}$/, '~') ?? `${key}\0`;

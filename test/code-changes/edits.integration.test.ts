@@ -1,0 +1,151 @@
+/** Edits without a version, and libraries that write or freeze, on real nodes. */
+
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { Bench } from '../cli/command-line.js';
+import { eventually, serviceCluster } from '../service/releases.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const ask = async (config: string, line: string): Promise<string> => {
+  const { stdout, stderr } = await bench.run('client', '--config', config, '--timeout=60000', ...line.split(' '));
+  return `${stdout}${stderr}`.trim();
+};
+
+let modules = 0;
+const wallet = ({ init = '', account = '', more = '', head = '' } = {}): string =>
+  bench.file(
+    `wallet-${++modules}.mjs`,
+    `import { PersistentMap, S, service } from 'ironkeel'; ${head}
+export default service({ name: 'wallet', init: { accounts: PersistentMap.empty(), ${init} }, ${more} requests: {
+  deposit: { args: { n: S.nat }, returns: S.nat, apply: (s, { n }) => {
+    const old = s.accounts.get('ann') ?? { cents: 0 };
+    return [{ ...s, accounts: s.accounts.set('ann', { cents: old.cents + n, ${account} }) }, old.cents + n];
+  } } } });`,
+  );
+
+it.each(['ironrsm', ...campaignOnly('raft')])('%s keeps its data through edits that need a version', async (engine) => {
+  const ids = sized('a', 'abc');
+  const cluster = await serviceCluster(bench, engine, 'test', ids);
+  const first = wallet();
+  const deposit = () => ask(cluster.config(first), 'deposit 5');
+  const deploy = async (module: string, event = 'serviceVersion') => {
+    await cluster.restart(ids, module);
+    await cluster.nodes[ids.at(-1)].printed(`"event":"${event}"`);
+  };
+  await cluster.serve(ids, first);
+  expect(await deposit()).toBe('5');
+
+  await cluster.stop('a');
+  expect(await cluster.start('a', wallet({ init: 'bonus: 0' })).ended).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/state\.bonus, which the stored data lacks.*needs a new version/),
+  });
+  await cluster.serve('a', first);
+
+  await deploy(wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' }), 'serviceBlocked');
+  expect(cluster.nodes[ids.at(-1)].stderr).toMatch(/serviceBlocked.*invariant \W+empty\W+ does not hold/);
+  expect(await cluster.status()).toMatch(/invariant "empty" does not hold/);
+  expect(await deposit()).toBe('10');
+
+  const account = 'visits: old.visits + 1';
+  const edited = wallet({ account });
+  await deploy(edited);
+  expect(await deposit()).toContain('deposit would store NaN in state.accounts.ann.visits');
+  await deploy(first);
+  expect(await deposit()).toBe('15');
+
+  const migrate = '(s) => ({ accounts: PersistentMap.mapValues(s.accounts, (a) => ({ ...a, visits: 0 })), bonus: 0 })';
+  const head = `import from from ${JSON.stringify(`./${first.split('/').at(-1)}`)};`;
+  await deploy(wallet({ init: 'bonus: 0', account, head, more: `upgrade: { from, migrate: ${migrate} },` }));
+  await cluster.reaches(2);
+  expect(await deposit()).toBe('20');
+});
+
+/** A service on immer, on dayjs, which is outside strict mode, and on a library that caches and sets in place. */
+const orders = (form: string): string => {
+  mkdirSync(join(bench.folder, 'node_modules/measure'), { recursive: true });
+  for (const name of ['immer', 'dayjs'])
+    symlinkSync(
+      fileURLToPath(new URL(`../../node_modules/${name}`, import.meta.url)),
+      join(bench.folder, 'node_modules', name),
+    );
+  bench.file(
+    'node_modules/measure/index.js',
+    `exports.total = function (items) { return items.total || (items.total = items.reduce(function (a, b) { return a + b; })); };
+exports.close = function (order) { order.isClosed = true; return order; };`,
+  );
+  return bench.file(
+    'orders.mjs',
+    `import dayjs from 'dayjs'; import { produce } from 'immer'; import measure from 'measure';
+import { PersistentMap, S, service } from 'ironkeel'; import { raft } from 'ironkeel/systems/raft';
+export const api = service({ name: 'orders', init: PersistentMap.of([[1, { items: [3, 4], paid: 0 }]]), requests: {
+  pay: { returns: S.nat, apply: (s) => [s.set(1, produce(s.get(1), (o) => void o.paid++)), measure.total(s.get(1).items)] },
+  close: { apply: (s) => [s.set(1, measure.close(s.get(1))), 'ok'] },
+  year: { returns: S.nat, read: () => dayjs('2020-06-15').year() } } });
+export default ${form === 'raft(api)' ? form : 'api'};`,
+  );
+};
+
+const ordersOn = async (form: string, size: number) => {
+  const module = orders(form);
+  const config = await bench.cluster(
+    size,
+    form === 'raft(api)' ? `system: ${module}\n` : `system: ${form}\napplication: ${module}\n`,
+  );
+  const serve = async (id: string, options = {}) => {
+    const places = ['--config', config, '--data-dir', join(bench.folder, id), '--trace-dir', bench.folder];
+    const node = bench.startWith(options, ['serve', '--node', id, ...places]);
+    await node.printed('"event":"ready"');
+    return node;
+  };
+  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 4 : 6}` };
+};
+
+const forms = ['ironrsm', 'raft', 'raft(api)'];
+
+it.each(sized(['raft', 'raft(api)'], forms))(
+  '%s serves a harmless ignored write with a warning, and fails a lost one',
+  async (form) => {
+    const { config, serve, active } = await ordersOn(form, 1);
+    const node = await serve('a');
+    await node.printed(active);
+    await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
+    expect([await ask(config, 'pay'), await ask(config, 'pay')]).toEqual(['7', '7']);
+    await node.printed('pay writes to its frozen state');
+  },
+);
+
+describe.each(['0.4.0', '0.5.0'] as const)('a harmless ignored write of a service of %s', (release) => {
+  it.runIf(isCampaign && whyNoBuild(releases[release]) === undefined).each(forms)(
+    'never starts to fail in a rolling upgrade of %s, and works afterwards',
+    async (form) => {
+      const { config, serve, active } = await ordersOn(form, 3);
+      const nodes = await Promise.all(
+        [...'abc'].map((id) => serve(id, { program: earlierBuild(releases[release]).bin })),
+      );
+      const worked = release === '0.4.0';
+      await eventually(async () => expect(await ask(config, 'pay')).toMatch(worked ? /^7$/ : /in place/));
+      const replies: string[] = [];
+      for (const [i, id] of [...'abc'].entries()) {
+        nodes[i].child.kill('SIGKILL');
+        await nodes[i].ended;
+        nodes[i] = await serve(id);
+        replies.push(await ask(config, 'pay'));
+      }
+      while (!nodes.every(({ stderr }) => stderr.includes(active))) replies.push(await ask(config, 'pay'));
+      if (worked) expect([...new Set(replies)]).toEqual(['7']);
+      await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
+      expect(await ask(config, 'pay')).toBe('7');
+      for (const { child, stderr } of nodes) expect(child.exitCode, stderr).toBeNull();
+    },
+  );
+});

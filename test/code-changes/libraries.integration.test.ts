@@ -1,0 +1,135 @@
+/**
+ * Services on real libraries go through deployments and upgrades (bench/libraries/table.ts). CI uses the libraries
+ * together, and a campaign also each alone. `IRONKEEL_TEST_NODE` names another Node.js executable for the nodes.
+ */
+import { dirname } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { Image } from '../../bench/libraries/image.js';
+import { type Library, libraries, recordable } from '../../bench/libraries/table.js';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
+import { type Entry, LibraryCluster } from './library-cluster.js';
+
+const services: Readonly<Record<string, readonly Library[]>> = {
+  all: recordable,
+  ...Object.fromEntries(libraries.map((library) => [library.name, [library]])),
+};
+
+const imageOf = (service: string, ironkeel = packageRoot): Image => ({
+  libraries: services[service],
+  rate: 2,
+  comment: 'Books an order.',
+  ironkeel,
+});
+
+/** A node cannot store a build with an addon, or one that shares an instance with the program around it. */
+const mayBeRefused = ({ libraries: used }: Image, entry: Entry): boolean =>
+  used.some(({ isAddon, isShared }) => isAddon || (isShared && entry === 'embedded'));
+
+/** Restarts the nodes with `next`, one at a time. Returns whether the first one accepted it. */
+const deploy = async (cluster: LibraryCluster, next: Image, mayRefuse: boolean, killsDuringSwitch = false) => {
+  const old = cluster.active;
+  const before = await cluster.settled();
+  await cluster.stop('a');
+  const refusal = await cluster.start('a', next);
+  if (refusal !== undefined) {
+    expect(mayRefuse, refusal.stderr).toBe(true);
+    expect(refusal).toMatchObject({ code: 2, stderr: expect.stringContaining('version') });
+    await cluster.mustStart('a', old);
+    await cluster.call(2);
+    return false;
+  }
+  await cluster.call(2);
+  await cluster.stop('b', 'SIGKILL');
+  await cluster.mustStart('b', next);
+  // Two stored copies now execute requests that no process has seen before.
+  await cluster.call(6);
+  await cluster.stop('c');
+  await cluster.mustStart('c', next);
+  if (killsDuringSwitch) {
+    await cluster.stop('a', 'SIGKILL');
+    await cluster.mustStart('a', next);
+  }
+  await cluster.call(3, next);
+  const after = await cluster.settled();
+  if (!mayRefuse) expect(['unstored', before]).not.toContain(after);
+  cluster.activate(next);
+  await cluster.call(2);
+  return true;
+};
+
+const everyCase = Object.keys(services).flatMap((service) =>
+  (['serve', 'embedded'] as const).flatMap((entry) =>
+    ['ironrsm', 'raft'].map((engine) => ({ service, entry, engine })),
+  ),
+);
+
+const inCi = ['all serve ironrsm', 'sodium serve raft'];
+
+const isInCi = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
+  inCi.includes(`${service} ${entry} ${engine}`);
+
+const named = (rows: typeof everyCase) =>
+  rows.map((row) => [`${row.service} ${row.entry} ${row.engine}`, row] as const);
+
+describe('deployment:', () => {
+  it.each(named([...everyCase.filter(isInCi), ...campaignOnly(...everyCase.filter((row) => !isInCi(row)))]))(
+    '%s takes edits and a rollback',
+    async (_, { service, entry, engine }) => {
+      const first = imageOf(service);
+      const mayRefuse = mayBeRefused(first, entry);
+      const cluster = new LibraryCluster(engine, entry, first);
+      await cluster.found();
+      await cluster.call(2);
+      if (isCampaign) await deploy(cluster, { ...first, comment: 'Books an order, and replies.' }, mayRefuse);
+      const previous = cluster.active;
+      if (await deploy(cluster, { ...previous, rate: 3 }, mayRefuse)) await deploy(cluster, { ...previous }, mayRefuse);
+      await cluster.verify();
+    },
+  );
+});
+
+describe('operations:', () => {
+  it.each([['tsx', 'raft'], ...campaignOnly(['all', 'raft'], ['all', 'ironrsm'])])(
+    '%s serve %s goes through a kill during the switch, a join and a restore',
+    async (service, engine) => {
+      const first = imageOf(service);
+      const cluster = new LibraryCluster(engine, 'serve', first);
+      await cluster.found();
+      await cluster.call(2);
+      await deploy(cluster, { ...first, rate: 3 }, false, true);
+      await cluster.replace('b');
+      await cluster.call(3);
+      await cluster.restore();
+      await cluster.call(3);
+      await cluster.verify();
+    },
+  );
+});
+
+describe.runIf(isCampaign).each(['0.4.0', '0.5.0'] as const)('upgrade from %s:', (release) => {
+  it.skipIf(whyNoBuild(releases[release]) !== undefined).each(named(everyCase))(
+    '%s runs unchanged, and then takes changed logic',
+    async (_, { service, entry, engine }) => {
+      const current = imageOf(service);
+      const old = imageOf(service, dirname(dirname(earlierBuild(releases[release]).bin)));
+      const cluster = new LibraryCluster(engine, entry, old);
+      await cluster.found();
+      // Earlier releases lose a locale that a request loads, and their rules hold until the upgrade is complete. These
+      // calls therefore stay below the sixth, from which on the service loads one.
+      await cluster.call(2);
+      for (const id of 'abc') {
+        // This release must replay the write-ahead log that the kill leaves.
+        await cluster.stop(id, id === 'a' ? 'SIGKILL' : 'SIGTERM');
+        await cluster.mustStart(id, current);
+        await cluster.call(1);
+      }
+      await cluster.settled();
+      cluster.activate(current);
+      await cluster.call(2);
+      await deploy(cluster, { ...current, rate: 3 }, mayBeRefused(current, entry));
+      await cluster.verify();
+    },
+  );
+});

@@ -1,0 +1,113 @@
+/** `snapshot restore` on the file of a real etcd, and on files that it must refuse. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { Random } from '../../src/checks/simulator/random.js';
+import { sized } from '../campaign-size.js';
+import { Bench } from '../cli/command-line.js';
+import { patiently, type TestClient } from './client.js';
+import { connect, etcdctl, isInstalled, startEtcd, tcpPorts } from './processes.js';
+import { RandomCalls } from './random-calls.js';
+import { databaseOf, withHash } from './snapshot-writer.js';
+
+const everything = { key: '\0', rangeEnd: '\0' };
+
+const newBench = (): Bench => {
+  const bench = new Bench();
+  onTestFinished(() => bench.clean());
+  return bench;
+};
+
+const restore = (bench: Bench, config: string, id: string, ...words: string[]) =>
+  bench.run('snapshot', 'restore', '--config', config, '--node', id, '--data-dir', join(bench.folder, id), ...words);
+
+/** Random calls with a compaction in their middle. The last write puts the key `held`. */
+const fill = async (etcd: TestClient): Promise<void> => {
+  const calls = new RandomCalls(new Random(1));
+  for (let i = 0; i < 200; i++) {
+    const [name, request] = calls.next();
+    if (name !== 'KV/Compact')
+      calls.revision = Number((await etcd.call(name, request)).header?.revision ?? calls.revision);
+    if (i === 100) await etcd.call('KV/Compact', { revision: calls.revision, physical: true });
+  }
+  await etcd.call('Auth/RoleAdd', { name: 'reader' });
+  await etcd.call('Lease/LeaseGrant', { ID: '9007199254740993', TTL: 5000 });
+  await etcd.call('KV/Put', { key: 'held', value: 'v'.repeat(20_000), lease: '9007199254740993' });
+};
+
+const historyOf = async (client: TestClient, from: number, to: number): Promise<unknown> => {
+  const revisions = Array.from({ length: to - from + 3 }, (_, i) => from - 1 + i);
+  const reads = await Promise.all(revisions.map((revision) => client.call('KV/Range', { ...everything, revision })));
+  const watch = client.stream();
+  await watch.ask({ createRequest: { ...everything, startRevision: from + 1, prevKv: true } });
+  await expect.poll(() => watch.events.at(-1)?.kv.key, patiently).toBe('held');
+  return [reads.map(({ kvs, count, error }) => ({ kvs, count, error })), watch.events];
+};
+
+// The guide's test imports into Raft.
+test.skipIf(!isInstalled('etcd') || !isInstalled('etcdctl')).each(sized(['ironrsm'], ['ironrsm', 'raft']))(
+  'every node of %s has the revisions, events and leases of an imported etcd',
+  async (system) => {
+    const bench = newBench();
+    const port = await startEtcd();
+    const etcd = await connect(port);
+    await fill(etcd);
+    const file = join(bench.folder, 'etcd.db');
+    await etcdctl(port, `snapshot save ${file}`).ended;
+    const config = await bench.cluster(2, `system: ${system}\napplication: etcd\n`);
+    expect((await restore(bench, config, 'a', file)).stdout).toContain(
+      'Left out: 1 member, 0 users, 1 role, 0 alarms.',
+    );
+    const { oldestRevision, revision } = JSON.parse(
+      (await restore(bench, config, 'b', file, '--json')).stdout,
+    ).imported;
+    expect(oldestRevision).toBeGreaterThan(2);
+    const ports = await tcpPorts(2);
+    for (const [i, id] of ['a', 'b'].entries())
+      bench.start(
+        'serve',
+        '--config',
+        config,
+        '--node',
+        id,
+        '--data-dir',
+        join(bench.folder, id),
+        '--etcd',
+        `${ports[i]}`,
+      );
+    const [a, b] = (await Promise.all(ports.map(connect))) as [TestClient, TestClient];
+    const expected = await historyOf(etcd, oldestRevision, revision);
+    for (const node of [a, b]) expect(await historyOf(node, oldestRevision, revision)).toEqual(expected);
+    const lease = { ID: '9007199254740993', keys: true };
+    expect(await a.call('Lease/LeaseTimeToLive', lease)).toMatchObject({ grantedTTL: '5000', keys: ['held'] });
+    expect((await a.call('Lease/LeaseRevoke', lease)).header?.revision).toBe(`${revision + 1}`);
+    expect(Object.keys(await b.call('KV/Range', { key: 'held' }))).toEqual(['header']);
+  },
+  180_000,
+);
+
+test('a refused import exits with 2, says why, and creates no directory', async () => {
+  const bench = newBench();
+  const whole = join(bench.folder, 'whole.db');
+  const cut = join(bench.folder, 'cut.db');
+  const bytes = withHash(databaseOf({ key: [], meta: [] }));
+  writeFileSync(whole, bytes);
+  writeFileSync(cut, bytes.subarray(0, 1000));
+  for (const [application, files, message] of [
+    ['etcd', [cut], 'it has 1000 bytes'],
+    ['etcd', [whole, whole], 'Pass it alone'],
+    ['kv', [whole], '"application: etcd"'],
+  ] as const) {
+    const config = await bench.cluster(1, `system: raft\napplication: ${application}\n`);
+    expect(await restore(bench, config, 'a', ...files)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(message),
+    });
+    expect(existsSync(join(bench.folder, 'a'))).toBe(false);
+  }
+  expect(await bench.run('snapshot', 'check', whole)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('intact'),
+  });
+  expect((await bench.run('snapshot', 'check', cut)).code).toBe(2);
+});

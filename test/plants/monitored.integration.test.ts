@@ -1,0 +1,42 @@
+/** A node's monitor refuses the consensus bugs that host and protocol share, before any other check sees harm. */
+import { expect, it } from 'vitest';
+import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
+import { tryInChild } from '../../src/campaign/plants/trial.js';
+import { locatedPlants } from '../../src/cli/plants/plants.js';
+import { campaignOnly } from '../campaign-size.js';
+
+const views = { nodes: 3, mixed: true, parameters: { viewTimeoutMs: { from: 15, to: 30 }, viewTimeoutMsMax: 60 } };
+const changes = { changes: true, faults: ['loss', 'delay', 'reorder', 'partition'] };
+const losses = { nodes: 3, faults: ['forget', 'loss', 'delay', 'reorder'], strengths: { forget: 1 } };
+const pipelined = {
+  ...changes,
+  mixed: true,
+  parameters: { pipelineMax: 4, batchRequestsMax: 1, logLengthMax: 32 },
+  // Naming any invariant turns off the decision rules, which report a leftover vote before it counts for anything.
+  withoutInvariants: ['any two quorums intersect'],
+};
+
+it.each([
+  ['R21', views],
+  ['M1', losses],
+  ...campaignOnly<readonly [string, object]>(
+    ['R15', { ...views, nodes: 4 }],
+    ['R22', views],
+    ['R39', views],
+    ['R49', views],
+    ['M2', changes],
+    ['M4', changes],
+    ['M5', changes],
+    ['R10', losses],
+    ['R18', pipelined],
+    ['R38', { ...views, systemOptions: { app: 'kv', workload: 'readers and writers', changes: false } }],
+  ),
+])('refuses the plant %s', async (id, steering) => {
+  const located = (await locatedPlants('ironrsm'))?.find(({ plant }) => plant.id === id) as LocatedPlant;
+  const { registry, system, patches } = located;
+  const hunt = { runs: 500, steps: 1000, ...steering };
+  const run = { seed: 1, runs: hunt.runs, drawChecks: true, expected: ['REF'], selfTests: 'never' } as const;
+  expect(await tryInChild({ registry, system, patches, hunt, steering: hunt, ...run })).toMatchObject({
+    found: { rule: 'every step of a node is a step of the proved module' },
+  });
+});

@@ -1,0 +1,67 @@
+/** A full store of 0.5.0 takes the same writes throughout a rolling upgrade, and has more room afterwards. */
+import { expect, it } from 'vitest';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { redis } from '../../src/vitest/contract/redis.js';
+import { connect, portOf } from '../etcd/processes.js';
+import { expectHealthy, patiently, startStore } from './processes.js';
+
+const release = releases['0.5.0'];
+const onRelease = it.skipIf(whyNoBuild(release) !== undefined).each(['ironrsm', 'raft']);
+const value = 'v'.repeat(100);
+
+const started = async (options: object) => {
+  const cluster = await startStore({ nodes: 3, memoryBytesMax: 2 ** 16, bin: earlierBuild(release).bin, ...options });
+  await expect
+    .poll(
+      () =>
+        cluster
+          .node('r1')
+          .log()
+          .some(({ event }) => event === 'quota'),
+      patiently,
+    )
+    .toBe(true);
+  const upgrade = async (id: string) => {
+    await cluster.node(id).end('SIGTERM');
+    return cluster.restart(cluster.node(id), { bin: undefined });
+  };
+  return { cluster, upgrade };
+};
+
+onRelease('kv on %s', async (system) => {
+  const { cluster, upgrade } = await started({ system, application: 'kv' });
+  const set = (id: string, n: number) => redis(cluster.node(id), `SET key:${n} ${value} EX 9999`);
+  let count = 0;
+  while ((await set('r1', count)) === '+OK') count++;
+  for (const id of ['r1', 'r2', 'r3']) {
+    expect(await set('r1', count)).toMatch(/^-OOM/);
+    const node = await upgrade(id);
+    await expect.poll(() => redis(node, 'DBSIZE'), patiently).toBe(`:${count}`);
+    for (const command of ['PERSIST key:0', 'EXPIRE key:0 9999', 'DEL key:1'])
+      expect(await redis(node, command)).toBe(':1');
+    expect([await set(id, 1), await set(id, 2)]).toEqual(['+OK', '+OK']);
+  }
+  await expect.poll(() => set('r1', count), patiently).toBe('+OK');
+  expectHealthy(cluster.nodes);
+});
+
+onRelease('etcd on %s', async (system) => {
+  const { cluster, upgrade } = await started({
+    system,
+    application: 'etcd',
+    resp: false,
+    serveFlags: () => ['--etcd', '0'],
+  });
+  let client = await connect(portOf(cluster.node('r1')));
+  const put = async (key: string, times = 1) =>
+    (await client.call('KV/Put', { key, value: value.repeat(times) })).error;
+  // This leaves room for three more keys.
+  for (let n = 100; n < 214; n++) expect(await put(String(n))).toBeUndefined();
+  for (const id of ['r1', 'r2', 'r3']) {
+    expect(await put('long', 100)).toContain('space exceeded');
+    client = await connect(portOf(await upgrade(id)));
+    expect(await put(id)).toBeUndefined();
+  }
+  await expect.poll(() => put('long', 100), patiently).toBeUndefined();
+  expectHealthy(cluster.nodes);
+});

@@ -1,0 +1,179 @@
+/** A full store on real nodes, whose keys are overwritten during a checkpoint, a backup and a state transfer. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import { txnRequest } from '../../src/etcd/api/messages.js';
+import { versionBytes } from '../../src/etcd/store/charges.js';
+import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
+import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { systemDisk } from '../../src/host/disk.js';
+import { type KvState, kv } from '../../src/replication/shared/applications/kv.js';
+import { packedBytes } from '../../src/replication/shared/applications/kv-quota.js';
+import { readSnapshot, writeSnapshot } from '../../src/storage/state-file.js';
+import { TestClient } from '../etcd/client.js';
+import { ironkeel, portOf, scratch } from '../etcd/processes.js';
+import { PipelinedClient } from '../redis/pipelined-client.js';
+import { expectHealthy, patiently, startStore } from './processes.js';
+import { peakMebibytes } from './resident.js';
+
+const keyOf = (n: number): string => `key:${String(n).padStart(16, '0')}`;
+const value = new Uint8Array(100).fill(118);
+const versionOf = (n: number) => ({ key: keyOf(n), createRevision: 1, modRevision: 1, version: 1, value, lease: '0' });
+
+/** Overwrites of one such value make a checkpoint due at little cost. */
+const long = new Uint8Array(400_000).fill(118);
+
+/** Returns whether the write was taken. */
+type Write = (keys: readonly string[], bytes: Uint8Array) => Promise<boolean>;
+
+const stores = {
+  kv: {
+    keysIn: (quotaBytes: number): number => Math.floor((quotaBytes - 2 ** 19) / packedBytes(keyOf(0), value)),
+    filler: (count: number) => {
+      const values = kv.initial.values.withMutations((draft) => {
+        for (let n = 0; n < count; n++) draft.set(keyOf(n), value);
+      });
+      const usedBytes = count * packedBytes(keyOf(0), value);
+      return (app: KvState) => ({ ...app, values, quota: { ...app.quota, usedBytes } });
+    },
+    writer: (node: NodeProcess): Write => {
+      const client = new PipelinedClient(node.respPort);
+      onTestFinished(() => client.close());
+      return async (keys, bytes) => {
+        const text = Buffer.from(bytes).toString();
+        return (await client.ask('MSET', ...keys.flatMap((key) => [key, text]))) === '+OK';
+      };
+    },
+  },
+  etcd: {
+    // An overwrite needs room until it is compacted.
+    keysIn: (quotaBytes: number): number =>
+      Math.floor((quotaBytes - 2 ** 22) / versionBytes({ hasPackedCharges: true }, versionOf(0))),
+    filler: (count: number) => {
+      const live = initialState.live.withMutations((draft) => {
+        for (let n = 0; n < count; n++) draft.set(keyOf(n), versionOf(n));
+      });
+      return (app: EtcdState) => ({ ...app, live, usedBytes: count * versionBytes(app, versionOf(0)) });
+    },
+    writer: (node: NodeProcess): Write => {
+      const client = new TestClient(portOf(node));
+      return async (keys, bytes) => {
+        const success = keys.map((key) => ({ put: { key, value: bytes } }));
+        const { error } = await client.call('KV/Txn', txnRequest.encode({ success }));
+        if (error === undefined) return true;
+        const { header } = await client.call('KV/Range', { key: '?' });
+        await client.call('KV/Compact', { revision: header?.revision, physical: true });
+        return false;
+      };
+    },
+  },
+};
+
+const eventOf = (node: NodeProcess, name: string) => node.log().findLast(({ event }) => event === name);
+
+const checkpointsOf = (cluster: ProcessCluster, id: string): string[] => {
+  const directory = cluster.dataDirOf(cluster.node(id));
+  return readdirSync(directory)
+    .filter((name) => name.startsWith('state.'))
+    .map((name) => join(directory, name));
+};
+
+const metricOf = async (node: NodeProcess, name: string): Promise<number> => {
+  const url = `http://127.0.0.1:${eventOf(node, 'metrics')?.port}/metrics`;
+  const text = await fetch(url).then((reply) => reply.text(), String);
+  return Number(new RegExp(`^ironkeel_${name} (\\d+)`, 'm').exec(text)?.[1]);
+};
+
+/** One run. */
+export interface FullStore {
+  readonly system: string;
+  readonly application: keyof typeof stores;
+  /** The container is imitated: V8 enforces the heap that Node would choose, and the test checks the peak. */
+  readonly mebibytes: number;
+  readonly memoryBytesMax?: number;
+}
+
+/** Writes the keys into the checkpoints of a new cluster, which costs far less than sending them. */
+const stoppedAndFull = async ({ system, application, mebibytes, memoryBytesMax }: FullStore) => {
+  const cluster = await startStore({
+    system,
+    application,
+    memoryBytesMax,
+    nodes: 3,
+    resp: application === 'kv',
+    serveFlags: () => ['--metrics', '0', ...(application === 'etcd' ? ['--etcd', '0'] : [])],
+    execArgv: [
+      `--max-old-space-size=${mebibytes / 2}`,
+      `--max-semi-space-size=${mebibytes > 512 ? 16 : 1}`,
+      `--import=data:text/javascript,process.constrainedMemory=()=>${mebibytes}*2**20`,
+    ],
+  });
+  await expect.poll(() => cluster.nodes.every((node) => eventOf(node, 'quota')), patiently).toBe(true);
+  const count = stores[application].keysIn(eventOf(cluster.node('r1'), 'quota').limitBytes);
+  await Promise.all(cluster.nodes.map((node) => node.end('SIGTERM')));
+  const filled = stores[application].filler(count);
+  for (const { id } of cluster.nodes) {
+    const [path] = checkpointsOf(cluster, id);
+    const { head, state } = readSnapshot(systemDisk, path).right;
+    const { machine } = state.executor;
+    machine.app = filled(machine.app);
+    writeSnapshot(systemDisk, path, head, state);
+  }
+  return { cluster, count };
+};
+
+/** Returns the number of keys, and for each phase the overwrites and the nodes' peaks so far, in MiB. */
+export const expectWithinContainer = async (run: FullStore): Promise<object> => {
+  const { cluster, count } = await stoppedAndFull(run);
+  const running = await Promise.all(['r1', 'r2'].map((id) => cluster.restart(cluster.node(id))));
+  const writers = Array.from({ length: 8 }, () => stores[run.application].writer(running[0]));
+  const report: Record<string, unknown> = { ...run, count };
+  let next = 0;
+  const overwriteDuring = async (phase: string, work: Promise<unknown>): Promise<void> => {
+    let overwrites = 0;
+    let isDone = false;
+    // Writes that outrun a transfer would repeat it without end, so each phase overwrites the store at most once.
+    const overwrite = async (write: Write): Promise<void> => {
+      while ((!isDone || overwrites === 0) && overwrites < count && running.every(({ exit }) => exit === undefined))
+        if (
+          await write(
+            Array.from({ length: 128 }, () => keyOf((7919 * next++) % count)),
+            value.map(() => 119),
+          )
+        )
+          overwrites += 128;
+      expectHealthy(running);
+    };
+    await Promise.all([
+      work.finally(() => {
+        isDone = true;
+      }),
+      ...writers.map(overwrite),
+    ]);
+    const peaks = running.map(peakMebibytes);
+    report[phase] = { overwrites, peaks };
+    expect(Math.max(...peaks), JSON.stringify(report)).toBeLessThan(run.mebibytes);
+  };
+  const slowly = { timeout: 600_000, interval: 250 };
+
+  const [first] = checkpointsOf(cluster, 'r1');
+  while (checkpointsOf(cluster, 'r1').join() === first && running.every(({ exit }) => exit === undefined))
+    await writers[0](['long'], long);
+  await overwriteDuring('checkpoint', expect.poll(() => checkpointsOf(cluster, 'r1'), slowly).not.toContain(first));
+
+  const goal = await metricOf(running[0], 'batches_executed_total');
+  const receiver = await cluster.restart(cluster.node('r3'));
+  running.push(receiver);
+  await overwriteDuring(
+    'transfer',
+    expect.poll(() => metricOf(receiver, 'batches_executed_total'), slowly).toBeGreaterThanOrEqual(goal),
+  );
+  // A short transfer may end before a node reports it.
+  if (run.memoryBytesMax === undefined) expect(running.some((node) => eventOf(node, 'transfer'))).toBe(true);
+
+  const flags = ['--config', cluster.configFile, '--timeout', String(slowly.timeout)];
+  await overwriteDuring('backup', ironkeel('snapshot', 'save', ...flags, join(scratch(), 'backup')));
+  await Promise.all(running.map((node) => node.end('SIGKILL')));
+  return report;
+};

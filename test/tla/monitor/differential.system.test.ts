@@ -1,0 +1,116 @@
+/** The monitor's compiler is trusted, so it is compared with the model checker's evaluator. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it } from 'vitest';
+import * as tables from '../../../src/refinement/monitor/table.js';
+import { compileMonitor } from '../../../src/tla/monitor/compile.js';
+import { sized } from '../../campaign-size.js';
+import { firstSeed } from '../generated/choices.js';
+import { directoryWith } from '../specs.js';
+import { type Compiler, compareOn, type Outcomes } from './comparison.js';
+
+const stepsPerModule = 150;
+
+const compareAll = (compiler: Compiler, first: number, count: number): Outcomes => {
+  const outcomes = { taken: 0, disabled: 0, undefined: 0 };
+  for (let seed = first; seed < first + count; seed++) compareOn(compiler, seed, stepsPerModule, outcomes);
+  return outcomes;
+};
+
+const modulesInCi = 40;
+
+it('a monitor takes exactly the steps that the evaluator takes, to the same states', () => {
+  const count = sized(modulesInCi, 2000);
+  const outcomes = compareAll({ ...tables, compileMonitor }, firstSeed, count);
+  expect(outcomes.taken).toBeGreaterThan(0.3 * count * stepsPerModule);
+  expect(outcomes.disabled).toBeGreaterThan(0.2 * count * stepsPerModule);
+  expect(outcomes.undefined).toBeGreaterThan(0.02 * count * stepsPerModule);
+});
+
+/** A copy of the built compiler and its tables, with one edit. */
+const mutant = async (file: string, find: string, replacement: string): Promise<Compiler> => {
+  // Vitest leaves files under dist to Node.
+  const directory = join(directoryWith({ 'package.json': '{ "type": "module" }' }), 'dist');
+  const built = new URL('../../../dist/src/tla/monitor/', import.meta.url);
+  const scripts = readdirSync(built).filter((name) => name.endsWith('.js'));
+  mkdirSync(directory);
+  for (const script of [...scripts, '../../refinement/monitor/table.js']) {
+    const text = readFileSync(new URL(script, built), 'utf8').replaceAll("from '../", `from '${built}../`);
+    const isTarget = basename(script, '.js') === file;
+    if (isTarget) expect(text).toContain(find);
+    writeFileSync(join(directory, basename(script)), isTarget ? text.replace(find, () => replacement) : text);
+  }
+  const load = (name: string) => import(pathToFileURL(join(directory, name)).href);
+  return { ...(await load('table.js')), ...(await load('compile.js')) };
+};
+
+/** `#{` stands for the start of a placeholder in a template literal. */
+const mutations: readonly (readonly [what: string, file: string, find: string, replacement: string])[] = [
+  ['Nat has negative numbers', 'expressions', ' && #{x} >= 0)', ')'],
+  ['Int has strings', 'expressions', 'Int: (x) => `Number.isSafeInteger(#{x})`', "Int: () => 'true'"],
+  ['BOOLEAN has every value', 'expressions', "=== 'boolean')", "!== 'symbol')"],
+  ['STRING has every value', 'expressions', "=== 'string')", "!== 'symbol')"],
+  ['a range lacks its end', 'expressions', '#{x} <= #{limit(1)}', '#{x} < #{limit(1)}'],
+  ['a record may have more fields', 'expressions', '=== #{tests.length}', '>= #{tests.length}'],
+  ['SUBSET has every set', 'expressions', ' && #{this.#subset(x, argOf(term, 0))}', ''],
+  ['a member of a union is in both sets', 'expressions', '#{inArg(0)} || ', '#{inArg(0)} && '],
+  ['a member of an intersection is in one set', 'expressions', '#{inArg(0)} && #{inArg(1)}', '#{inArg(0)}'],
+  ['a member of a difference is in the first set', 'expressions', ' && !#{inArg(1)}', ''],
+  ['\\/ is /\\', 'expressions', "' && ' : ' || '", "' && ' : ' && '"],
+  ['~ does nothing', 'expressions', '`(!#{test(0)})`', 'test(0)'],
+  ['=> points backward', 'expressions', '!#{test(0)} || #{test(1)}', '!#{test(1)} || #{test(0)}'],
+  ['<=> is an implication', 'expressions', "left)} === #{this.as('Boolean'", "left)} <= #{this.as('Boolean'"],
+  ['IF swaps its branches', 'expressions', '#{yes.text} : #{no.text}', '#{no.text} : #{yes.text}'],
+  ['= compares records by identity', 'expressions', 'isScalar(a) || isScalar(b)', 'true'],
+  ['# is =', 'expressions', '`(!#{equal})`', 'equal'],
+  ['<= is <', 'expressions', 'truth(`(#{operands(` #{name} `)', 'truth(`(#{operands(` #{name[0]} `)'],
+  ['a sum may be rounded', 'expressions', '`asInteger(#{operands(` #{name} `)})`', '`(#{operands(` #{name} `)})`'],
+  ['unary minus does nothing', 'expressions', '(0 - ', '(0 + '],
+  ['\\div rounds toward zero', 'expressions', 'Math.floor', 'Math.trunc'],
+  ['% may be negative', 'prelude', '(a % b) + b', 'a % b'],
+  ['\\notin is \\in', 'expressions', '`(!#{this.member(', '`(#{this.member('],
+  ['\\subseteq points backward', 'expressions', "this.as('Set', left), right)", "this.as('Set', right), left)"],
+  ['a union lacks its second set', 'expressions', ', ...#{this.elements(right)}', ''],
+  ['\\ is \\cap', 'expressions', "selectBy(term, name === '\\\\cap')", 'selectBy(term, true)'],
+  ['a filter keeps the others', 'expressions', 'this.select(term, true)', 'this.select(term, false)'],
+  ['\\A is \\E', 'expressions', "isExists = term.form === 'exists'", 'isExists = true'],
+  ['a quorum is any set', 'expressions', '.within(#{test})', '.within(() => true)'],
+  ['a missing field has a value', 'expressions', '?? missing()', '?? 0'],
+  ['a constant may be undefined', 'expressions', '`defined(', '`('],
+  ['a string has fields', 'prelude', "isRecord(x) ? x : fail('expected a record')", 'x'],
+  ['a number is a Boolean', 'prelude', "typeof x === 'boolean' ? x : fail('expected a Boolean')", 'x'],
+  ['a record shares the table of a variable', 'expressions', 'isLive ? `copy(#{text})` : text', 'text'],
+  ['two variables share a table', 'actions', 'kind === undefined ? `copy(#{text})` : text', 'text'],
+  [
+    'the index serves a test of either sign',
+    'expressions',
+    "nativeOf(term) !== (result ? '=' : '#')",
+    "!['=', '#'].includes(nativeOf(term))",
+  ],
+  ['the index serves any implication', 'expressions', "=== 'implies' && !result", "=== 'implies'"],
+  ['only the first guard counts', 'actions', 'effects.guards.flatMap', 'effects.guards.slice(0, 1).flatMap'],
+  ['the last false guard is named', 'actions', 'effects.guards.flatMap', 'effects.guards.toReversed().flatMap'],
+  [
+    'a write sees the writes before it',
+    'actions',
+    '({ place, compute }) => [place, compute]',
+    '(w) => [w.place, w.compute, w.store, (w.store = "")]',
+  ],
+  ['a second union forgets the first', 'actions', '...base.added, ', ''],
+  ['a union forgets the filter', 'actions', 'dropped: base.dropped', "dropped: '[]'"],
+  ['a difference drops the others', 'actions', 'selectBy(term, true)', 'selectBy(term, false)'],
+  ["the environment's packets are not checked", 'actions', '? domain : sentFrom', '? domain : undefined'],
+  ['arguments come in the order of their quantifiers', 'local-module', 'passed.filter(', 'bounds.filter('],
+  ['a set has duplicates', 'table', 'bucket.some((other) => same(element, other)))', 'false)'],
+  ['a set equals its supersets', 'table', 'a.size === b.size && ', ''],
+  ['the size only grows', 'table', 'this.#size--;', ''],
+  ['any field is the index', 'table', 'field === this.#key && ', ''],
+  ['a record is a key of the index', 'table', 'isRow(key) ? undefined : key', 'key'],
+];
+
+it.each(mutations)('the comparison fails if %s', async (_, file, find, replacement) => {
+  const compiler = await mutant(file, find.replaceAll('#{', '${'), replacement.replaceAll('#{', '${'));
+  // Only a wrong result counts, and no crash of the mutant.
+  expect(() => compareAll(compiler, 1, modulesInCi)).toThrow(/^seed \d+: .*(the monitor returned|instead of)/);
+});
