@@ -36,6 +36,29 @@ const belowTools = [
   ...judged,
 ];
 
+const nodeRuntime = ['src/bootstrap', 'src/client', 'src/node', 'src/storage'];
+
+/** The parts of `src/system`, lowest first. Each may import the core, these earlier parts, and these other directories. */
+const systemParts = [
+  ['modules', [], []],
+  ['config', ['modules'], ['src/client']],
+  ['admin', ['config'], nodeRuntime],
+  ['service', ['modules'], ['src/checks', ...nodeRuntime]],
+  ['builds', ['modules', 'admin', 'service'], nodeRuntime],
+  ['backup', ['config', 'admin', 'builds'], nodeRuntime],
+  [
+    'real-node',
+    ['modules', 'config', 'admin', 'service', 'builds', 'backup'],
+    ['src/key-value', 'src/redis', ...nodeRuntime],
+  ],
+  [
+    'define',
+    ['modules', 'config', 'admin', 'service', 'builds', 'backup', 'real-node'],
+    ['src/checks', ...nodeRuntime],
+  ],
+  ['monitoring', ['modules', 'config', 'admin', 'service', 'builds', 'backup', 'real-node', 'define'], nodeRuntime],
+];
+
 const exactly = (path) => `^${path.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`;
 
 /** These systems were written before the package had entry points for everything that they use. */
@@ -78,8 +101,6 @@ module.exports = {
     ]),
     layer('explorer-knows-the-judges', 'src/checks/explorer', [
       'src/checks/explorer',
-      'src/checks/simulator/random',
-      'src/checks/simulator/ends-within',
       'src/checks/simulator/light/message-kind',
       'src/checks/simulator/users/service',
       'src/checks/linearizability',
@@ -123,7 +144,7 @@ module.exports = {
     layer('key-value-knows-network-and-spec', 'src/key-value', [
       ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
     ]),
-    layer('web-knows-the-judges', 'src/web', ['src/web', 'src/harness/package-root', ...judged]),
+    layer('web-knows-the-judges', 'src/web', ['src/web', 'src/system/modules', ...judged]),
     layer('ports-know-no-protocol', 'src/ports', ['src/ports', 'src/network/event-loop', 'src/spec']),
     layer('redis-stands-on-key-value', 'src/redis', [
       'src/ports',
@@ -145,6 +166,13 @@ module.exports = {
       },
     },
     layer('system-stands-below-the-command-line', 'src/system', belowTools),
+    ...systemParts.map(([part, earlier, others]) =>
+      layer(`system-${part}-imports-only-lower-parts`, `src/system/${part}`, [
+        ...[part, ...earlier].map((name) => `src/system/${name}`),
+        ...others,
+        ...judged,
+      ]),
+    ),
     layer('mpcal-stands-on-system', 'src/mpcal', ['src/mpcal', 'src/tla', 'src/harness', ...belowTools]),
     layer('compose-stands-on-system', 'src/compose', ['src/compose', ...belowTools]),
     layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/compose', ...belowTools]),

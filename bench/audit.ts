@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { binFile } from '../src/harness/package-root.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { findLeader } from '../src/replication/tools/leader.js';
+import { binFile } from '../src/system/modules/package-root.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { openClosedLoop } from './replication/closed-loop.js';
 

@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { packageRoot } from '../src/harness/package-root.js';
+import { packageRoot } from '../src/system/modules/package-root.js';
 import { writeCheckpoints, writeCounterexamples } from './fixtures/checker-files.js';
 import { writeConditionalFormats } from './fixtures/conditional-formats.js';
 import { writeDataDirectories } from './fixtures/data-directories.js';

@@ -5,7 +5,7 @@
 import { parseArgs } from 'node:util';
 import { benchedSystem, runBenchmark } from '../src/cli/commands/bench/run-bench.js';
 import { medianOf } from '../src/harness/bench/median.js';
-import { table } from '../src/system/tools/table.js';
+import { table } from '../src/system/define/tools/table.js';
 
 const { values: flags } = parseArgs({
   options: {

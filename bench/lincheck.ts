@@ -10,7 +10,7 @@ import {
   type Result,
   recordedHistory,
 } from '../src/checks/linearizability/index.js';
-import { Random } from '../src/checks/simulator/random.js';
+import { Random } from '../src/platform/random.js';
 import { E } from '../src/spec/prelude.js';
 
 /** What is measured: clients that each have one operation under way at any time. */

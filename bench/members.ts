@@ -10,7 +10,7 @@ import { loadAsClient } from '../src/cli/client-flags.js';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
-import type { MemberChange, MembershipAdmin } from '../src/system/clients/membership-admin.js';
+import type { MemberChange, MembershipAdmin } from '../src/system/admin/membership-admin.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({

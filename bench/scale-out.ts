@@ -4,7 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { medianOf } from '../src/harness/bench/median.js';
-import { table } from '../src/system/tools/table.js';
+import { table } from '../src/system/define/tools/table.js';
 import { loadedGroups } from './scale-out/loaded-groups.js';
 
 const { values: flags } = parseArgs({

@@ -22,7 +22,7 @@ import { commonDigest, type JournalIdentity } from './host/journal/format.js';
 import { firstConfiguration } from './network/incarnation-filter.js';
 import type { ActionTypes } from './refinement/definition.js';
 import type { SystemTypes } from './refinement/system-types.js';
-import type { TypedSystem } from './system/define-system.js';
+import type { TypedSystem } from './system/define/define-system.js';
 import { type SeqNumTypes, uncheckedSeqNum } from './transformers/seq-num.js';
 
 /**

@@ -1,8 +1,8 @@
 /** The CPU time, peak memory and stalls of a cluster's nodes during one step. Linux only. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { isSystemError } from '../../src/host/disk.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import type { Program } from '../links/program.js';
 import { cpuMsOf } from '../report/usage.js';

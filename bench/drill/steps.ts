@@ -1,5 +1,5 @@
 /** What an operator does in the drill, with the documented commands. Failures hit the first three nodes. */
-import { binFile } from '../../src/harness/package-root.js';
+import { binFile } from '../../src/system/modules/package-root.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import { type LinkedNode, until } from '../links/node.js';
 

@@ -11,7 +11,7 @@ import { type LoadedCluster, loadCluster } from '../../src/registry/cluster-conf
 import { openMonitor } from '../../src/registry/tool-context.js';
 import { groupAddress } from '../../src/spec/groups.js';
 import { E } from '../../src/spec/prelude.js';
-import { GroupAdmin } from '../../src/system/groups/group-admin.js';
+import { GroupAdmin } from '../../src/system/admin/groups/group-admin.js';
 import { openAdministrator } from '../../systems/ironkv/tools/client.js';
 import { counterKey, countersCount, RedisLoad } from './redis-load.js';
 

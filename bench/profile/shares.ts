@@ -2,7 +2,7 @@
 import type { Profiler } from 'node:inspector';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 
 /** A profile as `node --cpu-prof` writes it. */
 export type Profile = Pick<Profiler.Profile, 'nodes' | 'samples' | 'timeDeltas'>;

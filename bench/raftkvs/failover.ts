@@ -11,9 +11,9 @@ import { judgeHistory } from '../../src/harness/service.js';
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { contextOf, toolsOf } from '../../src/registry/tool-context.js';
 import { E } from '../../src/spec/prelude.js';
-import { withClient } from '../../src/system/tools/answer.js';
-import type { ToolContext } from '../../src/system/tools/context.js';
-import type { StoreClient, StoreTool } from '../../src/system/tools/store.js';
+import { withClient } from '../../src/system/define/tools/answer.js';
+import type { ToolContext } from '../../src/system/define/tools/context.js';
+import type { StoreClient, StoreTool } from '../../src/system/define/tools/store.js';
 import { type Run, withDeployment } from './measure.js';
 
 export interface FailoverRun extends Omit<Run, 'workload' | 'nodes' | 'seconds'> {

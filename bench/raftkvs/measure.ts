@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { benchedSystem, runBenchmark } from '../../src/cli/commands/bench/run-bench.js';
-import { packageRoot } from '../../src/harness/package-root.js';
-import type { MeasuredTime, Workload } from '../../src/system/tools/bench.js';
+import type { MeasuredTime, Workload } from '../../src/system/define/tools/bench.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 
 /** A load, and the cluster that it runs on. */
 export interface Run extends MeasuredTime {

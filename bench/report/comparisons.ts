@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { RedisLoad } from '../../src/cli/commands/bench/redis-programs.js';
 import { diskOf } from '../../src/harness/bench/disk.js';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
-import type { CheckLevel } from '../../src/system/serve/serve.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
+import type { CheckLevel } from '../../src/system/real-node/serve.js';
 import { EtcdCluster, type EtcdServers } from '../peers/etcd.js';
 import { etcdFailover, ironkeelFailover } from './failover.js';
 import { etcdFigure, type Load, usingCluster, usingEngine } from './loads.js';

@@ -6,7 +6,7 @@ import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/pr
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { configuredName } from '../../src/registry/systems.js';
 import { contextOf } from '../../src/registry/tool-context.js';
-import type { LoadSettings, MeasuredLoad } from '../../src/system/tools/bench.js';
+import type { LoadSettings, MeasuredLoad } from '../../src/system/define/tools/bench.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
 import type { Figure } from './table.js';
 

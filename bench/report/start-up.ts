@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { medianOf } from '../../src/harness/bench/median.js';
-import { binFile } from '../../src/harness/package-root.js';
 import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { binFile } from '../../src/system/modules/package-root.js';
 import type { Figure, Pair } from './table.js';
 import { childrenCpuMs } from './usage.js';
 

@@ -1,9 +1,9 @@
 /** Judged members of IronKV groups in one process and virtual time, without sockets, disks or cluster-wide checks. */
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../src/checks/simulator/random.js';
 import type { ClientProgram } from '../../src/checks/simulator/simulated-system.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../src/network/inbox.js';
+import { Random } from '../../src/platform/random.js';
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import type { HostTypes } from '../../src/refinement/system-types.js';

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 
 /** The commits of the releases from which rolling upgrades must work. */
 export const releases = {

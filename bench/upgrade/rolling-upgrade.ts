@@ -4,10 +4,11 @@
  * its WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV. After
  * the last one the cluster switches to the new protocol version, if any, and both clients go on.
  */
-import { packageRoot } from '../../src/harness/package-root.js';
+
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import * as ironkv from '../../systems/ironkv/index.js';
 import * as ironrsm from '../../systems/ironrsm/index.js';
 import { type Increment, Load, longestPauseMs, mistakeIn } from '../restarts/load.js';

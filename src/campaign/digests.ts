@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { packageRoot } from '../harness/package-root.js';
+import { packageRoot } from '../system/modules/package-root.js';
 import { isFile, moduleContents } from './module-files.js';
 
 const digestOf = (parts: Iterable<string>): string => {

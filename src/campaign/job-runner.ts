@@ -1,6 +1,6 @@
 /** Runs one delivered job at a time, and decides what becomes of it. */
 
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { JobProcess } from './job-process.js';
 import type { Kind, Outcome } from './kind.js';
 import { type Campaign, deliveriesMax, type ItemResult, itemsOf } from './records.js';

@@ -1,6 +1,6 @@
 /** What the queue needs to know about one kind of work. */
 
-import type { Conclusion } from '../system/tools/outcome.js';
+import type { Conclusion } from '../system/define/tools/outcome.js';
 import type { Campaign } from './records.js';
 
 /** The worker's own name for each module of a campaign, by the submitter's name. */

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, isAbsolute, join, resolve, sep } from 'node:path';
-import { packageRoot } from '../harness/package-root.js';
+import { packageRoot } from '../system/modules/package-root.js';
 
 const statOf = (path: string): ReturnType<typeof statSync> => {
   try {

@@ -1,5 +1,5 @@
 /** Loads the NATS client, which is an optional peer dependency, and connects. */
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import type { Queue } from './nats/queue.js';
 import { type ServerFlags, serverSettingsOf } from './server-settings.js';
 

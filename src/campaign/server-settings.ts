@@ -1,5 +1,5 @@
 /** The NATS server's address and credentials. Passwords and tokens have no flags, because `ps` would show them. */
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 /** The flags of every `campaign` command. All texts but `server` are paths. */
 export interface ServerFlags {

@@ -1,6 +1,6 @@
 /** A worker: takes the jobs of every campaign whose code it has, and records each result before it acknowledges. */
 import { EventEmitter, once } from 'node:events';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { type JobEnd, JobRunner, type RanItem } from './job-runner.js';
 import type { Delivery, Queue } from './nats/queue.js';
 import { type Campaign, campaignFormat, deliveriesMax, type ItemResult } from './records.js';

@@ -4,7 +4,7 @@ import type { ClientKeys } from '../network/encryption/key-ring.js';
 import type { NameOptions } from '../network/names/options.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
 export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import type { Command, Option } from 'commander';
 import { environmentFlagsSwitch } from '../harness/processes/environment.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 /** Variables with a meaning of their own. A system's command may have a flag of such a name. */
 const reserved: ReadonlySet<string> = new Set([

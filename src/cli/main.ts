@@ -1,11 +1,11 @@
 /** The command line: loads the command that was called, runs it, and turns its outcome into an exit code. */
 import { Command, CommanderError } from 'commander';
-import { packageVersion } from '../harness/package-root.js';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { ImpureStep } from '../protocol/purity/pure.js';
 import { addSystems } from '../registry/systems.js';
-import { ModuleFault } from '../system/modules.js';
-import { exitCodes, UsageError } from '../system/tools/outcome.js';
+import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
+import { ModuleFault } from '../system/modules/modules.js';
+import { packageVersion } from '../system/modules/package-root.js';
 import { printable } from '../text/printable.js';
 import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-process.js';
 import { environmentNotes, withEnvironmentFlags } from './environment-flags.js';

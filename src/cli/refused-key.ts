@@ -5,8 +5,8 @@ import { openClientSocket } from '../client/session-port.js';
 import type { KeyNews } from '../network/encryption/sealing.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { type ClusterConfig, clientSocketFor } from '../system/config/cluster-file.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import type { ClientClusterFlags } from './client-flags.js';
 
 const retryMs = 200;

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { type ServerOptions, WebServer } from '../web/server.js';
 import { onInterrupt } from './output/interrupt.js';
 

@@ -6,7 +6,7 @@ import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { unchangedVersions } from '../refinement/versions.js';
 import type { Packet } from '../spec/packet.js';
-import { clusterModelOf, type TypedSystem } from '../system/define-system.js';
+import { clusterModelOf, type TypedSystem } from '../system/define/define-system.js';
 import { liftedCluster } from './cluster.js';
 import { innerPacket } from './envelope.js';
 import { liftedExplorations } from './exploration.js';

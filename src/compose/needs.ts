@@ -3,8 +3,8 @@ import type { Claims } from '../checks/simulator/simulated-system.js';
 import { type NetworkSemantics, networks } from '../protocol/network.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
-import type { SystemParts } from '../system/define-system.js';
-import { ModuleFault } from '../system/modules.js';
+import type { SystemParts } from '../system/define/define-system.js';
+import { ModuleFault } from '../system/modules/modules.js';
 
 /** `undefined` if only loading the simulation would tell. */
 export const claimsOf = <T extends ActionTypes & SystemTypes>({

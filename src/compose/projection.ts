@@ -2,8 +2,8 @@
 import type { ActionTypes } from '../refinement/definition.js';
 import type { Transition } from '../refinement/host/transition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
-import type { ClientParts } from '../system/clients/asked-system.js';
-import type { SystemParts } from '../system/define-system.js';
+import type { ClientParts } from '../system/define/clients/asked-system.js';
+import type { SystemParts } from '../system/define/define-system.js';
 import { type Envelope, innerPacket } from './envelope.js';
 import { claimsOf } from './needs.js';
 

@@ -4,9 +4,9 @@ import { AskingClient } from '../client/asking-client.js';
 import { badArgument, closedError } from '../client/failure.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
-import { type ClientParts, liveFirst } from '../system/clients/asked-system.js';
-import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
-import type { RequestFailure } from '../system/tools/answer.js';
+import { type ClusterConfig, clientSocketFor } from '../system/config/cluster-file.js';
+import { type ClientParts, liveFirst } from '../system/define/clients/asked-system.js';
+import type { RequestFailure } from '../system/define/tools/answer.js';
 
 /** Nodes remember each address's last reply, so the number is bounded. Further requests wait behind these. */
 const socketsMax = 64;

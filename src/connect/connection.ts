@@ -1,6 +1,6 @@
 /** The options and the result of `connect`. */
 import type { E } from '../spec/prelude.js';
-import type { System } from '../system/define-system.js';
+import type { System } from '../system/define/define-system.js';
 import type { AnyService, InputOf, ServiceCalls } from '../system/service/api.js';
 import type { CallError } from './call-error.js';
 

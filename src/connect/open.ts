@@ -5,13 +5,13 @@ import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster
 import { operationsOf, serviceOf } from '../registry/operations.js';
 import { isBundled } from '../spec/bundled.js';
 import { E } from '../spec/prelude.js';
-import { readClusterConfig, withClientKey } from '../system/cluster-file/client-config.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import { isModulePath } from '../system/modules.js';
+import { readClusterConfig, withClientKey } from '../system/config/client-config.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import type { ClientOperation, ClientOperations } from '../system/define/tools/operations.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import { isModulePath } from '../system/modules/modules.js';
 import type { AnyService } from '../system/service/api.js';
 import { type Definition, definitionOf } from '../system/service/definition.js';
-import type { ClientOperation, ClientOperations } from '../system/tools/operations.js';
-import { UsageError } from '../system/tools/outcome.js';
 import { Caller } from './caller.js';
 import type { CallArgument, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
 import { positionalArguments, withService } from './service-calls.js';

@@ -3,9 +3,9 @@ import type { Result } from '../checks/linearizability/index.js';
 import { badArgument } from '../client/failure.js';
 import { wordsOf } from '../client/request-words.js';
 import { E } from '../spec/prelude.js';
+import { fitsArguments } from '../system/define/tools/operations.js';
 import type { Definition } from '../system/service/definition.js';
 import { isFailure } from '../system/service/language.js';
-import { fitsArguments } from '../system/tools/operations.js';
 import { CallError } from './call-error.js';
 import type { Caller } from './caller.js';
 

@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { isWellFormed } from '../key-value/text-arguments.js';
 import { isPlainObject } from '../protocol/values/kind.js';
 import { E } from '../spec/prelude.js';
-import type { RequestFailure, ToolResult } from '../system/tools/answer.js';
-import { exitCodes, UsageError } from '../system/tools/outcome.js';
+import type { RequestFailure, ToolResult } from '../system/define/tools/answer.js';
+import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
 
 /** An argument as a word of `ironkeel client`. Throws a `UsageError` if it has no such form. */
 export const wordOf = (argument: unknown, index: number): string => {

@@ -1,16 +1,16 @@
 /** The watches of one connection. */
 
 import { badArgument, closedError } from '../client/failure.js';
+import { serviceFor } from '../registry/client-check.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
 import type { WatchPort } from '../replication/client/watch-port.js';
 import { E } from '../spec/prelude.js';
-import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
-import { serviceFor } from '../system/code-guard/client-check.js';
+import { clientSocketFor } from '../system/config/cluster-file.js';
 import { isRefusal } from '../system/service/api.js';
 import type { Definition } from '../system/service/definition.js';
 import { loggedLine } from '../system/service/logged-request.js';
-import { watchedBytesMax } from '../system/watch/messages.js';
-import { nodeWatchesMax } from '../system/watch/watch-server.js';
+import { watchedBytesMax } from '../system/service/watch/messages.js';
+import { nodeWatchesMax } from '../system/service/watch/watch-server.js';
 import { CallError } from './call-error.js';
 import type { CallArgument, Connection } from './connection.js';
 import { LatestValues } from './latest-values.js';

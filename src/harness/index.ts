@@ -1,6 +1,5 @@
 /** `ironkeel/tools`: what a system needs to add operations, status, benchmarks and commands to the command line. */
 
-export type { MoveView, RangeView, ShardsView } from '../system/monitoring/cluster-view.js';
 export {
   type FailureExitCodes,
   type RequestFailure,
@@ -9,7 +8,7 @@ export {
   type ToolResult,
   toolResultOf,
   withClient,
-} from '../system/tools/answer.js';
+} from '../system/define/tools/answer.js';
 export type {
   BenchTool,
   LoadFlag,
@@ -18,8 +17,8 @@ export type {
   MeasuredLoad,
   MeasuredTime,
   Workload,
-} from '../system/tools/bench.js';
-export type { ClusterStatus, StatusTool } from '../system/tools/cluster-status.js';
+} from '../system/define/tools/bench.js';
+export type { ClusterStatus, StatusTool } from '../system/define/tools/cluster-status.js';
 export {
   type CommandContext,
   type CommandFlag,
@@ -28,16 +27,17 @@ export {
   type FlagValue,
   type FlagValues,
   type SystemCommand,
-} from '../system/tools/commands.js';
-export type { ToolContext } from '../system/tools/context.js';
-export type { ClientOperation, ClientOperations, OperationContext } from '../system/tools/operations.js';
-export { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
-export type { RunningService, ServiceTool } from '../system/tools/service.js';
-export type { ShardsReader, ShardsTool } from '../system/tools/shards.js';
-export { withSharedClient } from '../system/tools/shared-clients.js';
-export type { StoreClient, StoreTool } from '../system/tools/store.js';
-export { table as formatTable } from '../system/tools/table.js';
-export type { SystemTools } from '../system/tools/tools.js';
+} from '../system/define/tools/commands.js';
+export type { ToolContext } from '../system/define/tools/context.js';
+export type { ClientOperation, ClientOperations, OperationContext } from '../system/define/tools/operations.js';
+export { type ExitCode, exitCodes, UsageError } from '../system/define/tools/outcome.js';
+export type { RunningService, ServiceTool } from '../system/define/tools/service.js';
+export type { ShardsReader, ShardsTool } from '../system/define/tools/shards.js';
+export type { MoveView, RangeView, ShardsView } from '../system/define/tools/shards-view.js';
+export { withSharedClient } from '../system/define/tools/shared-clients.js';
+export type { StoreClient, StoreTool } from '../system/define/tools/store.js';
+export { table as formatTable } from '../system/define/tools/table.js';
+export type { SystemTools } from '../system/define/tools/tools.js';
 export type { LoopPort as LoadPort, Operation as LoadOperation } from './bench/load-clients.js';
 export { type LoadRequest, type RequestLoad, startRequests } from './bench/requests.js';
 export { startLoad } from './bench/store-load.js';

@@ -1,7 +1,7 @@
 /** Runs clients against a real cluster, and records their requests. A workload only decides what each client sends. */
 import type { Call, Result } from '../checks/linearizability/index.js';
 import { E } from '../spec/prelude.js';
-import type { StoreClient } from '../system/tools/store.js';
+import type { StoreClient } from '../system/define/tools/store.js';
 import { GapRecorder } from './gap-recorder.js';
 import { type History, newHistory } from './history.js';
 import { Ledger } from './ledger.js';

@@ -8,7 +8,7 @@ import { askAll } from '../client/ask-all.js';
 import { openClientSocket } from '../client/session-port.js';
 import { equalBytes } from '../spec/bytes.js';
 import { E } from '../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
+import { type ClusterConfig, clientSocketFor } from '../system/config/cluster-file.js';
 
 /** How long one attempt waits for the first reply. */
 const attemptMs = 500;

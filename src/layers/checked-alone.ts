@@ -1,5 +1,5 @@
 /** The system that checks run when they are given one layer. */
-import type { TypedSystem } from '../system/define-system.js';
+import type { TypedSystem } from '../system/define/define-system.js';
 import type { AnyLayer } from './stack/layer.js';
 
 /** `system` on the spec of the object that it uses; any other value as it is. The result has the same name. */

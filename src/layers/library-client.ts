@@ -7,8 +7,8 @@ import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import type { TypedSystem } from '../system/define-system.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import type { TypedSystem } from '../system/define/define-system.js';
 import { type Library, openLibrary } from './library.js';
 
 interface Stopped {

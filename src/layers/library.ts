@@ -13,9 +13,9 @@ import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { libraryCaller } from '../spec/library.js';
 import { E } from '../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
-import type { TypedSystem } from '../system/define-system.js';
-import { clusterSettingsOf } from '../system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../system/admin/cluster-settings.js';
+import { type ClusterConfig, clientSocketFor } from '../system/config/cluster-file.js';
+import type { TypedSystem } from '../system/define/define-system.js';
 import { clusterAgrees } from './agreement.js';
 
 /** What a program tells `openLibrary`. */

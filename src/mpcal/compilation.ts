@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import type { ClusterDescription } from '../refinement/definition.js';
 import { E } from '../spec/prelude.js';
-import { importModule } from '../system/modules.js';
+import { importModule } from '../system/modules/modules.js';
 import { TlaError } from '../tla/syntax/source.js';
 import { explained } from './deployment/ambiguities.js';
 import { ClusterLayout } from './deployment/cluster-layout.js';

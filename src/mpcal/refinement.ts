@@ -5,7 +5,7 @@ import type { Hosted } from '../refinement/definition.js';
 import { type Check, holds, violated } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
-import type { Bundle } from '../system/define-system.js';
+import type { Bundle } from '../system/define/define-system.js';
 import type { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Entry } from './deployment/entry.js';
 import type { CompiledHealth } from './health.js';

@@ -6,7 +6,7 @@ import { serviceUsers } from '../checks/simulator/users/service-users.js';
 import { networks } from '../protocol/network.js';
 import { E } from '../spec/prelude.js';
 import { roleGroups } from '../spec/roles.js';
-import type { SimulationParts } from '../system/define-system.js';
+import type { SimulationParts } from '../system/define/define-system.js';
 import { clientPartsOf } from './clients.js';
 import type { Compilation } from './compilation.js';
 import { requestArgumentsIn } from './deployment/client-section.js';

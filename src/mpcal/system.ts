@@ -1,6 +1,6 @@
 /** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
 
-import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
+import { type SystemParts, systemOf, type TypedSystem } from '../system/define/define-system.js';
 import { clientPartsOf, modelIn } from './clients.js';
 import { Compilation } from './compilation.js';
 import { requestArgumentsIn } from './deployment/client-section.js';

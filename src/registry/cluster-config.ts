@@ -8,9 +8,9 @@ import {
   parseConfig,
   readConfig,
   systemIn,
-} from '../system/cluster-file/cluster-file.js';
-import type { System } from '../system/define-system.js';
-import { UsageError } from '../system/tools/outcome.js';
+} from '../system/config/cluster-file.js';
+import type { System } from '../system/define/define-system.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { deployedSystemOf } from './deployed.js';
 import { loadSystem, moduleOf, systemNames } from './systems.js';
 

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { DeploymentReview } from '../mpcal/assumptions/review.js';
 import { E } from '../spec/prelude.js';
-import { isSpecPath, readConfig, systemIn } from '../system/cluster-file/cluster-file.js';
-import type { System } from '../system/define-system.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { isSpecPath, readConfig, systemIn } from '../system/config/cluster-file.js';
+import type { System } from '../system/define/define-system.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { TextError } from '../text/text-error.js';
 
 /** Runs `load`, and turns a mistake in a spec, or in the configuration at `path`, into a `UsageError`. */

@@ -2,15 +2,15 @@
 import { existsSync } from 'node:fs';
 import type { Result } from '../checks/linearizability/index.js';
 import { E } from '../spec/prelude.js';
-import { askedOf, askForms } from '../system/clients/ask-words.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import type { System } from '../system/define-system.js';
-import { importModule, isModulePath } from '../system/modules.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import { askedOf, askForms } from '../system/define/clients/ask-words.js';
+import type { System } from '../system/define/define-system.js';
+import type { RequestFailure, ToolResult } from '../system/define/tools/answer.js';
+import { type ClientOperation, type ClientOperations, fitsArguments } from '../system/define/tools/operations.js';
+import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
+import { storeOperations } from '../system/define/tools/store.js';
+import { importModule, isModulePath } from '../system/modules/modules.js';
 import { type AnyService, isRefusal, isService } from '../system/service/api.js';
-import type { RequestFailure, ToolResult } from '../system/tools/answer.js';
-import { type ClientOperation, type ClientOperations, fitsArguments } from '../system/tools/operations.js';
-import { exitCodes, UsageError } from '../system/tools/outcome.js';
-import { storeOperations } from '../system/tools/store.js';
 import type { LoadedCluster } from './cluster-config.js';
 import { toolsOf } from './tool-context.js';
 
@@ -68,7 +68,7 @@ export const serviceOf = async ({
 const applicationOperations = async (api: AnyService, request: ClientOperation): Promise<ClientOperations> => {
   const service = (await import('../system/service/definition.js')).definitionOf(api);
   const { explainedRefusal, loggedLine } = await import('../system/service/logged-request.js');
-  const { serviceFor } = await import('../system/code-guard/client-check.js');
+  const { serviceFor } = await import('./client-check.js');
   const { language } = service;
   const operation = (name: string, args: readonly string[]): ClientOperation => ({
     args,
@@ -103,7 +103,7 @@ export const operationsOf = async (system: System, api?: AnyService): Promise<Cl
     api && request
       ? { request, ...(await applicationOperations(api, request)) }
       : { ...asks, ...(store && storeOperations(store)), ...operations };
-  return api ? (await import('../system/code-guard/client-check.js')).withLayoutCheck(all, api, system) : all;
+  return api ? (await import('./client-check.js')).withLayoutCheck(all, api, system) : all;
 };
 
 const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {

@@ -1,8 +1,8 @@
 /** Adds this process's secret key to a loaded cluster configuration. */
 import type { ClientKeys } from '../network/encryption/key-ring.js';
 import { E } from '../spec/prelude.js';
-import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { nodeKeyFile, readKeyFile } from '../system/config/key-file.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { type LoadedCluster, nodeIn } from './cluster-config.js';
 
 /** Reads a secret key. Throws a `UsageError`. */

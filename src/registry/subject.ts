@@ -4,10 +4,10 @@
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { E } from '../spec/prelude.js';
-import { systemIn } from '../system/cluster-file/cluster-file.js';
-import { type Exports, importModule, isDeployed, isModulePath } from '../system/modules.js';
+import { systemIn } from '../system/config/cluster-file.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import { type Exports, importModule, isDeployed, isModulePath } from '../system/modules/modules.js';
 import { type AnyService, isService } from '../system/service/api.js';
-import { UsageError } from '../system/tools/outcome.js';
 import { configText, loadCluster } from './cluster-config.js';
 import { isBuiltIn, isSystem, moduleOf, serviceEngine } from './systems.js';
 

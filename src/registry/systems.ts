@@ -7,10 +7,17 @@ import type { Simulation } from '../checks/simulator/campaign/simulation.js';
 import type { Steering } from '../checks/simulator/steering.js';
 import { checkedAlone } from '../layers/checked-alone.js';
 import { E } from '../spec/prelude.js';
-import type { Runner, System } from '../system/define-system.js';
-import { type Exports, importModule, isDeployed, isModulePath, packageFile, placeFrom } from '../system/modules.js';
+import type { Runner, System } from '../system/define/define-system.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import {
+  type Exports,
+  importModule,
+  isDeployed,
+  isModulePath,
+  packageFile,
+  placeFrom,
+} from '../system/modules/modules.js';
 import { isService } from '../system/service/api.js';
-import { UsageError } from '../system/tools/outcome.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
   ironrsm: async () => (await import('../../systems/ironrsm/system.js')).ironrsm,

@@ -1,13 +1,13 @@
 /** Builds the context for a system's tools. */
 
 import { E } from '../spec/prelude.js';
-import type { Condition } from '../system/clients/ask-conditions.js';
-import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
-import type { System } from '../system/define-system.js';
+import type { Condition } from '../system/admin/ask-conditions.js';
+import { clientSocketFor } from '../system/config/cluster-file.js';
+import type { System } from '../system/define/define-system.js';
+import type { ToolContext } from '../system/define/tools/context.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import type { SystemTools } from '../system/define/tools/tools.js';
 import type { ClusterMonitor, MonitorOptions } from '../system/monitoring/cluster-monitor.js';
-import type { ToolContext } from '../system/tools/context.js';
-import { UsageError } from '../system/tools/outcome.js';
-import type { SystemTools } from '../system/tools/tools.js';
 import type { LoadedCluster } from './cluster-config.js';
 
 /** The tools of `system`. */
@@ -15,7 +15,7 @@ export const toolsOf = async (system: System): Promise<SystemTools> => (await sy
 
 /** The status of nodes whose system has no `status` part: whether each has joined the cluster. */
 const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) => {
-  const { askConditions } = await import('../system/clients/ask-conditions.js');
+  const { askConditions } = await import('../system/admin/ask-conditions.js');
   return E.map((conditions: readonly (Condition | undefined)[]) =>
     conditions.map((condition) => ((condition?.birth ?? 0) === 0 ? undefined : { takesPart: true })),
   )(await askConditions(config, timeoutMs));

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { joinPiece, pieceOf } from '../protocol/values/pieces.js';
 import { E } from '../spec/prelude.js';
 import type { ConfiguredBuild } from '../system/builds/service-code.js';
-import { importApart } from '../system/modules.js';
+import { importApart } from '../system/modules/modules.js';
 import { isService } from '../system/service/api.js';
 import { compatiblePiece, serviceApplication } from './service/application.js';
 import type { AnyApplication, Application } from './shared/application.js';

@@ -1,6 +1,6 @@
 /** Gives watches access to a replica's application state. */
-import type { RespStoreParts } from '../system/serve/serve.js';
-import type { Watched } from '../system/watch/watch-server.js';
+import type { RespStoreParts } from '../system/real-node/serve.js';
+import type { Watched } from '../system/service/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { ServiceTypes } from './refinement/types.js';
 import type { AnyApplication } from './shared/application.js';

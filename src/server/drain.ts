@@ -1,6 +1,6 @@
 /** Graceful shutdown: a node transfers leadership, stops accepting requests, and answers those in flight. */
 import type { RespPort } from '../redis/server.js';
-import type { ServedNode } from '../system/serve/serve.js';
+import type { ServedNode } from '../system/real-node/serve.js';
 
 /** Bounds the wait, because requests cannot complete if the cluster has lost its quorum. */
 const drainMsMax = 5_000;

@@ -4,7 +4,7 @@ import type { EtcdPort } from '../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { measuredVersion } from '../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../spec/endpoint.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';
 import {

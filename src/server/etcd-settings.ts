@@ -1,6 +1,6 @@
 /** Parses the flags that `serve` shares with etcd. */
 import type { Retention } from '../etcd/gateway/auto-compaction.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 

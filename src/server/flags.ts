@@ -1,7 +1,7 @@
 /** The settings of a served node. `serve()` translates its options into these flags. */
 import type { MonitorMode } from '../node/node-monitor.js';
-import type { CheckLevel } from '../system/serve/serve.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import type { CheckLevel } from '../system/real-node/serve.js';
 import type { EtcdFlags } from './etcd-port.js';
 import type { GatewayFlags } from './gateway-port.js';
 

@@ -1,6 +1,5 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
 
-import { packageVersion } from '../harness/package-root.js';
 import { monotonicNowMs } from '../host/real-time.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { ClientMemory } from '../ports/memory/client-memory.js';
@@ -11,12 +10,13 @@ import type { RespOrder } from '../redis/sharded/shards.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
 import { isLoopback } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { Runner } from '../system/define-system.js';
+import { readFormerNames } from '../system/backup/former-names.js';
+import { memoryBudget, spareMeter } from '../system/config/memory-limit.js';
+import type { Runner } from '../system/define/define-system.js';
+import { UsageError } from '../system/define/tools/outcome.js';
+import { packageVersion } from '../system/modules/package-root.js';
 import { byteWords } from '../system/monitoring/byte-words.js';
 import type { Log } from '../system/monitoring/events.js';
-import { memoryBudget, spareMeter } from '../system/serve/memory-limit.js';
-import { readFormerNames } from '../system/snapshots/former-names.js';
-import { UsageError } from '../system/tools/outcome.js';
 import { followCertificate } from './certificates.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';

@@ -12,10 +12,10 @@ import { type ClusterNode, foundersOf } from '../refinement/definition.js';
 import { isHostName } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { hasIdentity } from '../storage/identity.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import { addressConflict } from '../system/cluster-file/conflicts.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import { addressConflict } from '../system/config/conflicts.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import type { Log } from '../system/monitoring/events.js';
-import { UsageError } from '../system/tools/outcome.js';
 
 export const logNameEvents =
   (log: Log) =>

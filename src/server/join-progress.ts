@@ -9,16 +9,16 @@ import { isNewAmong } from '../node/rejoin-rules.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { groupsOf } from '../spec/groups.js';
 import { snapshotTerm } from '../storage/identity.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import type { System } from '../system/define-system.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import type { System } from '../system/define/define-system.js';
 import type { Log } from '../system/monitoring/events.js';
 import {
   type IncarnationRecord,
   readIncarnation,
   removeIncarnation,
   writeIncarnation,
-} from '../system/serve/incarnation-file.js';
-import type { ServeOptions, TakenPart } from '../system/serve/serve.js';
+} from '../system/real-node/incarnation-file.js';
+import type { ServeOptions, TakenPart } from '../system/real-node/serve.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
 type Refusal = Parameters<ServeOptions['onExcluded']>[0];

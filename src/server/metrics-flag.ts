@@ -1,8 +1,8 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { E } from '../spec/prelude.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 import type { Log } from '../system/monitoring/events.js';
-import { UsageError } from '../system/tools/outcome.js';
 import { listenAddress } from './host-names.js';
 import type { Measured } from './metrics.js';
 import type { MetricsPort } from './metrics-port.js';

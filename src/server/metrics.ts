@@ -9,7 +9,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { setAsideAmong } from '../storage/set-aside.js';
 import type { NodeObserver } from '../system/monitoring/node-observer.js';
 import { progressOf } from '../system/monitoring/transfer-watch.js';
-import type { NodeStats, ObservedNode } from '../system/serve/serve.js';
+import type { NodeStats, ObservedNode } from '../system/real-node/serve.js';
 import { droppedOutputLines } from './process-log.js';
 
 /** The sources of a node's metrics. */

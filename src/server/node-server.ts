@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdPort } from '../etcd/server/port.js';
-import { packageVersion } from '../harness/package-root.js';
 import { directoryProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
 import { systemDisk } from '../host/disk.js';
 import type { RespGateway, RespPort } from '../redis/server.js';
@@ -13,8 +12,10 @@ import { asNode } from '../registry/secret-key.js';
 import type { Violation } from '../spec/check.js';
 import { E } from '../spec/prelude.js';
 import { hasIdentity } from '../storage/identity.js';
-import { groupWarnings } from '../system/cluster-file/groups.js';
-import type { Runner } from '../system/define-system.js';
+import { groupWarnings } from '../system/config/groups.js';
+import type { Runner } from '../system/define/define-system.js';
+import { type ExitCode, exitCodes, UsageError } from '../system/define/tools/outcome.js';
+import { packageVersion } from '../system/modules/package-root.js';
 import type { Log, NodeEvents } from '../system/monitoring/events.js';
 import { monitorWords } from '../system/monitoring/monitor-words.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
@@ -28,8 +29,7 @@ import {
   type ServedNode,
   type ServeOptions,
   type TakenPart,
-} from '../system/serve/serve.js';
-import { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
+} from '../system/real-node/serve.js';
 import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
 import { reviewOf } from '../registry/deployed.js';
-import { type ExitCode, UsageError } from '../system/tools/outcome.js';
+import { type ExitCode, UsageError } from '../system/define/tools/outcome.js';
 import { checkEtcdFlags } from './etcd-port.js';
 import { checkLevelOf, monitorModeOf, type ServeFlags } from './flags.js';
 import { checkGatewayFlags } from './gateway-port.js';

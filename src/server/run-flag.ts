@@ -1,6 +1,6 @@
 /** The flag `--run`, which selects whether a node runs the host code or the protocol. */
-import type { Runner } from '../system/define-system.js';
-import { UsageError } from '../system/tools/outcome.js';
+import type { Runner } from '../system/define/define-system.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 export const runHelp = 'what drives a node: its host code (host), or the protocol alone (protocol)';
 

@@ -1,8 +1,8 @@
 /** Requires `--trust-network` before a node accepts unauthenticated traffic on a non-loopback address. */
 import { gatewayAddressOf } from '../ports/address.js';
 import { addressOf, isLoopback } from '../spec/endpoint.js';
-import { type ClusterConfig, isLocal } from '../system/cluster-file/cluster-file.js';
-import { UsageError } from '../system/tools/outcome.js';
+import { type ClusterConfig, isLocal } from '../system/config/cluster-file.js';
+import { UsageError } from '../system/define/tools/outcome.js';
 
 interface TrustFlags {
   readonly config: string;

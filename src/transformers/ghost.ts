@@ -14,9 +14,9 @@ import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
 import { equalValues } from '../refinement/values/index.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
-import type { ExploredProtocol } from '../system/checks/models.js';
-import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
-import { ModuleFault } from '../system/modules.js';
+import type { ExploredProtocol } from '../system/define/checks/models.js';
+import { type SystemParts, systemOf, type TypedSystem } from '../system/define/define-system.js';
+import { ModuleFault } from '../system/modules/modules.js';
 
 /** The ghost history of `ghost(system)`. `G` is the inner system's, `N` a node's ghost and `P` a packet's. */
 export interface GhostHistory<G, N, P> {

@@ -10,16 +10,16 @@ import type { ClusterModel, Evidence, Tagged } from '../refinement/cluster/clust
 import type { UserCode } from '../refinement/user-code.js';
 import { defaultsIn, type Members, type ParameterTable } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import type { ShortSimulation } from '../system/checks/short-simulation.js';
-import { type AskArguments, wordsOf } from '../system/clients/ask-words.js';
-import type { ClientParts } from '../system/clients/asked-system.js';
-import { type Promises, withDefaults } from '../system/defaults.js';
-import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
-import { assertFields } from '../system/known-fields.js';
-import { ModuleFault } from '../system/modules.js';
+import type { ShortSimulation } from '../system/define/checks/short-simulation.js';
+import { type AskArguments, wordsOf } from '../system/define/clients/ask-words.js';
+import type { ClientParts } from '../system/define/clients/asked-system.js';
+import { type Promises, withDefaults } from '../system/define/defaults.js';
+import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define/define-system.js';
+import { ModuleFault } from '../system/modules/modules.js';
 import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
 import { definitionOf, languageOf } from '../system/service/definition.js';
+import { assertFields } from '../system/service/known-fields.js';
 import { handlerInstance } from './handlers/instance.js';
 import { inputGuard, limitParts, type TryInput } from './handlers/limits.js';
 import {

@@ -3,8 +3,8 @@
 import type { ActionStep } from '../protocol/actions.js';
 import { networks } from '../protocol/network.js';
 import { type EndPoint, endPoint } from '../spec/endpoint.js';
-import { type Bundle, systemOf, type TypedSystem } from '../system/define-system.js';
-import { membersOf } from '../system/members.js';
+import { type Bundle, systemOf, type TypedSystem } from '../system/define/define-system.js';
+import { membersOf } from '../system/define/members.js';
 import type { ServiceOver } from '../system/service/api.js';
 import { type PairHistory, pairCluster } from './primary-backup/invariants.js';
 import {

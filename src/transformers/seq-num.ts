@@ -5,7 +5,7 @@ import { assertPositive, assertSafeUnder, assertSystem, claimsOf, toleratesRetri
 import { async } from '../protocol/network.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
-import type { TypedSystem } from '../system/define-system.js';
+import type { TypedSystem } from '../system/define/define-system.js';
 import { claimsWithNumbers } from './seq-num/claims.js';
 import { numberedSchema } from './seq-num/messages.js';
 import { numberedProtocol } from './seq-num/protocol.js';

@@ -13,7 +13,7 @@ import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import type { Service } from '../spec/service.js';
-import { placeFrom } from '../system/modules.js';
+import { placeFrom } from '../system/modules/modules.js';
 import { type AnyService, isService } from '../system/service/api.js';
 import { readTextFile } from '../text/file.js';
 import { readJsonFile } from '../text/json.js';

@@ -9,7 +9,7 @@ import {
   type ParameterRanges,
   rangesOf,
   withDefinitionMembers,
-} from '../../src/system/deprecated.js';
+} from '../../src/system/define/deprecated.js';
 import { ironkvDefinition, type KvTypes } from './refinement/host.js';
 import { type Parameters, parameterTable } from './shared/configuration.js';
 import type { Session } from './shared/messages.js';

@@ -22,7 +22,7 @@ import {
   type ParameterRanges,
   rangesOf,
   withDefinitionMembers,
-} from '../../src/system/deprecated.js';
+} from '../../src/system/define/deprecated.js';
 import { ironrsmDefinition } from './refinement/host.js';
 import type { RsmTypes } from './refinement/types.js';
 import { type Parameters, parameterTable } from './shared/configuration.js';

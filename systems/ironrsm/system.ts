@@ -2,8 +2,8 @@
 
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { serviceParts } from '../../src/replication/system.js';
-import { entry, hosts } from '../../src/system/checks/exploration-entry.js';
-import { defineSystem } from '../../src/system/define-system.js';
+import { entry, hosts } from '../../src/system/define/checks/exploration-entry.js';
+import { defineSystem } from '../../src/system/define/define-system.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes } from './nodes.js';
 import { withPromiseAdmission } from './promise-admission.js';

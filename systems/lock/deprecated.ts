@@ -7,8 +7,8 @@ import { hostedBy, type SystemDefinition } from '../../src/refinement/definition
 import type { HostRefinement } from '../../src/refinement/host/host-refinement.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { E } from '../../src/spec/prelude.js';
-import type { TypesOf } from '../../src/system/define-system.js';
-import { type ParameterRanges, rangesOf } from '../../src/system/deprecated.js';
+import type { TypesOf } from '../../src/system/define/define-system.js';
+import { type ParameterRanges, rangesOf } from '../../src/system/define/deprecated.js';
 import { type LockConfiguration, type Parameters, parameterTable } from './configuration.js';
 import { type LockMessage, lockCodec } from './messages.js';
 import { lockProtocol, type Node, type NodeStep } from './protocol.js';

@@ -1,12 +1,12 @@
 /** Simulates small rings. The lock circulates by itself, while a client polls the nodes' status from the start. */
 import { type Healed, onceEach, type Progress } from '../../src/checks/simulator/checkers/progress.js';
-import type { Random } from '../../src/checks/simulator/random.js';
 import {
   type ClientIo,
   type ClientProgram,
   type DrawOptions,
   drawNodes,
 } from '../../src/checks/simulator/simulated-system.js';
+import type { Random } from '../../src/platform/random.js';
 import { networks } from '../../src/protocol/network.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { LockConfiguration } from './configuration.js';

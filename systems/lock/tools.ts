@@ -2,7 +2,7 @@
 import { RecordedLoad } from '../../src/harness/recorded-load.js';
 import { serviceTimeoutMs } from '../../src/harness/service.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
-import type { ServiceTool } from '../../src/system/tools/service.js';
+import type { ServiceTool } from '../../src/system/define/tools/service.js';
 
 /** The lock has no clients. A watcher polls the nodes, and each new epoch counts as a reply. */
 export const service: ServiceTool = {

@@ -2,7 +2,7 @@
 import { RecordedLoad } from '../../src/harness/recorded-load.js';
 import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../src/harness/service.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ServiceTool } from '../../src/system/tools/service.js';
+import type { ServiceTool } from '../../src/system/define/tools/service.js';
 
 const counterClients = 4;
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/bootstrap/checks/cluster.js';
 import { bootstrapModel } from '../../src/bootstrap/checks/model.js';
 import { type ActionModel, type ActionValue, always, explore } from '../../src/checks/explorer/index.js';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { type FineState, fineGrained, projection } from './fine-grained.js';
 

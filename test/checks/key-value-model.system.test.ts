@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
-import { Random } from '../../src/checks/simulator/random.js';
 import type { Schema } from '../../src/network/codec/schema.js';
+import { Random } from '../../src/platform/random.js';
 import { anyOperation } from '../../src/replication/checks/simulation/draw.js';
 import { KvModelCheck } from '../../src/replication/checks/simulation/kv-model.js';
 import { type KvState, kv, kvOperation, operationCodec } from '../../src/replication/shared/applications/kv.js';

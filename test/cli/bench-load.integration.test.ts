@@ -1,14 +1,14 @@
 /** What `ironkeel bench` asks, when, and how it counts: with clients whose answers the test gives. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
 import type { LoopPort, Operation } from '../../src/harness/bench/load-clients.js';
 import { OpenLoop } from '../../src/harness/bench/open-loop.js';
 import type { Ending } from '../../src/harness/bench/tally.js';
 import { operationsOf, type StoreRequests } from '../../src/harness/bench/workload.js';
 import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/harness/bench/zipfian.js';
+import { Random } from '../../src/platform/random.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Workload } from '../../src/system/tools/bench.js';
+import type { Workload } from '../../src/system/define/tools/bench.js';
 import { Bench } from './command-line.js';
 
 const drawing = (seed: number): (() => number) => {

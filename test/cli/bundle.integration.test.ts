@@ -6,8 +6,8 @@ import { runInThisContext } from 'node:vm';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { LinkedChunks } from '../../src/cli/bundle/chunks.js';
 import { needsOnlyBundle } from '../../src/cli/bundle/entry.js';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { applications } from '../../src/replication/applications.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, type RunOptions } from './command-line.js';
 

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { Bench, type Ended, lastJson } from './command-line.js';
 
 const bench = new Bench();

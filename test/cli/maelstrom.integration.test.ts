@@ -11,7 +11,7 @@ import {
   kvModel,
   type Operation,
 } from '../../src/checks/linearizability/index.js';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { campaignOnly } from '../campaign-size.js';
 
 const bin = fileURLToPath(new URL('../../bin/ironkeel.js', import.meta.url));

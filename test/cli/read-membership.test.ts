@@ -2,7 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { type Membership, readMembership } from '../../src/cli/commands/admin.js';
 import { E } from '../../src/spec/prelude.js';
-import { UsageError } from '../../src/system/tools/outcome.js';
+import { UsageError } from '../../src/system/define/tools/outcome.js';
 
 const view = { members: [] };
 

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { violationWords } from '../../src/system/monitoring/violation-words.js';
 import {
   InitViolation,
@@ -10,7 +10,7 @@ import {
   type ServedNode,
   type ServeOptions,
   serveNode,
-} from '../../src/system/serve/serve.js';
+} from '../../src/system/real-node/serve.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 import { Bench } from './command-line.js';
 

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { newKeyFile, readKeyFile } from '../../src/system/key-file.js';
+import { newKeyFile, readKeyFile } from '../../src/system/config/key-file.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { Bench, type Ended, lastJson, logLines, type Running } from '../cli/command-line.js';
 import { DurableClusters, ironkv } from './durable-clusters.js';

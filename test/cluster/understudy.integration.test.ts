@@ -5,9 +5,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench, lastJson, logLines } from '../cli/command-line.js';
 

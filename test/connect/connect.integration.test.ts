@@ -11,7 +11,7 @@ import { store } from '../../examples/handlers-store.js';
 import { api } from '../../examples/seats.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { CallError, type Connection, connect, readClusterConfig } from '../../src/index.js';
-import { newKeyFile } from '../../src/system/key-file.js';
+import { newKeyFile } from '../../src/system/config/key-file.js';
 import { sized } from '../campaign-size.js';
 import { must } from '../layers/processes.js';
 

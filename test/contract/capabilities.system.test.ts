@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
-import { capabilityNames } from '../../src/system/capabilities.js';
-import { systemOf } from '../../src/system/define-system.js';
+import { capabilityNames } from '../../src/system/define/capabilities.js';
+import { systemOf } from '../../src/system/define/define-system.js';
 import { lock } from '../../systems/lock/system.js';
 import { exampleFile } from '../mpcal/examples/models.js';
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { contextOf } from '../../src/registry/tool-context.js';
 import { E } from '../../src/spec/prelude.js';
-import type { StoreTool } from '../../src/system/tools/store.js';
+import type { StoreTool } from '../../src/system/define/tools/store.js';
 import { ContractCluster, patienceMs } from '../../src/vitest/contract/cluster.js';
 import { deadlines } from '../../src/vitest/contract/deadlines.js';
 import { subjectOf } from '../../src/vitest/contract/subject.js';

@@ -1,7 +1,7 @@
 /** Sizes the refinement suite: two short runs in CI, and enough runs to reach every goal in a campaign. */
 import { fileURLToPath } from 'node:url';
 import type { ActionTypes, SystemTypes, TypedSystem } from '../../src/index.js';
-import type { System } from '../../src/system/define-system.js';
+import type { System } from '../../src/system/define/define-system.js';
 import { type RefinementSuiteOptions, refinementSuite } from '../../src/vitest/index.js';
 import { sized } from '../campaign-size.js';
 

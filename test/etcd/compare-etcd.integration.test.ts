@@ -1,7 +1,7 @@
 /** The gateway against real etcd. Whatever this test leaves out of the comparison is listed in docs/etcd.md. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { sized } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
 import { patiently, type Reply, type TestClient, type TestStream } from './client.js';

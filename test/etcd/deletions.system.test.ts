@@ -1,6 +1,5 @@
 /** Large deletes and revocations, whose keys are removed over several ticks. */
 import { expect, test } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { EtcdError, errors } from '../../src/etcd/api/errors.js';
 import {
   compactRequest,
@@ -21,6 +20,7 @@ import { etcd } from '../../src/etcd/store/application.js';
 import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
 import { deletionsVersion, isDeleting } from '../../src/etcd/store/deletions.js';
 import type { EtcdState } from '../../src/etcd/store/state.js';
+import { Random } from '../../src/platform/random.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';

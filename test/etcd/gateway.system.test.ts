@@ -1,6 +1,5 @@
 /** Watches and long reads, step by step. */
 import { expect, test, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { EtcdError } from '../../src/etcd/api/errors.js';
 import {
   deleteRequest,
@@ -13,6 +12,7 @@ import {
 } from '../../src/etcd/api/messages.js';
 import { type Response, WatchStream } from '../../src/etcd/gateway/watch-stream.js';
 import { position } from '../../src/etcd/store/state.js';
+import { Random } from '../../src/platform/random.js';
 import { LocalStore } from './local-store.js';
 
 /** A stream with one watch, whose client takes `room` more responses. */

@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { patiently, type TestClient } from './client.js';

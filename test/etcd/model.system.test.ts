@@ -1,6 +1,5 @@
 /** The simulator's etcd clients and model, against the store and two gateways without a cluster. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { type WatchRequest, watchRequest } from '../../src/etcd/api/messages.js';
 import { type LocalSession, runLocally } from '../../src/etcd/checks/local-run.js';
 import { codecs, expectedOf } from '../../src/etcd/checks/model/calls.js';
@@ -13,6 +12,7 @@ import { WatchStream } from '../../src/etcd/gateway/watch-stream.js';
 import { init, next, type SpecStep } from '../../src/etcd/spec.js';
 import { commandKinds, commandReply } from '../../src/etcd/store/commands.js';
 import { completeRevision } from '../../src/etcd/store/state.js';
+import { Random } from '../../src/platform/random.js';
 import { holds } from '../../src/spec/check.js';
 import { sized } from '../campaign-size.js';
 

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { deleteRequest, grantRequest, putRequest, rangeRequest } from '../../src/etcd/api/messages.js';
 import { chunksOf, heldBytesOf } from '../../src/etcd/api/slices.js';
 import { EtcdMonitor } from '../../src/etcd/checks/monitor.js';
@@ -16,6 +15,7 @@ import { readRange } from '../../src/etcd/store/range.js';
 import type { EtcdState } from '../../src/etcd/store/state.js';
 import { Budget, completed } from '../../src/etcd/store/work.js';
 import { systemDisk } from '../../src/host/disk.js';
+import { Random } from '../../src/platform/random.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { readSnapshot, writeSnapshot } from '../../src/storage/state-file.js';
 import { scratch } from './processes.js';

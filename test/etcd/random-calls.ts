@@ -1,5 +1,5 @@
 /** Seeded requests of the KV and Lease services, valid and invalid. */
-import type { Random } from '../../src/checks/simulator/random.js';
+import type { Random } from '../../src/platform/random.js';
 
 /** At most twelve, because etcd's sort is stable only up to that length. */
 const keys = ['\0', 'a', 'a\0', 'a\0\0', 'a\0\x01', 'a/1', 'a/2', 'ab', 'b', 'c', '\xff', '\xff\xff'];

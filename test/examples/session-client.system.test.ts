@@ -1,7 +1,7 @@
 /** The example client in front of a server that counts, on a network that loses, repeats and reorders. */
 import { describe, expect, it } from 'vitest';
 import { CountClient, type CountMessage, type CountOutcome } from '../../examples/session-client.js';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 
 const server = endPoint('10.0.0.1:7000');

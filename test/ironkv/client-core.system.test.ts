@@ -1,6 +1,6 @@
 /** The client as a state machine, against real hosts, on a network that loses, repeats, delays and reorders. */
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { RangeCache } from '../../systems/ironkv/client/range-cache.js';
 import type { KvMessage, Message } from '../../systems/ironkv/shared/messages.js';
 import { campaignOnly, sized } from '../campaign-size.js';

@@ -1,5 +1,5 @@
 /** Clients of IronKV as state machines, with real hosts, on a network of which a test chooses what it does. */
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { ClientCore, type ClientCoreOptions, type Settlement } from '../../systems/ironkv/client/client.js';

@@ -2,7 +2,7 @@
  * Hosts under a load that is known: keys with weights, of which each request is drawn. What hosts observe comes from
  * these requests, through their own sample; what they really have to do comes from the weights.
  */
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { averagedRanges, type Proposal, type RangeLoad } from '../../systems/ironkv/client/client.js';
 import { DelegationMap } from '../../systems/ironkv/host/delegation-map.js';
 import { LoadSample } from '../../systems/ironkv/host/load-sample.js';

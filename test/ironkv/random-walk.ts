@@ -1,6 +1,6 @@
 /** A cluster of protocol states over a set of packets, driven by a seeded source of choices, with everything judged. */
 
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { ClusterJudge } from '../../src/refinement/cluster/cluster-judge.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';

@@ -1,6 +1,6 @@
 /** The simulator's commands and state transfers on one copy of the key-value application. */
 import { expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { KvModelCheck } from '../../src/replication/checks/simulation/kv-model.js';
 import { commitOnExpiringKeys, runLocalKv } from '../../src/replication/checks/simulation/local-kv.js';
 import { kv, stateKey } from '../../src/replication/shared/applications/kv.js';

@@ -5,7 +5,7 @@ import type { FaultName } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
-import type { ExplorationEntry } from '../../src/system/checks/exploration-entry.js';
+import type { ExplorationEntry } from '../../src/system/define/checks/exploration-entry.js';
 import { LockServHost } from '../../systems/lockserv/host.js';
 import { lockServService } from '../../systems/lockserv/spec.js';
 import { lockServ } from '../../systems/lockserv/system.js';

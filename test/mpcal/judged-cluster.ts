@@ -15,7 +15,7 @@ import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Runner, TypedSystem } from '../../src/system/define-system.js';
+import type { Runner, TypedSystem } from '../../src/system/define/define-system.js';
 
 export const client = endPoint('10.0.1.1:1');
 

@@ -2,8 +2,8 @@
 import * as dgram from 'node:dgram';
 import { crc32 } from 'node:zlib';
 import { afterEach, expect, test } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';
+import { Random } from '../../src/platform/random.js';
 import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';
 import { type Blob, blobCodec, sendBlob } from './lossy-network.js';

@@ -5,10 +5,10 @@
 
 import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../src/checks/simulator/random.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';
+import { Random } from '../../src/platform/random.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -4,7 +4,7 @@ import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-n
 import { SimulatedNode } from '../../src/checks/simulator/machine/simulated-node.js';
 import { drawTransportSizes } from '../../src/checks/simulator/machine/transport-sizes.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { holds } from '../../src/spec/check.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simulation.js';

@@ -7,8 +7,8 @@ import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-n
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
-import { type CheckLevel, InitViolation, serveNode } from '../../src/system/serve/serve.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
+import { type CheckLevel, InitViolation, serveNode } from '../../src/system/real-node/serve.js';
 import { lock } from '../../systems/lock/system.js';
 import { type LockTypes, lockSystem } from '../lock/lock.js';
 

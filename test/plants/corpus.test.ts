@@ -6,7 +6,7 @@ import { parseAst } from 'vitest/node';
 import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { applyPatch, kindOf, PatchMismatch } from '../../src/checks/plants/plant.js';
 import { explorationPlants, patchesOf, plants } from '../../src/cli/plants/plants.js';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { corpus, seeded } from './corpus.js';
 
 const names = [

@@ -3,7 +3,7 @@ import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { allFaultNames } from '../../src/checks/simulator/faults/faults.js';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
 let bench: Bench;

@@ -1,11 +1,11 @@
 /** Steering changes what a simulation does and checks. The plants that rely on each option test the rest. */
 import { expect, it } from 'vitest';
 import { drawStrengths, steerStrengths } from '../../src/checks/simulator/faults/faults.js';
-import { Random } from '../../src/checks/simulator/random.js';
 import type { RunOptions } from '../../src/checks/simulator/run-result.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { steered } from '../../src/checks/simulator/steered.js';
 import { drawNumbers, type Steering } from '../../src/checks/simulator/steering.js';
+import { Random } from '../../src/platform/random.js';
 import { violated } from '../../src/spec/check.js';
 import { ironkv } from '../../systems/ironkv/system.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';

@@ -12,7 +12,7 @@ import type { ProtocolRun } from '../../src/refinement/cluster/proved-module.js'
 import type { HostTypes } from '../../src/refinement/system-types.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { systemOf, type TypesOf } from '../../src/system/define-system.js';
+import { systemOf, type TypesOf } from '../../src/system/define/define-system.js';
 import { type ModuleRun, majoritiesOf, provedModule, tlaService } from '../../src/tla/index.js';
 import { seqNum } from '../../src/transformers/index.js';
 import { lock } from '../../systems/lock/system.js';

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 import { compileMonitor } from '../../src/tla/monitor/compile.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 

@@ -1,7 +1,7 @@
 /** The key-value application counts its keys exactly, and refuses only what would grow it above its quota. */
 import { expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { isOutOfMemory } from '../../src/key-value/quota.js';
+import { Random } from '../../src/platform/random.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import {
   type KvKeyCommand,

@@ -16,14 +16,14 @@ import { kv, operationCodec } from '../../src/replication/shared/applications/kv
 import { serviceParameterTable } from '../../src/replication/shared/configuration.js';
 import { joined } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { watchQuota } from '../../src/system/monitoring/quota-watch.js';
 import {
   memoryBudget,
   monitorBytesPerBatch,
   monitorDefaults,
   peerQueueBytes,
   queueDefaults,
-} from '../../src/system/serve/memory-limit.js';
+} from '../../src/system/config/memory-limit.js';
+import { watchQuota } from '../../src/system/monitoring/quota-watch.js';
 import { ValueStore } from '../../systems/ironkv/host/value-store.js';
 import { ownCopy } from '../../systems/ironkv/protocol/values.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';

@@ -6,7 +6,7 @@ import { eqOf, guardOf, schema, withOptional } from '../../src/network/codec/sch
 import { MemoryQuota } from '../../src/node/memory-quota.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { memoryBudget } from '../../src/system/serve/memory-limit.js';
+import { memoryBudget } from '../../src/system/config/memory-limit.js';
 
 /** What nodes with these limits offer in the end. The first one leads, and `null` is a node that is down. */
 const offers = (limits: readonly (number | null)[], limitBytes: number, hasLeader = true): readonly number[] => {

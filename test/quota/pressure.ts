@@ -2,7 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import type { Random } from '../../src/checks/simulator/random.js';
+import type { Random } from '../../src/platform/random.js';
 import { PipelinedClient, type Words } from '../redis/pipelined-client.js';
 import { command } from '../redis/raw-client.js';
 

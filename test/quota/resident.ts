@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { Random } from '../../src/platform/random.js';
 import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';

@@ -2,8 +2,8 @@
 import { getHeapStatistics } from 'node:v8';
 import { afterEach, expect, it, vi } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
-import { memoryBudget } from '../../src/system/serve/memory-limit.js';
-import { checkFit, restoreLimit } from '../../src/system/snapshots/restore-memory.js';
+import { checkFit, restoreLimit } from '../../src/system/backup/restore-memory.js';
+import { memoryBudget } from '../../src/system/config/memory-limit.js';
 
 const MiB = 2 ** 20;
 

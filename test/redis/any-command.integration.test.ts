@@ -1,6 +1,6 @@
 /** Whatever a client sends to a gateway before either system, each command has one reply, and the node lives on. */
 import { afterEach, expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { keyCommands } from '../../src/redis/commands.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';

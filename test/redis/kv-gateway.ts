@@ -6,7 +6,7 @@ import { type ConnectionLimits, connectionLimits } from '../../src/redis/connect
 import { type GatewayOptions, type RespGateway, RespPort } from '../../src/redis/server.js';
 import type { RespStore } from '../../src/redis/store.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { kvRespStore } from '../../systems/ironkv/client/resp-store.js';
 import type { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { RawClient } from './raw-client.js';

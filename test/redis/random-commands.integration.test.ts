@@ -1,6 +1,6 @@
 /** Sends the same random commands to redis-server and to the gateways of both systems, and compares the replies. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { commandTable } from '../../src/redis/dispatch.js';
 import { sized } from '../campaign-size.js';
 import { Bench, logLines } from '../cli/command-line.js';

@@ -3,7 +3,7 @@
  * that docs/redis.md lists, and replies that depend on timing: a TTL has either ended or lasts for hours.
  */
 import { payloadOf } from '../../src/checks/redis/model/payloads.js';
-import type { Random } from '../../src/checks/simulator/random.js';
+import type { Random } from '../../src/platform/random.js';
 import type { Words } from './pipelined-client.js';
 
 /** Commands that one connection sends at once. */

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { StepEvent } from '../../src/host/step/step-io.js';
 import { decodeReply, type KvState } from '../../src/replication/shared/applications/kv.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { parted, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
 import type { StartedReplica } from '../ironrsm/loopback-replicas.js';

@@ -8,7 +8,7 @@ import { type RespGateway, RespPort } from '../../src/redis/server.js';
 import type { RespStore } from '../../src/redis/store.js';
 import { rsmRespStore } from '../../src/replication/client/resp-store.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { protocolVersion } from '../../systems/ironrsm/shared/messages.js';
 import { clusterName, LoopbackReplicas, type StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { RawClient } from './raw-client.js';

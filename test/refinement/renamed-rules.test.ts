@@ -1,8 +1,8 @@
 /** Files and flags that name a rule in its former wording. Saved counterexamples are in test/upgrade. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { steered } from '../../src/checks/simulator/steered.js';
+import { Random } from '../../src/platform/random.js';
 import { currentWording, isSameRule, renamedRules, ruleIncludes } from '../../src/refinement/renamed-rules.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';

@@ -5,7 +5,7 @@ import { changed, firstMembership } from '../../src/replication/protocol/members
 import { counter } from '../../src/replication/shared/applications/counter.js';
 import { holds } from '../../src/spec/check.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { type MemberChange, type MembershipView, objectionTo } from '../../src/system/clients/membership-admin.js';
+import { type MemberChange, type MembershipView, objectionTo } from '../../src/system/admin/membership-admin.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import type { Membership } from '../../systems/ironrsm/shared/messages.js';
 

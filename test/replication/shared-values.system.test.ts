@@ -14,8 +14,8 @@ import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { Executor } from '../../src/replication/host/executor.js';
 import { type KvState, operationCodec } from '../../src/replication/shared/applications/kv.js';
 import { E } from '../../src/spec/prelude.js';
-import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
-import type { RefusedStep } from '../../src/system/serve/serve.js';
+import { clientSocketFor } from '../../src/system/config/cluster-file.js';
+import type { RefusedStep } from '../../src/system/real-node/serve.js';
 
 type Values = KvState['values'];
 

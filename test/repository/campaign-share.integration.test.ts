@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Rotation } from '../../scripts/campaign-share/rotation.mjs';
 import { exitCodeOf, runShare } from '../../scripts/campaign-share/share.mjs';
-import { packageRoot } from '../../src/harness/package-root.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
 
 let project: string;
 

@@ -5,7 +5,7 @@ import { parameterDescription } from '../../src/cli/output/parameter-description
 import { loadSystem, systemNames } from '../../src/registry/systems.js';
 import { servedDefaultOf } from '../../src/spec/constants.js';
 import { E } from '../../src/spec/prelude.js';
-import { parseConfig } from '../../src/system/cluster-file/cluster-file.js';
+import { parseConfig } from '../../src/system/config/cluster-file.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const document = readFileSync(`${root}docs/configuration.md`, 'utf8');

@@ -1,7 +1,7 @@
 /** What a node logs when its start takes more than a second. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { JoinProgress } from '../../src/server/join-progress.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 
 afterEach(() => {
   vi.useRealTimers();

@@ -1,7 +1,7 @@
 /** A service by itself: its types, its text forms, its failures and its trial. */
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { codecOf, defineSystem, E, messagesOf, PersistentMap, S, service, type TypeOf } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
 import type { AnyService } from '../../src/system/service/api.js';
 import { definitionOf, languageOf } from '../../src/system/service/definition.js';

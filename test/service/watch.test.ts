@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { LatestValues } from '../../src/connect/latest-values.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { renewalMs, watchedBytesMax } from '../../src/system/watch/messages.js';
-import { WatchClient } from '../../src/system/watch/watch-client.js';
-import { nodeWatchesMax, WatchServer } from '../../src/system/watch/watch-server.js';
+import { renewalMs, watchedBytesMax } from '../../src/system/service/watch/messages.js';
+import { WatchClient } from '../../src/system/service/watch/watch-client.js';
+import { nodeWatchesMax, WatchServer } from '../../src/system/service/watch/watch-server.js';
 
 const address = endPoint('10.0.0.1:7000');
 

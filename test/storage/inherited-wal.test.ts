@@ -1,8 +1,8 @@
 /** A restart that continues the recovered WAL, on a simulated disk. */
 import { expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, PersistentMap, type SystemDefinition } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
 import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
 import { currentReplay } from '../../src/storage/replay.js';

@@ -1,7 +1,6 @@
 /** Recovery of a data directory that another version of the protocol wrote, on a simulated disk. */
 
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import {
@@ -14,6 +13,7 @@ import {
   PersistentMap,
   type SystemDefinition,
 } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
 import { storedWithout } from '../../src/refinement/definition.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
 import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';

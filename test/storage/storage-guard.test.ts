@@ -1,9 +1,9 @@
 /** The storage guard of an IronRSM replica on a simulated disk. */
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
 import { guardOn, recoverGuarded } from '../../src/checks/simulator/storage/simulated-defense.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
 import type { DurableParts } from '../../src/storage/durable-node.js';
 import { readMarks } from '../../src/storage/mark-file.js';
 import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';

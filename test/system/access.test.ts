@@ -5,9 +5,9 @@ import { MemberKeys, removalGraceMs } from '../../src/network/encryption/member-
 import type { NodeHealth } from '../../src/refinement/health.js';
 import { administratorAliases } from '../../src/spec/administrator-aliases.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { aliasTable } from '../../src/system/access/alias-table.js';
-import { RemovalWatch } from '../../src/system/access/removal-watch.js';
-import { maySeeUserData } from '../../src/system/monitoring/report-server.js';
+import { aliasTable } from '../../src/system/admin/access/alias-table.js';
+import { RemovalWatch } from '../../src/system/admin/access/removal-watch.js';
+import { maySeeUserData } from '../../src/system/admin/reports/report-server.js';
 import { keyPair, keysOf } from '../network/encryption/keys.js';
 import { blobCodec, calm, LossyNetwork } from '../network/lossy-network.js';
 

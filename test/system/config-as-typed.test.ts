@@ -2,8 +2,8 @@
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
-import { locateMistake, parseConfig, type SystemShape } from '../../src/system/cluster-file/cluster-file.js';
-import { mayBePublicKey } from '../../src/system/cluster-file/pasted-secrets.js';
+import { locateMistake, parseConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
+import { mayBePublicKey } from '../../src/system/config/pasted-secrets.js';
 
 const shape: SystemShape = {
   name: 'ring',

@@ -1,9 +1,9 @@
 /** `group` in the cluster configuration. */
 import { expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
-import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/system/cluster-file/cluster-file.js';
-import { groupWarnings, hostsOf } from '../../src/system/cluster-file/groups.js';
-import { clusterSettingsOf } from '../../src/system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../../src/system/admin/cluster-settings.js';
+import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
+import { groupWarnings, hostsOf } from '../../src/system/config/groups.js';
 
 const plain = { applications: [], parameters: {}, joins: true };
 const replicated: SystemShape = { name: 'store-replicated', ...plain, groups: true };

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
-import { type ServedNode, serveNode, type TakenPart } from '../../src/system/serve/serve.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
+import { type ServedNode, serveNode, type TakenPart } from '../../src/system/real-node/serve.js';
 import { CounterClient, ironrsmDefinition, parameterTable, RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench } from '../cli/command-line.js';
 

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
-import type { Readers } from '../../src/system/monitoring/report-server.js';
+import type { Readers } from '../../src/system/admin/reports/report-server.js';
 import {
   type CopyMessage,
   copyMessageIn,
   encodeCopyMessage,
   paddingBytes,
-} from '../../src/system/snapshots/copy-messages.js';
-import { CopyServer } from '../../src/system/snapshots/copy-server.js';
-import { NodeCopy } from '../../src/system/snapshots/node-copy.js';
+} from '../../src/system/backup/copy-messages.js';
+import { CopyServer } from '../../src/system/backup/copy-server.js';
+import { NodeCopy } from '../../src/system/backup/node-copy.js';
 
 const connected = (client: string, isLost: (count: number) => boolean) => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-copy-'));

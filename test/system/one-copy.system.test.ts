@@ -6,8 +6,8 @@ import { simulate } from '../../src/checks/simulator/simulator.js';
 import { E, toPlain } from '../../src/index.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import type { PortableSnapshots, ReplicaSnapshots } from '../../src/storage/snapshot-parts.js';
-import { executedIn, loadOneCopy } from '../../src/system/snapshots/one-copy.js';
-import type { SnapshotFile } from '../../src/system/snapshots/snapshot-file.js';
+import { executedIn, loadOneCopy } from '../../src/system/backup/one-copy.js';
+import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 
 it.each(['ironrsm', 'raft', ...campaignOnly('wormpaxos', 'ironkv-replicated')])(

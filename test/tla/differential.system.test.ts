@@ -1,6 +1,6 @@
 /** The compiled evaluator agrees with a plain interpreter on random expressions and actions. */
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { Cursor } from '../../src/tla/syntax/cursor.js';
 import { ExpressionParser } from '../../src/tla/syntax/expressions.js';
 import { tokenize } from '../../src/tla/syntax/lexer.js';

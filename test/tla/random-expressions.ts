@@ -1,5 +1,5 @@
 /** Generates well-typed TLA+ expressions and actions over the integer variables x and y. */
-import type { Random } from '../../src/checks/simulator/random.js';
+import type { Random } from '../../src/platform/random.js';
 
 export const types = ['int', 'bool', 'set', 'sets', 'seq', 'fn', 'rec', 'recs'] as const;
 export type Type = (typeof types)[number];

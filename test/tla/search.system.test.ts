@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Random } from '../../src/checks/simulator/random.js';
+import { Random } from '../../src/platform/random.js';
 import { Orbits } from '../../src/tla/model/orbits.js';
 import { PermutedHashes } from '../../src/tla/model/permuted-hashes.js';
 import { StateCodec } from '../../src/tla/model/state-codec.js';

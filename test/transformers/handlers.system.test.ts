@@ -6,7 +6,7 @@ import { simulate } from '../../src/checks/simulator/simulator.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { async, busy } from '../../src/protocol/network.js';
 import { E } from '../../src/spec/prelude.js';
-import { systemOf } from '../../src/system/define-system.js';
+import { systemOf } from '../../src/system/define/define-system.js';
 import { handlers, reliable, seqNum } from '../../src/transformers/index.js';
 import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';

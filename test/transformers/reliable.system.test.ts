@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { busy, ordered, partition } from '../../src/protocol/network.js';
-import { systemOf } from '../../src/system/define-system.js';
+import { systemOf } from '../../src/system/define/define-system.js';
 import { reliable, seqNum } from '../../src/transformers/index.js';
 import { lockServReliable } from '../../systems/lockserv/system.js';
 import { primaryBackup } from '../../systems/primary-backup/system.js';

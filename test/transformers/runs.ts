@@ -7,7 +7,7 @@ import type { SimulatedSystem } from '../../src/checks/simulator/simulated-syste
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import type { NetworkSemantics } from '../../src/protocol/network.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
-import type { System } from '../../src/system/define-system.js';
+import type { System } from '../../src/system/define/define-system.js';
 
 export const runOf = (seed: number, faults: readonly FaultName[], more: Partial<RunOptions> = {}): RunOptions => ({
   seed,

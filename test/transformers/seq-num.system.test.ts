@@ -8,7 +8,7 @@ import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { async, busy, flaky, networks, ordered, repeating } from '../../src/protocol/network.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
-import { systemOf } from '../../src/system/define-system.js';
+import { systemOf } from '../../src/system/define/define-system.js';
 import { claimsWithNumbers } from '../../src/transformers/seq-num/claims.js';
 import { SeenNumbers } from '../../src/transformers/seq-num/host.js';
 import { isSeen, nothingSeen, type Seen, withSeen } from '../../src/transformers/seq-num/protocol.js';

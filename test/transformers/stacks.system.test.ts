@@ -10,7 +10,7 @@ import type { ActionTypes } from '../../src/refinement/definition.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
-import { systemOf, type TypedSystem } from '../../src/system/define-system.js';
+import { systemOf, type TypedSystem } from '../../src/system/define/define-system.js';
 import { ghost, primaryBackup, reliable, seqNum } from '../../src/transformers/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';

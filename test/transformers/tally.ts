@@ -7,8 +7,8 @@ import { holds } from '../../src/spec/check.js';
 import type { Members } from '../../src/spec/constants.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
-import { defineSystem } from '../../src/system/define-system.js';
-import { membersOf } from '../../src/system/members.js';
+import { defineSystem } from '../../src/system/define/define-system.js';
+import { membersOf } from '../../src/system/define/members.js';
 
 const tallySchema = schema((S) =>
   S.sum('tag')({

@@ -16,7 +16,7 @@ import { holds } from '../../src/spec/check.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { E, O } from '../../src/spec/prelude.js';
-import type { TypedSystem } from '../../src/system/define-system.js';
+import type { TypedSystem } from '../../src/system/define/define-system.js';
 
 type Types = ActionTypes & SystemTypes;
 type Message = Types['message'];

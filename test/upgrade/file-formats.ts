@@ -7,15 +7,15 @@ import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
 import { systemDisk } from '../../src/host/disk.js';
 import { writeClockAnchor } from '../../src/node/clock-file.js';
-import { writeManifest } from '../../src/system/snapshots/backup-directory.js';
+import { writeManifest } from '../../src/system/backup/backup-directory.js';
 import {
   type CopyMessage,
   chunkBytes,
   encodeCopyMessage,
   listingType,
   pageBytes,
-} from '../../src/system/snapshots/copy-messages.js';
-import type { SnapshotFile } from '../../src/system/snapshots/snapshot-file.js';
+} from '../../src/system/backup/copy-messages.js';
+import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
 import type { Format } from './formats.js';
 
 const historySample = (): string => {

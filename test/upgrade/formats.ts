@@ -22,8 +22,8 @@ import { kvOperation, kvOperationReply } from '../../src/replication/shared/appl
 import { streamingVersion } from '../../src/replication/shared/streaming.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { markFormat } from '../../src/storage/mark-file.js';
-import { version as codeVersion } from '../../src/system/code-guard/code-file.js';
-import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
+import { version as snapshotVersion } from '../../src/system/backup/snapshot-file.js';
+import { version as codeVersion } from '../../src/system/builds/guard/code-file.js';
 import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
@@ -186,7 +186,7 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
       parts: { slot: JSON.stringify(markFormat), witness: formOf(witnessSchema) },
     },
     {
-      ...{ name: 'snapshot', version: snapshotVersion, versionIn: 'version, src/system/snapshots/snapshot-file.ts' },
+      ...{ name: 'snapshot', version: snapshotVersion, versionIn: 'version, src/system/backup/snapshot-file.ts' },
       parts: { facts: stored.snapshot ?? '' },
     },
   ];

@@ -5,8 +5,8 @@
 import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
 import { type LoadedCluster, loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
 import { asNode } from '../../src/registry/secret-key.js';
-import { clientSocketFor } from '../../src/system/cluster-file/cluster-file.js';
-import type { ServedNode } from '../../src/system/serve/serve.js';
+import { clientSocketFor } from '../../src/system/config/cluster-file.js';
+import type { ServedNode } from '../../src/system/real-node/serve.js';
 import { must } from './fixtures.js';
 
 /** A running cluster. */

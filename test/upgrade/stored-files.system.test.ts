@@ -22,8 +22,8 @@ import { readNodeTrace } from '../../src/refinement/host/node-trace.js';
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { choicesOf } from '../../src/spec/constants.js';
-import { decoderFor } from '../../src/system/earlier-files.js';
-import { readIncarnation } from '../../src/system/serve/incarnation-file.js';
+import { decoderFor } from '../../src/system/define/earlier-files.js';
+import { readIncarnation } from '../../src/system/real-node/incarnation-file.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();

@@ -7,7 +7,7 @@ import type { ActionTypes } from '../../src/refinement/definition.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { E } from '../../src/spec/prelude.js';
-import type { TypedSystem } from '../../src/system/define-system.js';
+import type { TypedSystem } from '../../src/system/define/define-system.js';
 import { isCampaign, sized } from '../campaign-size.js';
 import { axeViolations, screenshot } from './browser.js';
 import { traceIn } from './page-data.js';

@@ -15,7 +15,7 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from '@nats-io/transport-node';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import type { ServerSettings } from '../server-settings.js';
 import { causesOf, isJetStreamOff, isOverLimit, isStreamFull, isTransient } from './errors.js';
 

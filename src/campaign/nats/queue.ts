@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, type Consumer, type JsMsg } from '@nats-io/jetstream';
 import { nanos } from '@nats-io/transport-node';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import { type Campaign, campaignFormat, isCampaign, isCampaignName, type JobResult, jobsUpTo } from '../records.js';
 import type { ServerSettings } from '../server-settings.js';
 import { Connection } from './connection.js';

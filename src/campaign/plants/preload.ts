@@ -4,6 +4,6 @@ import type { Patch } from '../../checks/plants/plant.js';
 /** Loads the framework, unless a patch may name one of its files. It imports no system, so those stay patchable. */
 export const preloadFramework = async (patches: readonly Patch[], simulates: boolean): Promise<void> => {
   if (patches.some(({ file }) => /(^|\/)(src|node_modules)\//.test(file))) return;
-  await import('../../system/define-system.js');
+  await import('../../system/define/define-system.js');
   if (simulates) await import('../../checks/simulator/campaign/simulation.js');
 };

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
-import { fromFile } from '../../system/tools/input-file.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import { fromFile } from '../../system/define/tools/input-file.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import { readJsonFile } from '../../text/json.js';
 import type { LocatedPlant } from './located-plant.js';
 import type { SeedScope } from './trial.js';

@@ -5,7 +5,7 @@ import type { Hunt, Patch } from '../../checks/plants/plant.js';
 import type { Steering } from '../../checks/simulator/steering.js';
 import { nodeExecutable } from '../../network/node-executable.js';
 import type { CheckKind } from '../../spec/check.js';
-import type { System } from '../../system/define-system.js';
+import type { System } from '../../system/define/define-system.js';
 
 /**
  * What the simulator could do when a seed was recorded. A new fault or protocol version changes the run of every seed,

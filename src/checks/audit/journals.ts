@@ -1,6 +1,7 @@
 /** Finds a cluster's journals among the given files and directories. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { buildsBeside } from '../../host/journal/builds-beside.js';
 import { commonDigest, type JournalHeader, journalFileName } from '../../host/journal/index.js';
 import { readJournalStart } from '../../host/journal/reader.js';
 import { firstConfiguration } from '../../network/incarnation-filter.js';
@@ -9,7 +10,6 @@ import { isAdministratorAlias } from '../../spec/administrator-aliases.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { queueParameters } from '../../spec/queue-parameters.js';
-import { buildsBeside } from './builds-beside.js';
 
 /** The journal of one process of a node: its files in order. */
 export interface NodeJournal {

@@ -2,10 +2,11 @@
  * Counterexamples that a schedule cannot express, such as liveness violations. The file holds the run's options, and
  * the seed reproduces its steps.
  */
+
+import { Random } from '../../platform/random.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { Random } from '../simulator/random.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';

@@ -1,4 +1,6 @@
 /** Executes the events of a plan on a cluster. */
+
+import { Random } from '../../platform/random.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { bootSource, seedMax } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -6,7 +8,6 @@ import type { Packet } from '../../spec/packet.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
-import { Random } from '../simulator/random.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { EpisodeClients, type Requests } from './clients.js';

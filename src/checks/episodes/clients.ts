@@ -1,9 +1,9 @@
 /** The clients of one behavior. Like `AskingCore`, each has one request in flight, and obeys `isPinned`. */
 import { wordsOf } from '../../client/request-words.js';
+import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { RequestHistory, requestMessage, type SentRequest } from '../counterexamples/request-history.js';
-import type { Random } from '../simulator/random.js';
 import type { ClientParts, SimulatedService } from '../simulator/users/service.js';
 import { Workload } from '../simulator/users/workload.js';
 import { type Plan, shuffled } from './plan.js';

@@ -1,8 +1,9 @@
 /** The clocks of one behavior. They keep the system's bound on drift, unless the caller makes one jump. */
+
+import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Instant } from '../counterexamples/schedule.js';
 import { boundedRate, type ClockBound } from '../simulator/clock-bound.js';
-import type { Random } from '../simulator/random.js';
 import { shuffled } from './plan.js';
 
 interface Clock {

@@ -2,9 +2,10 @@
  * Moves real time to a deadline, and tests the cluster at that instant. A lease with too small a margin is unsafe only
  * between its end for the grantor and its end for the holder, which random waits hardly ever hit.
  */
+
+import type { Random } from '../../platform/random.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { Random } from '../simulator/random.js';
 import { waitMsMax } from './clocks.js';
 import { deadlinesIn, durationsIn } from './deadlines.js';
 import { shuffled } from './plan.js';

@@ -1,5 +1,6 @@
 /** Confirms a failing behavior with the ordinary checks, and shrinks it to a counterexample. */
 import { withoutPurityChecks } from '../../protocol/purity/pure.js';
+import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { bootSource } from '../../spec/boot.js';
 import type { Made } from '../counterexamples/counterexample-results.js';
@@ -13,7 +14,6 @@ import { type Execution, execute, type FoundInSchedule } from '../counterexample
 import type { SearchLimits } from '../counterexamples/search.js';
 import { shrink } from '../counterexamples/shrink.js';
 import { subjectOf } from '../counterexamples/subject.js';
-import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
 import { fewer } from '../simulator/fewer.js';
 import { highestVersion } from '../simulator/version-offers.js';
 import { Behavior, type Setting } from './behavior.js';

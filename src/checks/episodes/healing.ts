@@ -1,11 +1,12 @@
 /** Ends a behavior on a fair network with punctual timers, until `eventually` holds or the simulator's bound passes. */
+
+import { Random } from '../../platform/random.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { HealedEnd } from '../counterexamples/healed-run.js';
 import { withClients } from '../counterexamples/healed-run.js';
 import type { Progress } from '../simulator/checkers/progress.js';
-import { Random } from '../simulator/random.js';
 import { waitMsMax } from './clocks.js';
 import { type HealingPlan, shuffled } from './plan.js';
 import type { Stage } from './stage.js';

@@ -1,9 +1,10 @@
 /** The packets of one behavior. To a safety check, a packet that is held for ever is lost. */
+
+import type { Random } from '../../platform/random.js';
 import { listed } from '../../protocol/sent-packets.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
-import type { Random } from '../simulator/random.js';
 import type { Episode, Plan } from './plan.js';
 
 const releasedMax = 20;

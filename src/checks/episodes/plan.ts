@@ -2,8 +2,9 @@
  * Draws the events of a behavior, without knowledge of the protocol. In an episode only some nodes are connected, and
  * their packets flow after each event. A handful of random choices thus makes a whole election.
  */
+
+import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { Random } from '../simulator/random.js';
 
 /** The faults that the system claims to tolerate. Any system must tolerate slow links and paused nodes. */
 export type Tolerated = Readonly<Record<'loss' | 'duplicate' | 'reorder' | 'restart' | 'jump' | 'crash', boolean>>;

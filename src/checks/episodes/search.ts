@@ -2,13 +2,14 @@
  * Searches a protocol in episodes (docs/check.md). A mistake in a view change needs several elections with writes
  * between them, which a search that chooses one packet at a time hardly ever reaches.
  */
+
+import { Random } from '../../platform/random.js';
 import { withoutPurityChecks } from '../../protocol/purity/pure.js';
+import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
-import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
 import type { FaultName } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
-import { Random } from '../simulator/random.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import { drawSetup } from '../simulator/run-setup.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';

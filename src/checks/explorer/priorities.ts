@@ -3,11 +3,11 @@
  * to wait while whole operations complete. A uniform choice at each step almost never lets it wait so long.
  */
 
+import type { Random } from '../../platform/random.js';
 import { listed } from '../../protocol/sent-packets.js';
 import { bootSource } from '../../spec/boot.js';
 import type { Packet } from '../../spec/packet.js';
 import { kindOf } from '../simulator/light/message-kind.js';
-import type { Random } from '../simulator/random.js';
 import type { ActionValue } from './model.js';
 
 /** The fields of a cluster's action. Actions of other models are distinguished only by name. */

@@ -3,9 +3,9 @@
  * properties are checked along the way. Finding no violation proves nothing.
  */
 
+import { Random } from '../../platform/random.js';
 import { equalValues } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
-import { Random } from '../simulator/random.js';
 import type { FoundViolation, ShownStep } from './exploration.js';
 import { ModelFault } from './fault.js';
 import { successorsBy } from './follow.js';

@@ -1,6 +1,6 @@
 /** Interrupts model code that hangs, and reports where. */
 import { reportingWrites } from '../../protocol/purity/in-place.js';
-import { endsWithin, stepMsMaxDefault } from '../simulator/ends-within.js';
+import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 import { ModelFault } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';
 import { shownAction, shownState } from './shown.js';

@@ -1,6 +1,6 @@
 /** Generates every single-key command of the stores, with every option and with operands at their bounds. */
 import type { Command } from '../../key-value/commands.js';
-import type { Random } from '../simulator/random.js';
+import type { Random } from '../../platform/random.js';
 
 const integers = ['1', '-7', '9007199254740991', '9223372036854775807', '-9223372036854775808', '01', ''];
 const decimals = ['0.1', '-1.5', '1e2', '1e-18', '9e39', '1e40', 'x'];

@@ -1,5 +1,5 @@
 /** One simulated Redis connection. It sends a pipeline, waits for all its replies, and pauses. */
-import type { Random } from '../simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { RedisCommands } from './commands.js';
 import { type Operation, outcomeOf } from './history.js';
 import type { Scope } from './key-commands.js';

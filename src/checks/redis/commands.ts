@@ -1,5 +1,5 @@
 /** Generates a Redis connection's commands: transactions, scripts, and everything else that the gateway serves. */
-import type { Random } from '../simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { KeyCommands, type Scope } from './key-commands.js';
 import { fixedLines, passwords } from './model/connection.js';
 import { scriptCodes, scriptText, shaOf } from './model/scripts.js';

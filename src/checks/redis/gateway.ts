@@ -1,6 +1,7 @@
 /** The real Redis gateway, with in-memory sockets and with its Lua interpreter on this thread. */
 import { Server } from 'node:net';
 import type { EventLoop } from '../../network/event-loop.js';
+import type { Random } from '../../platform/random.js';
 import { ClientMemory } from '../../ports/memory/client-memory.js';
 import { connectionLimits } from '../../redis/connection.js';
 import { Interpreter } from '../../redis/lua/interpreter/interpreter.js';
@@ -10,7 +11,6 @@ import { RespPort } from '../../redis/server.js';
 import { isSharded, type RespOrder } from '../../redis/sharded/shards.js';
 import type { RespStore } from '../../redis/store.js';
 import { passwordHash } from '../../redis/users.js';
-import type { Random } from '../simulator/random.js';
 import type { RedisClient } from './client.js';
 import { passwords } from './model/connection.js';
 

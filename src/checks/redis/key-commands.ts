@@ -1,5 +1,5 @@
 /** Generates the Redis commands on named keys, with every option, valid and invalid. */
-import type { Random } from '../simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { payloadOf } from './model/payloads.js';
 import type { Setting } from './model/state.js';
 import type { Words } from './wire.js';

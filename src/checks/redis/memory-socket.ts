@@ -1,7 +1,7 @@
 /** The gateway's end of a TCP connection, in memory. It splits input anywhere, and its client may read slowly. */
 import { EventEmitter } from 'node:events';
 import type { EventLoop } from '../../network/event-loop.js';
-import type { Random } from '../simulator/random.js';
+import type { Random } from '../../platform/random.js';
 
 /** The client's end. */
 export interface Peer {

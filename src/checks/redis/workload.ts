@@ -1,8 +1,9 @@
 /** The Redis gateways and clients of one store, and the verdict on their replies. */
+
+import { Random } from '../../platform/random.js';
 import { isSharded as hasShards } from '../../redis/sharded/shards.js';
 import type { RespStore } from '../../redis/store.js';
 import type { Violation } from '../../spec/check.js';
-import { Random } from '../simulator/random.js';
 import { SimulatedGateway } from './gateway.js';
 import { Group } from './group.js';
 import { SimulatedLoop } from './simulated-loop.js';

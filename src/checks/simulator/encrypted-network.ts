@@ -4,9 +4,9 @@ import { keysOfClient } from '../../network/encryption/key-ring.js';
 import { MemberKeys } from '../../network/encryption/member-keys.js';
 import { keyPairOf } from '../../network/encryption/noise.js';
 import type { TransportKeys } from '../../network/encryption/sealing.js';
+import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { RunNetwork } from './machine/simulated-network.js';
-import type { Random } from './random.js';
 
 /** A sender needs up to this long to notice that its peer lost the session keys, and to complete a new handshake. */
 export const rekeyMsMax = 3_000;

@@ -2,6 +2,8 @@
  * Simulates protocol version switchovers. All nodes run the same build, and start under version 1. At seeded moments,
  * the simulator picks a higher version, which may skip some, and offers it to each node separately.
  */
+
+import type { Random } from '../../platform/random.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -10,7 +12,6 @@ import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { versionSource } from '../../spec/version-source.js';
-import type { Random } from './random.js';
 import type { RunOptions } from './run-result.js';
 
 /** The maximum number of protocol steps between agreements. Time would not do, as systems differ widely in speed. */

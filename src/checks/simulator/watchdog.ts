@@ -1,8 +1,8 @@
 /** Interrupts a simulated run if a step hangs or the deadline passes. */
 import { reportingWrites } from '../../protocol/purity/in-place.js';
-import { endsWithin, stepMsMaxDefault } from './ends-within.js';
+import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 
-export { stepMsMaxDefault } from './ends-within.js';
+export { stepMsMaxDefault } from '../../refinement/ends-within.js';
 
 /** Real time in milliseconds since 1970: the same in every thread of a process, and never set back. */
 export const realNowMs = (): number => performance.timeOrigin + performance.now();

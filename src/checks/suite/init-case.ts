@@ -2,11 +2,12 @@
  * HostInit: every host of every drawn cluster starts in a state that abstracts to the protocol's (IronFleet, SOSP 2015,
  * section 3.5).
  */
+
+import { Random } from '../../platform/random.js';
 import { HostJudge } from '../../refinement/host/host-judge.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
-import { Random } from '../simulator/random.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { type Pace, Watchdog } from '../simulator/watchdog.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';

@@ -2,8 +2,8 @@
 import { statSync } from 'node:fs';
 import { isBuiltIn } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
-import { isSpecPath, readConfig } from '../../system/cluster-file/cluster-file.js';
-import { isModulePath } from '../../system/modules.js';
+import { isSpecPath, readConfig } from '../../system/config/cluster-file.js';
+import { isModulePath } from '../../system/modules/modules.js';
 import { parseYaml } from '../../text/yaml.js';
 import { configPathIn } from '../config-flag.js';
 

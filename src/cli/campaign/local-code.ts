@@ -6,9 +6,9 @@ import { buildDigest, moduleDigest } from '../../campaign/digests.js';
 import type { LocalNames } from '../../campaign/kind.js';
 import type { Campaign } from '../../campaign/records.js';
 import type { WorkerCode } from '../../campaign/worker-code.js';
-import { packageRoot } from '../../harness/package-root.js';
 import { moduleOf, systemNames } from '../../registry/systems.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
+import { packageRoot } from '../../system/modules/package-root.js';
 
 /** Mutants need the TypeScript compiler, so their code is only in a source checkout. */
 export const mutantsScript: string = join(packageRoot, 'scripts/mutants/judge.mjs');

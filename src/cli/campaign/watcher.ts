@@ -5,7 +5,7 @@ import type { Kind, Report, Tally } from '../../campaign/kind.js';
 import type { Queue } from '../../campaign/nats/queue.js';
 import type { Campaign, ItemResult, JobResult } from '../../campaign/records.js';
 import { OrderedResults } from '../../campaign/results.js';
-import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { ProgressLine } from '../output/progress.js';
 

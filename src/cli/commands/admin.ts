@@ -1,9 +1,9 @@
 /** Flags and helpers shared by the admin commands `member`, `parameter` and `group`. */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
-import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/clients/membership-admin.js';
-import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
-import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
+import type { ClusterConfig } from '../../system/config/cluster-file.js';
+import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
 import { assertClientKey } from '../refused-key.js';
 

@@ -6,7 +6,7 @@ import type { Queue } from '../../campaign/nats/queue.js';
 import { withQueue } from '../../campaign/open-queue.js';
 import type { ServerFlags } from '../../campaign/server-settings.js';
 import { Worker } from '../../campaign/worker.js';
-import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
+import { conclude, exitCodes, wholeFlag } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { kindOf } from '../campaign/kinds/kinds.js';
 import { LocalCode } from '../campaign/local-code.js';

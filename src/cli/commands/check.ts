@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { moduleOf, systemArgumentHelp } from '../../registry/systems.js';
-import { isModulePath, placeFrom } from '../../system/modules.js';
-import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { conclude, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { isModulePath, placeFrom } from '../../system/modules/modules.js';
 import { printableLines } from '../../text/printable.js';
 import { withJunit } from '../output/junit.js';
 import type { Finding } from './check/phase.js';

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../registry/operations.js';
 import { contextOf } from '../../registry/tool-context.js';
-import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
-import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { bytesOf, type ToolResult } from '../../system/define/tools/answer.js';
+import { conclude, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
 import { printResult } from '../output/tool-result.js';
 

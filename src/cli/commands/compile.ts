@@ -5,8 +5,8 @@ import type { Command } from 'commander';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
 import { configBeside, readDeployment, withSpecErrors } from '../../registry/deployed.js';
-import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { isSpecPath } from '../../system/config/cluster-file.js';
+import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { describeMonitor, generateMonitor } from './compile/monitor.js';
 
 interface CompileFlags {

@@ -3,8 +3,8 @@
 import type { Command } from 'commander';
 import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
 import { choicesOf, servedDefaultOf } from '../../spec/constants.js';
-import { conclude, exitCodes } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
+import { conclude, exitCodes } from '../../system/define/tools/outcome.js';
+import { table } from '../../system/define/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
 
 const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {

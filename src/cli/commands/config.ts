@@ -4,10 +4,10 @@ import type { Command } from 'commander';
 import type { Assumption } from '../../mpcal/assumptions/assumptions.js';
 import { clusterFrom, configText } from '../../registry/cluster-config.js';
 import { reviewOf } from '../../registry/deployed.js';
-import { groupWarnings } from '../../system/cluster-file/groups.js';
-import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
-import { nodeKeyFile, readersOf } from '../../system/key-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { groupWarnings } from '../../system/config/groups.js';
+import { nodeKeyFile, readersOf } from '../../system/config/key-file.js';
+import { pastedSecrets } from '../../system/config/pasted-secrets.js';
+import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { registerConfigParameters } from './config-parameters.js';
 

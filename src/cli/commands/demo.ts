@@ -16,8 +16,8 @@ import { directoryProblem } from '../../host/directories.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { violationWords } from '../../system/monitoring/violation-words.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
 import { type WebFlags, withWebFlags } from '../web-port.js';
 

@@ -9,9 +9,9 @@ import {
   exploreInParallel,
   type StateModel,
 } from '../../checks/explorer/index.js';
-import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { networkNames } from '../../protocol/network.js';
+import { stepMsMaxDefault } from '../../refinement/ends-within.js';
 import {
   explorationNamed,
   fullModelName,
@@ -20,9 +20,9 @@ import {
   modelNamed,
   modelsCalled,
 } from '../../registry/explorations.js';
-import type { ExplorationEntry, ModelNumber } from '../../system/checks/exploration-entry.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
+import type { ExplorationEntry, ModelNumber } from '../../system/define/checks/exploration-entry.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { table } from '../../system/define/tools/table.js';
 import { withJunit } from '../output/junit.js';
 import { goalLabel, modelLabel } from '../output/labels.js';
 import { ProgressLine } from '../output/progress.js';

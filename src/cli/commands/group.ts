@@ -6,12 +6,12 @@ import { nodeIn } from '../../registry/cluster-config.js';
 import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
 import { groupNameOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/clients/ask-conditions.js';
-import type { MemberChange } from '../../system/clients/membership-admin.js';
-import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
-import { GroupAdmin, hasMember } from '../../system/groups/group-admin.js';
-import { formGroup } from '../../system/groups/new-group.js';
-import { conclude, UsageError } from '../../system/tools/outcome.js';
+import { askConditions } from '../../system/admin/ask-conditions.js';
+import { GroupAdmin, hasMember } from '../../system/admin/groups/group-admin.js';
+import { formGroup } from '../../system/admin/groups/new-group.js';
+import type { MemberChange } from '../../system/admin/membership-admin.js';
+import { groupOfTwoWarning } from '../../system/config/groups.js';
+import { conclude, UsageError } from '../../system/define/tools/outcome.js';
 import { assertAdministratorKey } from '../refused-key.js';
 import {
   type AdminFlags,

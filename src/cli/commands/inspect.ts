@@ -7,9 +7,9 @@ import { privateFileMode } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
 import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
-import { exportLines, inspectFile } from '../../system/inspect/inspect.js';
-import type { InspectedFile, InspectedRecord } from '../../system/inspect/inspected-file.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { exportLines, inspectFile } from '../../system/define/inspect/inspect.js';
+import type { InspectedFile, InspectedRecord } from '../../system/define/inspect/inspected-file.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { headerLines, recordLines } from './inspect/listing.js';
 
 interface InspectFlags {

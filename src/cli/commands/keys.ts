@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import { passwordHash } from '../../redis/users.js';
 import { E } from '../../spec/prelude.js';
-import { newKeyFile } from '../../system/key-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { newKeyFile } from '../../system/config/key-file.js';
+import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 
 /** Adds `keys` to the command line. */
 export const registerKeys = (program: Command): void => {

@@ -1,8 +1,8 @@
 /** `ironkeel lincheck`: checks a recorded history for linearizability. */
 import type { Command } from 'commander';
 import { modelNames } from '../../checks/linearizability/index.js';
-import { fromFile } from '../../system/tools/input-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { fromFile } from '../../system/define/tools/input-file.js';
+import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { openFile } from '../../text/file.js';
 import { printable } from '../../text/printable.js';
 import { isolatedReport } from './lincheck/isolated.js';

@@ -6,12 +6,12 @@ import { systemNamed } from '../../registry/systems.js';
 import { contextOf, toolsOf } from '../../registry/tool-context.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { parseConfig } from '../../system/cluster-file/cluster-file.js';
-import type { System } from '../../system/define-system.js';
+import { parseConfig } from '../../system/config/cluster-file.js';
+import type { System } from '../../system/define/define-system.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
+import type { StoreTool } from '../../system/define/tools/store.js';
 import { violationWords } from '../../system/monitoring/violation-words.js';
-import type { ServeOptions } from '../../system/serve/serve.js';
-import { UsageError } from '../../system/tools/outcome.js';
-import type { StoreTool } from '../../system/tools/store.js';
+import type { ServeOptions } from '../../system/real-node/serve.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';
 import { answerTo, type TextStore } from '../maelstrom/store.js';
 

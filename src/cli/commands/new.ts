@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import { packageRoot } from '../../harness/package-root.js';
 import { directoryProblem } from '../../host/directories.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { packageRoot } from '../../system/modules/package-root.js';
 import { dependencyFor } from './new/dependency.js';
 
 interface NewFlags {

@@ -3,8 +3,8 @@
 import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { parameterMistakes } from '../../spec/constants.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
 import { assertAdministratorKey } from '../refused-key.js';
 import {

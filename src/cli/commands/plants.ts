@@ -12,7 +12,7 @@ import {
   writeSeeds,
 } from '../../campaign/plants/seeds.js';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
-import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { withJunit } from '../output/junit.js';
 import { ProgressLine } from '../output/progress.js';
 import { locatedPlants, plants } from '../plants/plants.js';

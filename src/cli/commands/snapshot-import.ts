@@ -2,8 +2,8 @@
 import type { ImportReport } from '../../etcd/import/report.js';
 import type { EtcdImport } from '../../etcd/import/snapshot.js';
 import { E } from '../../spec/prelude.js';
-import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
-import { restoreLimit } from '../../system/snapshots/restore-memory.js';
+import { restoreLimit } from '../../system/backup/restore-memory.js';
+import type { ClusterConfig } from '../../system/config/cluster-file.js';
 
 interface ImportFlags {
   readonly config: string;

@@ -6,9 +6,9 @@ import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import { openMonitor } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import type { Placement } from '../../storage/snapshot-parts.js';
-import type { System } from '../../system/define-system.js';
-import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/backup/snapshots.js';
+import type { System } from '../../system/define/define-system.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { assertClientKey } from '../refused-key.js';
 import { maxMemoryOption } from './serve/max-memory.js';
@@ -39,7 +39,7 @@ interface RestoreFlags extends Flags {
 }
 
 /** Loads the snapshot code on demand. */
-const door = () => import('../../system/snapshots/snapshots.js');
+const door = () => import('../../system/backup/snapshots.js');
 
 /** Unwraps a result, or throws a `UsageError` such as "Nothing was saved: ...". */
 const orNot = <A>(done: string, result: E.Either<string, A>): A => {

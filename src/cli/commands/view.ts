@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { modelNames } from '../../checks/linearizability/index.js';
 import { systemHelp } from '../../registry/systems.js';
-import { exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { htmlReply, jsonReply, type Routes, textReply } from '../../web/server.js';
 import { exportedViewer, servedViewer, type Viewable } from '../../web/viewer-page.js';

@@ -1,6 +1,6 @@
 /** `ironkeel demo --keep`: both systems under load, and a dashboard with buttons. No other server has these routes. */
 import { basename } from 'node:path';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import { htmlReply, jsonReply, type Reply, type Routes, textReply } from '../../web/server.js';
 import { exportedViewer, type Viewable } from '../../web/viewer-page.js';
 import { dashboardRoutes } from '../dashboard/routes.js';

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { takeConclusion, UsageError } from '../../system/tools/outcome.js';
+import { takeConclusion, UsageError } from '../../system/define/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import { type TestCase, type TestSuite, testSuiteOf } from './test-cases.js';
 

@@ -1,6 +1,6 @@
 /** Prints the results of a system's tools. */
-import type { ToolResult } from '../../system/tools/answer.js';
-import { type Conclusion, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import type { ToolResult } from '../../system/define/tools/answer.js';
+import { type Conclusion, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 
 /** Writes `text` to stdout, and ends the line unless `text` does. */

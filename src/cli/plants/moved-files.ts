@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { packageRoot } from '../../harness/package-root.js';
+import { packageRoot } from '../../system/modules/package-root.js';
 import { movedTo, renamedTo } from './former-paths.js';
 
 const dist = `${pathToFileURL(join(packageRoot, 'dist')).href}/`;

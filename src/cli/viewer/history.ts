@@ -1,7 +1,7 @@
 /** Checks a history of client operations, and lays it out for the viewer. */
 import { basename } from 'node:path';
 import type { Linearizability, RecordedHistory } from '../../checks/linearizability/index.js';
-import { fromFile } from '../../system/tools/input-file.js';
+import { fromFile } from '../../system/define/tools/input-file.js';
 import { openFile } from '../../text/file.js';
 import { counted } from '../../web/trace/trace.js';
 import type { HistoryView, OperationView } from '../../web/viewer-model.js';

@@ -6,7 +6,7 @@ import { readNodeTrace } from '../../refinement/host/node-trace.js';
 import { fromPlain } from '../../refinement/values/index.js';
 import { systemOf } from '../../registry/systems.js';
 import { E } from '../../spec/prelude.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import { counted, type Trace, type TraceStep, violationView } from '../../web/trace/trace.js';
 import type { StatePane, StateRow, ViolationView } from '../../web/viewer-model.js';
 import { messagesOf, type ReplayedStep, recordStep } from './records.js';

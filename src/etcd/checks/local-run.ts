@@ -4,8 +4,8 @@
  */
 
 import { VirtualTime } from '../../checks/simulator/machine/virtual-time.js';
-import type { Random } from '../../checks/simulator/random.js';
 import type { SimulatedCluster } from '../../checks/simulator/simulated-system.js';
+import type { Random } from '../../platform/random.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';

@@ -1,5 +1,5 @@
 /** Generates every request of the KV, Lease and Watch services, with every option, valid and invalid. */
-import type { Random } from '../../checks/simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { type Compare, type KeyRange, type KeyValue, noLease, type WatchCreate } from '../api/messages.js';
 import type { Sparse } from '../api/protobuf.js';
 import { absent, type EtcdSpec, keysAt } from '../spec.js';

@@ -1,9 +1,9 @@
 /** Presents etcd to `snapshot restore` as one more engine of the replicated service (docs/guides/move-data.md). */
 import type { Carried } from '../../replication/refinement/snapshots.js';
 import { E } from '../../spec/prelude.js';
-import type { NewNode } from '../../system/snapshots/new-node.js';
-import type { SnapshotFacts } from '../../system/snapshots/snapshot-file.js';
-import { firstEntryTerm } from '../../system/snapshots/snapshot-marks.js';
+import type { NewNode } from '../../system/backup/new-node.js';
+import type { SnapshotFacts } from '../../system/backup/snapshot-file.js';
+import { firstEntryTerm } from '../../system/backup/snapshot-marks.js';
 import { BoltFile } from './bolt.js';
 import { withFile } from './file.js';
 import { type ImportReport, reportOf } from './report.js';

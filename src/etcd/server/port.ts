@@ -10,7 +10,7 @@ import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import type { Handshake } from '../../ports/tls.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import { E } from '../../spec/prelude.js';
-import type { ServedNode } from '../../system/serve/serve.js';
+import type { ServedNode } from '../../system/real-node/serve.js';
 import { EtcdError, errors } from '../api/errors.js';
 import { AutoCompaction, type Retention } from '../gateway/auto-compaction.js';
 import { Gateway } from '../gateway/gateway.js';

@@ -1,5 +1,5 @@
 /** A closed loop: each client keeps a fixed number of requests in flight. */
-import type { LoadResult } from '../../system/tools/bench.js';
+import type { LoadResult } from '../../system/define/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
 import { type Ending, Tally } from './tally.js';
 

@@ -1,7 +1,7 @@
 /** One benchmark run on a cluster of processes: warm-up, measurement and shutdown. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MeasuredLoad, MeasuredTime } from '../../system/tools/bench.js';
+import type { MeasuredLoad, MeasuredTime } from '../../system/define/tools/bench.js';
 import { graceMsDefault } from '../processes/node-process.js';
 import { type ProcessCluster, totalsOf } from '../processes/process-cluster.js';
 

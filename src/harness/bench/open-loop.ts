@@ -2,7 +2,7 @@
  * An open loop: requests start at a fixed rate, whether or not earlier ones were answered. Latency counts from the
  * scheduled start, which avoids coordinated omission (Tene).
  */
-import type { LoadResult } from '../../system/tools/bench.js';
+import type { LoadResult } from '../../system/define/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
 import { type Ending, Tally } from './tally.js';
 

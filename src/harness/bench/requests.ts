@@ -1,7 +1,7 @@
 /** Loads for clients that return promises: the simple way to benchmark a system. */
 import { E } from '../../spec/prelude.js';
-import type { RequestFailure } from '../../system/tools/answer.js';
-import type { LoadSettings, MeasuredLoad } from '../../system/tools/bench.js';
+import type { RequestFailure } from '../../system/define/tools/answer.js';
+import type { LoadSettings, MeasuredLoad } from '../../system/define/tools/bench.js';
 import type { LoopPort } from './load-clients.js';
 import { startLoad } from './store-load.js';
 import type { Ending } from './tally.js';

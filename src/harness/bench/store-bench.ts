@@ -1,8 +1,8 @@
 /** The benchmark of a system that has a store and no load of its own. */
 import { E } from '../../spec/prelude.js';
-import { withClient } from '../../system/tools/answer.js';
-import type { BenchTool } from '../../system/tools/bench.js';
-import type { StoreClient, StoreTool } from '../../system/tools/store.js';
+import { withClient } from '../../system/define/tools/answer.js';
+import type { BenchTool } from '../../system/define/tools/bench.js';
+import type { StoreClient, StoreTool } from '../../system/define/tools/store.js';
 import { requestTimeoutMs } from './closed-loop.js';
 import type { Operation } from './load-clients.js';
 import { preloadRecords } from './preload.js';

@@ -1,6 +1,6 @@
 /** Starts the load that the flags of `ironkeel bench` describe. */
 
-import type { LoadSettings, MeasuredLoad } from '../../system/tools/bench.js';
+import type { LoadSettings, MeasuredLoad } from '../../system/define/tools/bench.js';
 import { ClosedLoop, requestTimeoutMs } from './closed-loop.js';
 import type { LoadClientsOptions, Operation } from './load-clients.js';
 import { OpenLoop } from './open-loop.js';

@@ -1,7 +1,7 @@
 /** The counters and latencies of a load. */
 import { createHistogram } from 'node:perf_hooks';
 import type { Known } from '../../client/failure.js';
-import type { LoadResult } from '../../system/tools/bench.js';
+import type { LoadResult } from '../../system/define/tools/bench.js';
 
 /** How a request ended, in every system. */
 export type Ending =

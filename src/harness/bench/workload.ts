@@ -2,8 +2,8 @@
  * The core workloads of YCSB (Cooper et al., SoCC 2010, table 2), for stores of values by key: a record is one value,
  * so that an update writes all of it and not one of ten fields.
  */
-import type { Workload } from '../../system/tools/bench.js';
-import { UsageError } from '../../system/tools/outcome.js';
+import type { Workload } from '../../system/define/tools/bench.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
 import type { Operation } from './load-clients.js';
 import { latest, scrambledZipfian } from './zipfian.js';
 

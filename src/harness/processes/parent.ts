@@ -1,6 +1,6 @@
 /** The IPC channel on which a node reports its readiness and counters to its parent process. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { NodeStats } from '../../system/serve/serve.js';
+import type { NodeStats } from '../../system/real-node/serve.js';
 
 /** A message from a node to its parent. */
 export type NodeMessage =

@@ -3,7 +3,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { nodeExecutable } from '../../network/node-executable.js';
-import { binFile } from '../package-root.js';
+import { binFile } from '../../system/modules/package-root.js';
 
 const loader = new URL('../../cli/plants/plant-loader.js', import.meta.url).href;
 

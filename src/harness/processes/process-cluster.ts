@@ -7,9 +7,9 @@ import { stringify } from 'yaml';
 import type { ClientKeys, PublicKey } from '../../network/encryption/key-ring.js';
 import { type EndPoint, endPoint, portOf } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { Runner } from '../../system/define-system.js';
-import { newKeyFile, nodeKeyFile } from '../../system/key-file.js';
-import type { CheckLevel, NodeStats } from '../../system/serve/serve.js';
+import { newKeyFile, nodeKeyFile } from '../../system/config/key-file.js';
+import type { Runner } from '../../system/define/define-system.js';
+import type { CheckLevel, NodeStats } from '../../system/real-node/serve.js';
 import { freePorts, releasePorts } from './free-ports.js';
 import { type NodeExit, NodeProcess, type NodeProcessOptions } from './node-process.js';
 

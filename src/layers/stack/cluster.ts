@@ -5,7 +5,7 @@ import { codecOf } from '../../network/codec/message-codec.js';
 import type { Cluster, Tagged } from '../../refinement/cluster/cluster.js';
 import type { ModelOf } from '../../refinement/system-types.js';
 import { E, O } from '../../spec/prelude.js';
-import { clusterModelOf } from '../../system/define-system.js';
+import { clusterModelOf } from '../../system/define/define-system.js';
 import { type AnyStack, inLayer, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';
 

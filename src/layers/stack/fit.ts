@@ -1,6 +1,6 @@
 /** Whether two systems can be the layers of one stack. */
 import { tagsOf } from '../../network/codec/join.js';
-import type { TypedSystem } from '../../system/define-system.js';
+import type { TypedSystem } from '../../system/define/define-system.js';
 import type { AnyLayer } from './layer.js';
 import type { Layers } from './routes.js';
 

@@ -7,7 +7,7 @@ import type { Transition } from '../../refinement/host/transition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { Check } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import type { TypedSystem } from '../../system/define-system.js';
+import type { TypedSystem } from '../../system/define/define-system.js';
 import type { StackedActions } from './protocol.js';
 import type { Layers, LowerMessage, Routes, Side } from './routes.js';
 

@@ -11,8 +11,8 @@ import type {
   ReplicaSnapshots,
   SnapshotParts,
 } from '../../storage/snapshot-parts.js';
-import type { SystemParts } from '../../system/define-system.js';
-import type { GatewayParts, RespStoreParts } from '../../system/serve/serve.js';
+import type { SystemParts } from '../../system/define/define-system.js';
+import type { GatewayParts, RespStoreParts } from '../../system/real-node/serve.js';
 import { layerCluster } from './configuration.js';
 import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';

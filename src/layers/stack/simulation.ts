@@ -3,7 +3,6 @@
 import type { PlainConstants } from '../../checks/counterexamples/plain-constants.js';
 import { inheritedClocks } from '../../checks/simulator/clock-bound.js';
 import { inheritedExceptions } from '../../checks/simulator/exceptions.js';
-import type { Random } from '../../checks/simulator/random.js';
 import type {
   Claims,
   DrawOptions,
@@ -11,14 +10,15 @@ import type {
   SimulatedSystem,
 } from '../../checks/simulator/simulated-system.js';
 import { projectedDecisions } from '../../compose/decisions.js';
+import type { Random } from '../../platform/random.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { roleGroups } from '../../spec/roles.js';
-import type { SimulationParts } from '../../system/define-system.js';
-import { ModuleFault } from '../../system/modules.js';
+import type { SimulationParts } from '../../system/define/define-system.js';
+import { ModuleFault } from '../../system/modules/modules.js';
 import { parametersOf, stackedPlain } from './configuration.js';
 import { type AnyLayer, type AnyStack, layerTransition, type Stack } from './layer.js';
 import type { Layers, Side } from './routes.js';

@@ -1,5 +1,5 @@
 /** A value in the deployment section, with the line that error messages name. */
-import { nearest } from '../../system/cluster-file/nearest.js';
+import { nearest } from '../../system/config/nearest.js';
 import type { Path, Spelling, YamlDocument } from '../../text/yaml.js';
 import { Cursor } from '../../tla/syntax/cursor.js';
 import { ExpressionParser } from '../../tla/syntax/expressions.js';

@@ -1,5 +1,5 @@
 /** Evaluates a deployment's constants, and the other expressions in its section, for a cluster of one size. */
-import { quantityIn } from '../../system/cluster-file/units.js';
+import { quantityIn } from '../../system/config/units.js';
 import { type Span, TlaError } from '../../tla/syntax/source.js';
 import { type Context, Evaluator, noContext } from '../interpreter/evaluator.js';
 import { type Expr, slotOf } from '../program/tree.js';

@@ -1,5 +1,5 @@
 /** Reads the `simulation` part of a deployment section. */
-import { askedOf, wordsOf } from '../../system/clients/ask-words.js';
+import { askedOf, wordsOf } from '../../system/define/clients/ask-words.js';
 import { requestArgumentsIn } from './client-section.js';
 import type { Deployment } from './deployment.js';
 import { type Entry, expectedAmong } from './entry.js';

@@ -3,7 +3,7 @@ import { applied } from '../../key-value/applied.js';
 import type { Command, Expected, Outcome } from '../../key-value/commands.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import type { RequestFailure } from '../../system/tools/answer.js';
+import type { RequestFailure } from '../../system/define/tools/answer.js';
 import type { StoreRequest } from './requests.js';
 import { bytesOfString, stringOfBytes } from './strings.js';
 

@@ -3,7 +3,7 @@ import { type GatewayPlace, type GatewaySession, GatewaySessions } from '../../c
 import { openClientSocket } from '../../client/session-port.js';
 import type { RespStore, StoreFailure, StoreSession } from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../../system/cluster-file/cluster-file.js';
+import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
 import type { NodeMessage } from '../shared/messages.js';
 import { execute, executeAll, limits, type Reply, type Send } from './commands.js';
 import type { StoreRequest } from './requests.js';

@@ -1,5 +1,5 @@
 /** What a compiled system gains if its requests are those of a key-value store. */
-import type { SystemParts } from '../../system/define-system.js';
+import type { SystemParts } from '../../system/define/define-system.js';
 import type { Deployment } from '../deployment/deployment.js';
 import type { NodeTypes } from '../refinement.js';
 import { storeProblem } from './requests.js';

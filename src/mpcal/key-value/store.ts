@@ -7,7 +7,7 @@ import { TimedClient } from '../../client/timed-client.js';
 import type { Command, Outcome } from '../../key-value/commands.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { StoreClient, StoreTool } from '../../system/tools/store.js';
+import type { StoreClient, StoreTool } from '../../system/define/tools/store.js';
 import type { NodeMessage } from '../shared/messages.js';
 import { execute, type Reply, type Send } from './commands.js';
 import type { StoreRequest } from './requests.js';

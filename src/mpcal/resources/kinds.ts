@@ -1,5 +1,5 @@
 /** The kinds of resources that a deployment section can name. */
-import { isModulePath } from '../../system/modules.js';
+import { isModulePath } from '../../system/modules/modules.js';
 import { type Entry, expectedAmong } from '../deployment/entry.js';
 import { variableResources } from '../program/instances.js';
 import type { ResourceKind } from '../shared/resource.js';

@@ -1,7 +1,7 @@
 /** Loads a kind of resource from a user's module. */
 import { dirname, resolve } from 'node:path';
 import { E } from '../../spec/prelude.js';
-import { importModule } from '../../system/modules.js';
+import { importModule } from '../../system/modules/modules.js';
 import type { Entry } from '../deployment/entry.js';
 import type { ResourceKind } from '../shared/resource.js';
 

@@ -6,13 +6,8 @@ import { monotonicNowMs } from '../../host/real-time.js';
 import type { Transport } from '../../network/transport.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type {
-  ChangeEnd,
-  MemberChange,
-  MembershipAdmin,
-  MembershipView,
-} from '../../system/clients/membership-admin.js';
-import { type ClusterConfig, clientSocketFor } from '../../system/cluster-file/cluster-file.js';
+import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
+import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
 import { fateOf, membershipIn, orderFor } from './admin-commands.js';
 

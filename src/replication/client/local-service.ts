@@ -2,8 +2,8 @@
 import type { CommandFailure, LocalService } from '../../client/local-service.js';
 import { gatherTurn } from '../../client/shared-requests.js';
 import { E } from '../../spec/prelude.js';
-import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../system/serve/serve.js';
+import { clientSocketFor } from '../../system/config/cluster-file.js';
+import type { RespStoreParts } from '../../system/real-node/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import { openRsmGateway } from './gateway.js';

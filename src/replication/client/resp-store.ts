@@ -16,8 +16,8 @@ import {
   storeIsFull,
 } from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
-import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../system/serve/serve.js';
+import { clientSocketFor } from '../../system/config/cluster-file.js';
+import type { RespStoreParts } from '../../system/real-node/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import {

@@ -1,8 +1,8 @@
 /** The socket of a connection's watches. */
 import { randomInt } from 'node:crypto';
 import { E } from '../../spec/prelude.js';
-import { renewalMs } from '../../system/watch/messages.js';
-import { WatchClient } from '../../system/watch/watch-client.js';
+import { renewalMs } from '../../system/service/watch/messages.js';
+import { WatchClient } from '../../system/service/watch/watch-client.js';
 import { RsmClient } from './client.js';
 import { type ClientOptions, ClientPort, membersMs, openClientTransport } from './port.js';
 

@@ -6,7 +6,7 @@ import { serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
 import { textOfKey } from '../../key-value/commands.js';
 import { callOf, resultOf } from '../../key-value/recorded.js';
 import { E } from '../../spec/prelude.js';
-import { bytesOf } from '../../system/tools/answer.js';
+import { bytesOf } from '../../system/define/tools/answer.js';
 import type * as rsm from '../client/client.js';
 import type { KvKeyCommand, KvKeyReply } from '../shared/applications/kv.js';
 import { ReplicatedKvLoad } from './kv-load.js';

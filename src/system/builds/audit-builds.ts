@@ -1,11 +1,11 @@
 /** The builds beside a node's audit journal. An audit replays every step, so none of them is ever deleted. */
 import { mkdirSync } from 'node:fs';
-import { buildsBeside } from '../../checks/audit/builds-beside.js';
 import { refusalWords } from '../../host/directories.js';
+import { buildsBeside } from '../../host/journal/builds-beside.js';
 import { E } from '../../spec/prelude.js';
-import { type CodeRecord, readCodeFile, writeCodeFile } from '../code-guard/code-file.js';
 import type { Build } from './build.js';
 import { writeBuild } from './build-files.js';
+import { type CodeRecord, readCodeFile, writeCodeFile } from './guard/code-file.js';
 
 /** Adds the build and the record of a starting node. `Left`: one sentence. */
 export const keepForAudit = (

@@ -1,7 +1,7 @@
 /** The build that a cluster configuration names. Node's own loader runs it. */
 import { E } from '../../spec/prelude.js';
 import { requiringFrom } from '../modules/late-require.js';
-import { commonJsOf, importApart, surroundingsOf } from '../modules.js';
+import { commonJsOf, importApart, surroundingsOf } from '../modules/modules.js';
 import { type AnyService, isService } from '../service/api.js';
 import { definitionOf } from '../service/definition.js';
 import { buildId, hasSloppyCode } from './build.js';

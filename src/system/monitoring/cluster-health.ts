@@ -1,5 +1,7 @@
 /** Derives a cluster's health from the views of its nodes. Pure. */
-import type { ClusterView, NodeView, ShardsView } from './cluster-view.js';
+
+import type { ShardsView } from '../define/tools/shards-view.js';
+import type { ClusterView, NodeView } from './cluster-view.js';
 import type { Roster } from './node-views.js';
 
 const isMember = ({ state }: NodeView): boolean => state !== 'removed' && state !== 'not a member';

@@ -5,13 +5,14 @@ import type { KeyNews } from '../../network/encryption/sealing.js';
 import type { Transport } from '../../network/transport.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
-import type { ShardsReader } from '../tools/shards.js';
-import type { ClusterView, ShardsView } from './cluster-view.js';
+import type { ReportedState } from '../admin/reports/report.js';
+import { ReportClient } from '../admin/reports/report-client.js';
+import { type ClusterConfig, clientSocketFor } from '../config/cluster-file.js';
+import type { ShardsReader } from '../define/tools/shards.js';
+import type { ShardsView } from '../define/tools/shards-view.js';
+import type { ClusterView } from './cluster-view.js';
 import { EventHistory } from './event-history.js';
 import { type Answers, statesIn } from './node-views.js';
-import type { ReportedState } from './report.js';
-import { ReportClient } from './report-client.js';
 import { addressesIn, isRemoved, type Layout, layoutAfter, layoutOf, summaryOf } from './sections.js';
 
 /** Selects the data that a monitor shows. */

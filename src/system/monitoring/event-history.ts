@@ -1,6 +1,8 @@
 /** The recent events of a cluster: those that its nodes report, and the changes that only an outside tool can see. */
-import type { EventView, NodeView, ShardsView } from './cluster-view.js';
-import type { ReportedEvent } from './report.js';
+
+import type { ReportedEvent } from '../admin/reports/report.js';
+import type { ShardsView } from '../define/tools/shards-view.js';
+import type { EventView, NodeView } from './cluster-view.js';
 
 type NewEvent = Omit<EventView, 'id'>;
 

@@ -1,7 +1,7 @@
 /** The events of a node (docs/metrics.md) as one typed stream. The log, the metrics and the reports all read it. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { NodeStats } from '../serve/serve.js';
-import type { ReportedState } from './report.js';
+import type { ReportedState } from '../admin/reports/report.js';
+import type { NodeStats } from '../real-node/serve.js';
 
 /** From the least to the most severe. */
 export const logLevels = ['info', 'warn', 'error'] as const;

@@ -1,6 +1,6 @@
 /** The status of a node's monitor in words, for the log and for `status`. */
 import { adoptionCauses } from '../../refinement/monitor/history.js';
-import type { ReportedState } from './report.js';
+import type { ReportedState } from '../admin/reports/report.js';
 
 /** What a report says about a monitor. A later release may have more modes and causes. */
 export type ReportedMonitor = NonNullable<ReportedState['monitor']>;

@@ -9,12 +9,12 @@ import { residentBytes } from '../../platform/memory.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import { misfitWords } from '../../refinement/service-control.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { ClusterConfig } from '../cluster-file/cluster-file.js';
-import type { ServedNode } from '../serve/serve.js';
+import type { ReportedEvent, ReportedState } from '../admin/reports/report.js';
+import type { ReportSource } from '../admin/reports/report-server.js';
+import type { ClusterConfig } from '../config/cluster-file.js';
+import type { ServedNode } from '../real-node/serve.js';
 import { eventWords } from './event-words.js';
 import type { EventName, LogLevel, NodeEvent, NodeEvents } from './events.js';
-import type { ReportedEvent, ReportedState } from './report.js';
-import type { ReportSource } from './report-server.js';
 import { NodeWatch } from './watch.js';
 
 /** The dependencies of a `NodeObserver`. */

@@ -2,11 +2,11 @@
 
 import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { ClusterConfig } from '../cluster-file/cluster-file.js';
+import type { ReportedState } from '../admin/reports/report.js';
+import type { NodeAnswer } from '../admin/reports/report-client.js';
+import type { ClusterConfig } from '../config/cluster-file.js';
 import type { Amount, NodeState, NodeView } from './cluster-view.js';
 import { ratesOf } from './rates.js';
-import type { ReportedState } from './report.js';
-import type { NodeAnswer } from './report-client.js';
 import { progressOf } from './transfer-watch.js';
 
 type Health = NonNullable<ReportedState['health']>;

@@ -1,7 +1,7 @@
 /** Rates and latencies, from two reports of one process. */
 import { durationBounds } from '../../host/durations.js';
+import type { ReportedState } from '../admin/reports/report.js';
 import type { Latency, NodeView } from './cluster-view.js';
-import type { ReportedState } from './report.js';
 
 type Times = ReportedState['times']['step'];
 

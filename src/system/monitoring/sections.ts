@@ -1,9 +1,10 @@
 /** The parts of a cluster with their own members, quorum and leader: its groups, or else the whole cluster. Pure. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupNameOf, groupsOf } from '../../spec/groups.js';
-import type { ClusterConfig } from '../cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../config/cluster-file.js';
+import type { ShardsView } from '../define/tools/shards-view.js';
 import { healthOf, requestRateOf } from './cluster-health.js';
-import type { ClusterView, GroupView, NodeView, ShardsView } from './cluster-view.js';
+import type { ClusterView, GroupView, NodeView } from './cluster-view.js';
 import {
   type Answers,
   leaderIn,

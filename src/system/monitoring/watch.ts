@@ -4,7 +4,7 @@ import type { Peer } from '../../bootstrap/peer-watch.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { ServedNode } from '../serve/serve.js';
+import type { ServedNode } from '../real-node/serve.js';
 import { onRequestFailure } from '../service/failures.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';

@@ -2,7 +2,7 @@
  * Generates the arguments of a service's requests for one run. Keys come from a small set, so that requests conflict.
  * Written values are unique in most runs, so that a stale read is visible. IDs come from earlier results.
  */
-import type { Random } from '../../checks/simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
 import type { Request } from './api.js';
 import type { Definition, RequestDefinition } from './definition.js';

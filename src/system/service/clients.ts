@@ -7,7 +7,7 @@ import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { thrownAt } from '../../text/thrown-at.js';
-import { ModuleFault } from '../modules.js';
+import { ModuleFault } from '../modules/modules.js';
 import type { Request } from './api.js';
 import type { Definition } from './definition.js';
 import { stackOfFailure } from './failures.js';

@@ -5,8 +5,8 @@ import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { freeze, pathText } from '../../protocol/purity/storable.js';
 import type { PlainObject } from '../../protocol/values/kind.js';
 import { misfitWords } from '../../refinement/service-control.js';
-import { evidenceOf } from '../predicates.js';
 import type { Definition } from './definition.js';
+import { evidenceOf } from './predicates.js';
 
 type Key = string | number;
 

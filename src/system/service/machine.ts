@@ -2,11 +2,11 @@
 import type { Evidence } from '../../refinement/cluster/cluster.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
-import { evidenceOf } from '../predicates.js';
 import type { AnyService, Request } from './api.js';
 import { definitionOf, execute } from './definition.js';
 import { reportFailure } from './failures.js';
 import { jsonOf, type Language, refusal } from './language.js';
+import { evidenceOf } from './predicates.js';
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 

@@ -5,10 +5,10 @@ import type { Evidence } from '../../refinement/cluster/cluster.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
-import { evidenceOf } from '../predicates.js';
 import type { Request } from './api.js';
 import { type Definition, type Executed, execute, thrownText } from './definition.js';
 import { isFailure } from './language.js';
+import { evidenceOf } from './predicates.js';
 import { ReferenceService } from './reference.js';
 
 export const noFailureRule = 'no request fails with an internal error';

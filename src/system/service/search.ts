@@ -1,7 +1,8 @@
 /** Searches a service's own logic with long, seeded sequences of requests (docs/services.md). */
-import { endsWithin } from '../../checks/simulator/ends-within.js';
-import { Random } from '../../checks/simulator/random.js';
+
+import { Random } from '../../platform/random.js';
 import { growthOf } from '../../protocol/values/footprint.js';
+import { endsWithin } from '../../refinement/ends-within.js';
 import type { Violation } from '../../spec/check.js';
 import { isRefusal } from './api.js';
 import { type Definition, versionsOf } from './definition.js';

@@ -12,9 +12,7 @@ import {
 } from '../../network/codec/fields.js';
 import type { Schema, TypeOf } from '../../network/codec/schema.js';
 import { storageMistake } from '../../protocol/purity/storable.js';
-import { assertFields } from '../known-fields.js';
-import { ModuleFault } from '../modules.js';
-import type { Predicates } from '../predicates.js';
+import { ModuleFault } from '../modules/modules.js';
 import {
   isRefusal,
   isService,
@@ -27,7 +25,9 @@ import {
 } from './api.js';
 import { type Definition, definitionKey, definitionOf, execute, type RequestDefinition } from './definition.js';
 import { reportFailure } from './failures.js';
+import { assertFields } from './known-fields.js';
 import { errorLengthMax, Language } from './language.js';
+import type { Predicates } from './predicates.js';
 import { allowsRefusal, typeOf } from './shape.js';
 
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? 'ok' : TypeOf<Returns[K]>) : 'ok';

@@ -3,12 +3,12 @@
  * these sequences, so saved runs depend on them. search.ts goes further.
  */
 
-import { Random } from '../../checks/simulator/random.js';
+import { Random } from '../../platform/random.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 import { type Check, holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { ModuleFault } from '../modules.js';
+import { ModuleFault } from '../modules/modules.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, execute } from './definition.js';
 import { failureOf, type OnStep, type Script, type Step, shrunk } from './script.js';

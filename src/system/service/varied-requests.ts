@@ -2,7 +2,7 @@
  * Generates the requests of one sequence of the service search. It varies those of simulated clients, which are made to
  * conflict, so that they also fill collections, hit bounds exactly, and carry awkward but valid values.
  */
-import type { Random } from '../../checks/simulator/random.js';
+import type { Random } from '../../platform/random.js';
 import { isRefusal, type Request } from './api.js';
 import { ArgumentSource, fitting, scalarsIn } from './arguments.js';
 import type { Definition, RequestDefinition } from './definition.js';

@@ -1,6 +1,6 @@
 /** Generates the requests of one run. It executes them on its own copy of the service, to prefer those that matter. */
 
-import { Random } from '../../checks/simulator/random.js';
+import { Random } from '../../platform/random.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
 import { equalValues } from '../../refinement/values/index.js';
 import { isRefusal, type Request } from './api.js';

@@ -2,13 +2,13 @@
 import { expect } from 'vitest';
 import { serviceNamed, subjectNamed } from '../../registry/subject.js';
 import { configuredName, systemNamed } from '../../registry/systems.js';
-import type { Capability } from '../../system/capabilities.js';
-import { wordsOf } from '../../system/clients/ask-words.js';
-import type { System } from '../../system/define-system.js';
-import { placeFrom } from '../../system/modules.js';
+import type { Capability } from '../../system/define/capabilities.js';
+import { wordsOf } from '../../system/define/clients/ask-words.js';
+import type { System } from '../../system/define/define-system.js';
+import type { StoreTool } from '../../system/define/tools/store.js';
+import { placeFrom } from '../../system/modules/modules.js';
 import { definitionOf } from '../../system/service/definition.js';
 import { exampleLines } from '../../system/service/workload.js';
-import type { StoreTool } from '../../system/tools/store.js';
 import type { ContractOptions, ContractRound } from './options.js';
 
 /** A system and its options, with defaults filled in. */

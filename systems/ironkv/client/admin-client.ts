@@ -9,8 +9,8 @@ import type {
   MemberChange,
   MembershipAdmin,
   MembershipView,
-} from '../../../src/system/clients/membership-admin.js';
-import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
+} from '../../../src/system/admin/membership-admin.js';
+import { type ClusterConfig, clientSocketFor } from '../../../src/system/config/cluster-file.js';
 import type { MemberRefusal, MemberVerdict } from '../shared/messages.js';
 import { Administrator, type AdministratorOptions } from './administrator.js';
 import { drain, drainObstacle } from './balance/drain.js';

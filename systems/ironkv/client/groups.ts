@@ -10,8 +10,8 @@ import type { Transport } from '../../../src/network/transport.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress, isGroupName } from '../../../src/spec/groups.js';
 import type { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
-import { groupMembersOf, hostsOf, replicatedName } from '../../../src/system/cluster-file/groups.js';
+import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
+import { groupMembersOf, hostsOf, replicatedName } from '../../../src/system/config/groups.js';
 import { type KvMessage, kvSchema } from '../shared/messages.js';
 
 /** The hosts of a cluster. With `groups`, they are the groups' addresses. */

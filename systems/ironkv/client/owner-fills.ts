@@ -2,7 +2,7 @@
 import type { OwnerFill, StoreWithFills } from '../../../src/redis/owner-fills.js';
 import type { RespStore } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
 import { Surveyor } from './balance/surveyor.js';
 
 const askFills = async (config: ClusterConfig): Promise<readonly OwnerFill[]> => {

@@ -2,8 +2,8 @@
 import { localOwner, type ShardedStore } from '../../../src/redis/sharded/shards.js';
 import type { RespStore } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
-import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../../src/system/serve/serve.js';
+import { clientSocketFor } from '../../../src/system/config/cluster-file.js';
+import type { RespStoreParts } from '../../../src/system/real-node/serve.js';
 import type { KvTypes } from '../refinement/types.js';
 import type { Command } from '../shared/commands.js';
 import { countKeys, isOwnedBy, type KvSessions, openKvGateway, valueBytesAt } from './gateway.js';

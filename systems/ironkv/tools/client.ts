@@ -2,12 +2,12 @@
 import { type EndPoint, parseEndPoint } from '../../../src/spec/endpoint.js';
 import { groupsOf, type NodeGroup } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
-import { type ToolResult, withClient } from '../../../src/system/tools/answer.js';
-import type { ToolContext } from '../../../src/system/tools/context.js';
-import type { ClientOperations, OperationContext } from '../../../src/system/tools/operations.js';
-import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
-import type { StoreClient, StoreTool } from '../../../src/system/tools/store.js';
+import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
+import { type ToolResult, withClient } from '../../../src/system/define/tools/answer.js';
+import type { ToolContext } from '../../../src/system/define/tools/context.js';
+import type { ClientOperations, OperationContext } from '../../../src/system/define/tools/operations.js';
+import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
+import type { StoreClient, StoreTool } from '../../../src/system/define/tools/store.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
 

@@ -11,7 +11,7 @@ import type { History } from '../../../src/harness/history.js';
 import { ProcessCluster, totalsOf } from '../../../src/harness/processes/process-cluster.js';
 import { awaitReplies, demoTimeoutMs } from '../../../src/harness/service.js';
 import { E } from '../../../src/spec/prelude.js';
-import { exitCodes } from '../../../src/system/tools/outcome.js';
+import { exitCodes } from '../../../src/system/define/tools/outcome.js';
 import * as kv from '../client/client.js';
 import { bytesOf, KvLoad, keyOf, keysCount, kvClients } from './mixed-load.js';
 

@@ -1,7 +1,8 @@
 /** Formats the rebalancer's measurements and plans, as text and as JSON. */
+
+import { keyText } from '../../../src/system/define/tools/answer.js';
+import { table } from '../../../src/system/define/tools/table.js';
 import { byteWords, quotaWords } from '../../../src/system/monitoring/byte-words.js';
-import { keyText } from '../../../src/system/tools/answer.js';
-import { table } from '../../../src/system/tools/table.js';
 import { type Observation, requestsIn, spanOf } from '../client/balance/by-load.js';
 import { contains, type Move, type Owner, type Span, sumOf } from '../client/balance/owners.js';
 import type { Survey } from '../client/balance/surveyor.js';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { CommandContext } from '../../../src/system/tools/commands.js';
-import { UsageError } from '../../../src/system/tools/outcome.js';
+import type { CommandContext } from '../../../src/system/define/tools/commands.js';
+import { UsageError } from '../../../src/system/define/tools/outcome.js';
 import { Administrator } from '../client/administrator.js';
 import type { Observation } from '../client/balance/by-load.js';
 import { carryOut } from '../client/balance/carry-out.js';

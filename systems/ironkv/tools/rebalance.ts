@@ -2,10 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
-import type { ToolResult } from '../../../src/system/tools/answer.js';
-import { type CommandContext, defineCommand } from '../../../src/system/tools/commands.js';
-import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
+import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
+import type { ToolResult } from '../../../src/system/define/tools/answer.js';
+import { type CommandContext, defineCommand } from '../../../src/system/define/tools/commands.js';
+import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
 import type { Administrator } from '../client/administrator.js';
 import { type Observation, withWholeTags } from '../client/balance/by-load.js';
 import { carryOut } from '../client/balance/carry-out.js';

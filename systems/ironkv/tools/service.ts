@@ -3,8 +3,8 @@ import { freePorts, releasePorts } from '../../../src/harness/processes/free-por
 import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../../src/harness/service.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ToolContext } from '../../../src/system/tools/context.js';
-import type { RunningService } from '../../../src/system/tools/service.js';
+import type { ToolContext } from '../../../src/system/define/tools/context.js';
+import type { RunningService } from '../../../src/system/define/tools/service.js';
 import * as kv from '../client/client.js';
 import { bytesOf, KvLoad, keyOf, keysCount } from './mixed-load.js';
 

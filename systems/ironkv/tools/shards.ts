@@ -1,8 +1,8 @@
 /** IronKV's ranges, their owners and the moves between hosts, for the dashboard. */
 import { E } from '../../../src/spec/prelude.js';
-import type { RangeView } from '../../../src/system/monitoring/cluster-view.js';
-import { UsageError } from '../../../src/system/tools/outcome.js';
-import type { ShardsTool } from '../../../src/system/tools/shards.js';
+import { UsageError } from '../../../src/system/define/tools/outcome.js';
+import type { ShardsTool } from '../../../src/system/define/tools/shards.js';
+import type { RangeView } from '../../../src/system/define/tools/shards-view.js';
 import { openClientTransport } from '../client/port.js';
 import { statusOver } from '../client/status.js';
 import { clientOptionsFor } from './client-options.js';

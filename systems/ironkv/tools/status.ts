@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { StatusFields } from '../../../src/system/clients/status.js';
-import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
-import { hostsOf } from '../../../src/system/cluster-file/groups.js';
-import type { ClusterStatus } from '../../../src/system/tools/cluster-status.js';
-import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
-import { table } from '../../../src/system/tools/table.js';
+import type { StatusFields } from '../../../src/system/admin/status.js';
+import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
+import { hostsOf } from '../../../src/system/config/groups.js';
+import type { ClusterStatus } from '../../../src/system/define/tools/cluster-status.js';
+import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
+import { table } from '../../../src/system/define/tools/table.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
 import { boundText, hostId, kvRanges, shownBounds, shownKvRanges, withHosts } from './ranges.js';

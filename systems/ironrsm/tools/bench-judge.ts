@@ -13,8 +13,8 @@ import { encodeCommand, type KvState } from '../../../src/replication/shared/app
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ToolResult } from '../../../src/system/tools/answer.js';
-import { table } from '../../../src/system/tools/table.js';
+import type { ToolResult } from '../../../src/system/define/tools/answer.js';
+import { table } from '../../../src/system/define/tools/table.js';
 import { type ReplicaAction, ReplicaHost } from '../host/host.js';
 import { ironrsmDefinition } from '../refinement/host.js';
 import type { RsmTypes } from '../refinement/types.js';

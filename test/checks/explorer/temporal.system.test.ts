@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { explore } from '../../../src/checks/explorer/search.js';
 import type { FairnessCondition, Formula } from '../../../src/checks/explorer/temporal/formula.js';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 
 const nodes = [0, 1, 2, 3];
 

@@ -4,7 +4,7 @@ import { RedisCommands } from '../../../src/checks/redis/commands.js';
 import type { Operation } from '../../../src/checks/redis/history.js';
 import { explain } from '../../../src/checks/redis/search.js';
 import { nullArray, nullBulk, type Resp } from '../../../src/checks/redis/wire.js';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { ClientMemory } from '../../../src/ports/memory/client-memory.js';
 import { RespConnection } from '../../../src/redis/connection.js';
 import { commandTable } from '../../../src/redis/dispatch.js';

@@ -3,7 +3,6 @@
  * to. It does nothing unless asked, has codes of its own for what it violates, and takes bugs.
  */
 
-import type { Random } from '../../../src/checks/simulator/random.js';
 import {
   arbitraryOf,
   type ClientProgram,
@@ -24,6 +23,7 @@ import {
   type TypeOf,
   violated,
 } from '../../../src/index.js';
+import type { Random } from '../../../src/platform/random.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 

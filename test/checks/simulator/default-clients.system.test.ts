@@ -1,12 +1,12 @@
 /** The default clients expose bugs without tuning, and a campaign says what it has checked. */
 import { describe, expect, it } from 'vitest';
 import { CampaignSums } from '../../../src/checks/simulator/campaign/sums.js';
-import { Random } from '../../../src/checks/simulator/random.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { Workload } from '../../../src/checks/simulator/users/workload.js';
 import { scopeLines } from '../../../src/cli/commands/simulate/coverage-lines.js';
 import { exitCodeOf } from '../../../src/cli/commands/simulate.js';
 import { E, endPoint, type System, violated } from '../../../src/index.js';
+import { Random } from '../../../src/platform/random.js';
 import { violationWords } from '../../../src/system/monitoring/violation-words.js';
 import { vard } from '../../../systems/vard/system.js';
 import { liveUnder, readingLocally, redirecting, registerClients, registerWith } from '../sample-services.js';

@@ -1,6 +1,6 @@
 /** Default runs transfer leadership, also in a system that wraps another. */
 import { expect, it } from 'vitest';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { systemNamed } from '../../../src/registry/systems.js';
 
 it.each(['ironrsm', 'raft', 'vard', 'wormpaxos', 'ironkv-replicated'])('%s', async (name) => {

@@ -1,11 +1,11 @@
 /** Durable nodes of a simulation: their disks lose what real ones lose, and each check of it can fail. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
-import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
 import { SimulatedStore } from '../../../src/checks/simulator/storage/simulated-store.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
+import { Random } from '../../../src/platform/random.js';
 import { GroupCommit } from '../../../src/storage/group-commit.js';
 import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';

@@ -5,7 +5,7 @@ import { faultsOf } from '../../../src/checks/simulator/faults/faults-of-network
 import { Links } from '../../../src/checks/simulator/light/links.js';
 import { kindOf } from '../../../src/checks/simulator/light/message-kind.js';
 import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { networks } from '../../../src/protocol/network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 

@@ -2,8 +2,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { QuotaAgreement } from '../../../src/checks/simulator/checkers/quota-agreement.js';
 import { Upgrades } from '../../../src/checks/simulator/checkers/upgrades.js';
-import { Random } from '../../../src/checks/simulator/random.js';
 import { MemoryQuota } from '../../../src/node/memory-quota.js';
+import { Random } from '../../../src/platform/random.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import type { HostTypes } from '../../../src/refinement/system-types.js';
 import { holds } from '../../../src/spec/check.js';

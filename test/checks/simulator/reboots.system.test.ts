@@ -8,9 +8,9 @@ import type { HostControl } from '../../../src/checks/simulator/faults/fault.js'
 import { selectFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { reboot } from '../../../src/checks/simulator/faults/reboots.js';
 import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { faultsFor } from '../../../src/cli/commands/simulate/flags.js';
+import { Random } from '../../../src/platform/random.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 import { sized } from '../../campaign-size.js';

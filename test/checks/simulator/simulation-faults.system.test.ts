@@ -13,7 +13,7 @@ import { HostGate } from '../../../src/checks/simulator/machine/host-gate.js';
 import { SimulatedClock } from '../../../src/checks/simulator/machine/simulated-clock.js';
 import type { SimulatedDatagram } from '../../../src/checks/simulator/machine/simulated-network.js';
 import { VirtualTime } from '../../../src/checks/simulator/machine/virtual-time.js';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { crash, networks, ordered } from '../../../src/protocol/network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 

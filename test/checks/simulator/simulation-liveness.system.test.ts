@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import { noProgress } from '../../../src/checks/simulator/checkers/progress.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
-import { Random } from '../../../src/checks/simulator/random.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedUsers } from '../../../src/checks/simulator/users/simulated-users.js';
+import { Random } from '../../../src/platform/random.js';
 import { RsmClientHistory } from '../../../src/replication/checks/simulation/history.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';

@@ -4,7 +4,7 @@ import type { Trigger } from '../../../src/checks/simulator/faults/triggers.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { networks } from '../../../src/protocol/network.js';
 import { E } from '../../../src/spec/prelude.js';
-import { systemOf } from '../../../src/system/define-system.js';
+import { systemOf } from '../../../src/system/define/define-system.js';
 import { reliable } from '../../../src/transformers/index.js';
 import { lock } from '../../../systems/lock/system.js';
 import { lockServ, lockServReliable } from '../../../systems/lockserv/system.js';

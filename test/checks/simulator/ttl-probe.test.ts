@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { AcknowledgedKeys } from '../../../src/checks/simulator/checkers/acknowledged-keys.js';
 import { abandonedKey, TtlProbe } from '../../../src/checks/simulator/checkers/ttl-probe.js';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { holds } from '../../../src/spec/check.js';
 
 /** Probes a store whose clock is `clockAt` the simulated time. The faults heal after 2 s, and the run ends after 30. */

@@ -6,7 +6,7 @@ import { SeenParts } from '../../../src/checks/suite/seen-parts.js';
 import type { MapValue } from '../../../src/protocol/maps/map-value.js';
 import type { ActionTypes } from '../../../src/refinement/definition.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
-import type { TypedSystem } from '../../../src/system/define-system.js';
+import type { TypedSystem } from '../../../src/system/define/define-system.js';
 
 type Leaf = string | number | bigint | boolean | null | undefined | Uint8Array;
 

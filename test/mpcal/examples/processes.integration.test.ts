@@ -14,7 +14,7 @@ import { codecOf } from '../../../src/network/codec/message-codec.js';
 import { loadCluster } from '../../../src/registry/cluster-config.js';
 import { contextOf } from '../../../src/registry/tool-context.js';
 import { E } from '../../../src/spec/prelude.js';
-import { withClient } from '../../../src/system/tools/answer.js';
+import { withClient } from '../../../src/system/define/tools/answer.js';
 import { sized } from '../../campaign-size.js';
 import { Bench } from '../../cli/command-line.js';
 import { command, RawClient } from '../../redis/raw-client.js';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { deployedSystem } from '../../../src/mpcal/system.js';
 import type { Data } from '../../../src/mpcal/values/index.js';
 import { bootSource } from '../../../src/spec/boot.js';
-import type { Runner } from '../../../src/system/define-system.js';
+import type { Runner } from '../../../src/system/define/define-system.js';
 import { JudgedCluster, systemWith } from '../judged-cluster.js';
 
 export const examplePath = (name: string): string =>

@@ -7,7 +7,7 @@ import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.j
 import { schema } from '../../../src/network/codec/schema.js';
 import { type EndPoint, endPoint, endPointLengthMax } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { clusterSettingsOf } from '../../../src/system/serve/cluster-settings.js';
+import { clusterSettingsOf } from '../../../src/system/admin/cluster-settings.js';
 
 const codec = codecOf(schema((S) => S.struct({ at: S.endPoint })));
 const longest = endPoint(`${'a.'.repeat(127)}:65535`);

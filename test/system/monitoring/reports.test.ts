@@ -5,12 +5,12 @@ import { witnessMessageIn } from '../../../src/bootstrap/rollback-witness.js';
 import { advertisementCodec } from '../../../src/bootstrap/version-agreement.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
+import { type NodeReport, parseReport } from '../../../src/system/admin/reports/report.js';
+import { ReportClient } from '../../../src/system/admin/reports/report-client.js';
+import { encodeReportMessage, pageBytes } from '../../../src/system/admin/reports/report-messages.js';
+import { ReportServer } from '../../../src/system/admin/reports/report-server.js';
 import { NodeEvents } from '../../../src/system/monitoring/events.js';
 import { NodeObserver } from '../../../src/system/monitoring/node-observer.js';
-import { type NodeReport, parseReport } from '../../../src/system/monitoring/report.js';
-import { ReportClient } from '../../../src/system/monitoring/report-client.js';
-import { encodeReportMessage, pageBytes } from '../../../src/system/monitoring/report-messages.js';
-import { ReportServer } from '../../../src/system/monitoring/report-server.js';
 
 const node = endPoint('192.0.2.1:7001');
 const nodes = [{ id: 'a', address: node }];

@@ -3,7 +3,7 @@ import type { Peer } from '../../../src/bootstrap/peer-watch.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { NodeWatch } from '../../../src/system/monitoring/watch.js';
-import type { ServedNode } from '../../../src/system/serve/serve.js';
+import type { ServedNode } from '../../../src/system/real-node/serve.js';
 
 const [a, b] = ['127.0.0.1:1', '127.0.0.1:2'].map(endPoint) as [never, never];
 const names = new Map([

@@ -1,5 +1,5 @@
 /** Seeded choices for the generators of specs. */
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 
 export class Choices extends Random {
   oneOf<const T>(...values: readonly T[]): T {

@@ -1,6 +1,6 @@
 /** The prover agrees with the explicit model checker on random modules, for every model of their assumptions. */
 import { expect, it } from 'vitest';
-import { Random } from '../../../src/checks/simulator/random.js';
+import { Random } from '../../../src/platform/random.js';
 import { EvaluationError } from '../../../src/tla/compiler/compiler.js';
 import type { State } from '../../../src/tla/compiler/emitter.js';
 import { proveTla } from '../../../src/tla/index.js';

@@ -1,5 +1,5 @@
 /** Random modules whose states the model checker can enumerate. */
-import type { Random } from '../../../src/checks/simulator/random.js';
+import type { Random } from '../../../src/platform/random.js';
 import { moduleText } from '../specs.js';
 
 const r = String.raw;

@@ -1,6 +1,7 @@
 /** Adds the TTL probe to a simulated cluster of a key-value store. */
+
+import type { Random } from '../../../platform/random.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
-import type { Random } from '../random.js';
 import type { DrawOptions, SimulatedCluster } from '../simulated-system.js';
 import { answersTo, SimulatedUsers, type UsedClient, type UsersParts } from '../users/simulated-users.js';
 import { AcknowledgedKeys } from './acknowledged-keys.js';

@@ -3,6 +3,7 @@
  * are far above what a run stores. The runs with `QuotaOffers` cover a full store.
  */
 import type { MemoryLimit } from '../../../node/memory-quota.js';
+import type { Random } from '../../../platform/random.js';
 import type { Switchover } from '../../../refinement/definition.js';
 import type { NodeHealth } from '../../../refinement/health.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -10,7 +11,6 @@ import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { natMax } from '../../../spec/nat.js';
-import type { Random } from '../random.js';
 import type { Progress } from './progress.js';
 
 const limitsBytes = [1, 2, 3, 4, 5, 6].map((gibibytes) => gibibytes * 2 ** 30);

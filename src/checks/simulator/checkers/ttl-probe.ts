@@ -2,8 +2,9 @@
  * Checks TTLs against simulated time, which the spec and the linearizability checker do not model. One user sets keys
  * that no other client writes, and keeps reading their remaining TTL (docs/clocks.md).
  */
+
+import type { Random } from '../../../platform/random.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
-import type { Random } from '../random.js';
 import type { Ending, UserHabits } from '../users/simulated-users.js';
 import type { AcknowledgedKeys } from './acknowledged-keys.js';
 

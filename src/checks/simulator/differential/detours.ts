@@ -3,6 +3,8 @@
  * packets that no correct peer would send. Its judge compares it with the protocol. This exercises guards against
  * faulty peers, which normal runs never reach. It does not show that a cluster tolerates such packets.
  */
+
+import { Random } from '../../../platform/random.js';
 import type { SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -12,7 +14,6 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
 import type { Conduct, PassedStep } from '../checkers/conduct.js';
-import { Random } from '../random.js';
 import { DifferentialTest, type Leg } from './differential-test.js';
 import { HostInputs, type Starts } from './host-inputs.js';
 import { ValueMutator } from './value-mutator.js';

@@ -1,5 +1,5 @@
 /** Mutation fuzzing: changes one part of a value that occurred in a run. */
-import type { Random } from '../random.js';
+import type { Random } from '../../../platform/random.js';
 
 /** The maximum number of values remembered per field name. */
 const seenMax = 16;

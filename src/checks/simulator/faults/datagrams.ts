@@ -1,5 +1,5 @@
 /** Faults that hit individual datagrams at random, as over UDP. */
-import type { Random } from '../random.js';
+import type { Random } from '../../../platform/random.js';
 import type { ActiveFault, Fault, FaultWorld } from './fault.js';
 
 /** Probabilities per datagram, at full strength. */

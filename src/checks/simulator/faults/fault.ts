@@ -1,9 +1,9 @@
 /** The interface between a fault and the hosts, links and clocks that it acts on. */
 
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import type { Random } from '../random.js';
 import type { DiskFault } from '../storage/simulated-disk.js';
 
 /** One copy of a datagram on its way. Faults change it before it is scheduled. */

@@ -3,10 +3,10 @@
  * ISSTA 2012). Every fault has its own random stream, so disabling one does not change the others' choices.
  */
 
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import type { Random } from '../random.js';
 import { corrupt, delay, duplicate, loss, reorder } from './datagrams.js';
 import { date } from './dates.js';
 import { rollback, truncate } from './disk-losses.js';

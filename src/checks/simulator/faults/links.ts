@@ -1,8 +1,8 @@
 /** Temporary link faults: symmetric partitions, one-way partitions and clogged links. */
 
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
-import type { Random } from '../random.js';
 import { type ActiveFault, type Fault, type FaultWorld, onSchedule, type Schedule } from './fault.js';
 
 const schedule: Schedule = { wait: { minMs: 30, maxMs: 600 }, spell: { minMs: 30, maxMs: 1_000 } };

@@ -2,10 +2,11 @@
  * Faults that strike a node just after an event, such as winning an election. Timed faults rarely hit the few
  * milliseconds in which such a step has not yet reached the other nodes.
  */
+
+import { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import { Random } from '../random.js';
 import type { HostControl } from './fault.js';
 import type { FaultName } from './faults.js';
 

@@ -3,12 +3,13 @@
  * boolean or an enum value, or raises a number above its value on every other node, such as a new term. Randomly timed
  * faults rarely hit that moment, and almost never several times in a row.
  */
+
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { HostControl } from '../faults/fault.js';
 import type { FaultName } from '../faults/faults.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import type { Random } from '../random.js';
 import { mix } from './abstraction.js';
 
 /** The faults that an adversary can use. Isolation counts as `partition`; listing it several times favors it. */

@@ -3,7 +3,7 @@
  * the guide keeps the run that reached it in the fewest steps. A mutated run repeats a kept run up to a rare feature,
  * and makes different random choices from there (after FairFuzz: Lemieux and Sen, ASE 2018).
  */
-import { Random } from '../random.js';
+import { Random } from '../../../platform/random.js';
 import type { RunOptions } from '../run-result.js';
 import type { Coverage, Features } from './coverage.js';
 

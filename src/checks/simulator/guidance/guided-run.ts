@@ -1,9 +1,10 @@
 /** The part of guidance that lives inside one run: it records the run's coverage, and applies the run's mutations. */
+
+import { Random } from '../../../platform/random.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { Packet } from '../../../spec/packet.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
-import { Random } from '../random.js';
 import { Abstraction } from './abstraction.js';
 import { Adversary, type AdversaryParts } from './adversary.js';
 import { type Coverage, CoverageRecorder } from './coverage.js';

@@ -1,9 +1,10 @@
 /** Derives a light run's faults and cluster from its seed, and whether it checks liveness. */
+
+import { Random } from '../../../platform/random.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { choicesOf, type ParameterTable } from '../../../spec/constants.js';
 import { type AnyFaultName, noFaults, type PerFault } from '../faults/faults.js';
 import { claimsLiveness } from '../faults/faults-of-network.js';
-import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
 import type { Claims, SimulatedCluster, SimulatedSystem } from '../simulated-system.js';
 

@@ -4,13 +4,13 @@
  * scheduler may deliver old packets to it, or make it the next victim.
  */
 import type { Codec } from '../../../network/codec/codec.js';
+import type { Random } from '../../../platform/random.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { type FaultParts, noFaults, type PerFault, type RunFaults } from '../faults/faults.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
-import type { Random } from '../random.js';
 import { type Cut, Links } from './links.js';
 import { kindOf } from './message-kind.js';
 

@@ -1,12 +1,12 @@
 /** Puts a run on links, and measures its costs. */
 import { checksumOf } from '../../../network/checksum.js';
 import type { Resequencer } from '../../../network/inbox.js';
+import { Random } from '../../../platform/random.js';
 import type { NodeHealth } from '../../../refinement/health.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { selectedFaults } from '../faults/faults.js';
 import type { RunNetwork, SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
 import { BulkScript } from './bulk-script.js';
 import type { BulkStore, BulkWorkload } from './bulk-workload.js';

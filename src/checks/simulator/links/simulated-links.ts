@@ -1,8 +1,9 @@
 /** Carries datagrams over links that have a delay, a rate, a finite queue, loss and reordering. */
+
+import type { Random } from '../../../platform/random.js';
 import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import type { Random } from '../random.js';
 import type { Link } from './link.js';
 
 /** The headers of IPv4 and UDP. */

@@ -1,7 +1,7 @@
 /** The timers of one simulated process. They wait while it is paused, and end with it. */
 import type { LoopTime } from '../../../host/main-loop.js';
 import type { Timers } from '../../../node/environment.js';
-import type { Random } from '../random.js';
+import type { Random } from '../../../platform/random.js';
 import type { HostGate } from './host-gate.js';
 import type { SimulatedClock } from './simulated-clock.js';
 import type { VirtualTime } from './virtual-time.js';

@@ -1,6 +1,6 @@
 /** Shrinks the tables of simulated transports, so that evictions happen within a short run. */
 import type { TransportSizes } from '../../../network/sizes.js';
-import { Random } from '../random.js';
+import { Random } from '../../../platform/random.js';
 
 /** A seed offset. The sizes have their own random stream, so they do not change the run's other choices. */
 const apart = 2 ** 50;

@@ -2,9 +2,10 @@
  * Self-tests of the checks that a generated cluster supplies itself, such as the models of the stores. The other
  * self-tests replace these checks or fail before them, so they would not notice if a verdict were ignored.
  */
+
+import { Random } from '../../../platform/random.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import type { StoreUnderTest } from '../checkers/store-checks.js';
-import { Random } from '../random.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import { drawSetup } from '../run-setup.js';
 import type { SimulatedCluster, SimulatedSystem } from '../simulated-system.js';

@@ -5,7 +5,7 @@
  */
 import { dirname } from 'node:path';
 import type { Disk } from '../../../host/disk.js';
-import type { Random } from '../random.js';
+import type { Random } from '../../../platform/random.js';
 
 /** A file's contents. All writes append, except `overwrite`. */
 interface Inode {

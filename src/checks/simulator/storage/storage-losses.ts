@@ -2,6 +2,8 @@
  * Decides when the `rollback` and `truncate` faults may strike. A system that readmits nodes must keep an intact
  * majority. In any other system the victim stays down for good, so a run has at most one.
  */
+
+import type { Random } from '../../../platform/random.js';
 import { letsForgottenIn, type SystemDefinition } from '../../../refinement/definition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -9,7 +11,6 @@ import type { Progress } from '../checkers/progress.js';
 import type { HostControl } from '../faults/fault.js';
 import type { FaultName, PerFault } from '../faults/faults.js';
 import type { SimulatedNode } from '../machine/simulated-node.js';
-import type { Random } from '../random.js';
 import type { SimulatedStore } from './simulated-store.js';
 
 /**

@@ -3,6 +3,7 @@
  * replies for the linearizability check.
  */
 import { AskingCore, type AskingOutcome } from '../../../client/asking.js';
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
@@ -18,7 +19,6 @@ import {
 } from '../../linearizability/index.js';
 import { selfTestError, uncheckedModel } from '../../linearizability/models/unchecked.js';
 import type { Progress } from '../checkers/progress.js';
-import type { Random } from '../random.js';
 import type { ClientHistory, ClientProgram, DrawOptions } from '../simulated-system.js';
 import type { AskingWords } from './service.js';
 import { answersTo, type Ending, SimulatedUsers, type UserHabits } from './simulated-users.js';

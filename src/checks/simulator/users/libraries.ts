@@ -1,7 +1,8 @@
 /** Client libraries in a simulation. Their programs may end at any time, and the cluster must go on without them. */
+
+import { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
-import { Random } from '../random.js';
 
 /** The simulated time by which a library has stopped, if it stops. */
 const stopMsMax = 1_000;

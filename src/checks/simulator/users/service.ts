@@ -1,10 +1,10 @@
 /** A service without sessions, as the simulated and the explored clients see it. */
 
 import type { ClientWords } from '../../../client/asking.js';
+import type { Random } from '../../../platform/random.js';
 import type { Packet } from '../../../spec/packet.js';
 import type { Call, CallModel, ModelName, Result } from '../../linearizability/index.js';
 import type { CheckExceptions } from '../exceptions.js';
-import type { Random } from '../random.js';
 
 /** Describes a system's requests, and maps them to the operations of a linearizability model. */
 export interface AskingWords<M, Asked, Answer> {

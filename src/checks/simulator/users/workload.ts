@@ -3,10 +3,10 @@
  * replace each written value by a new one. The others keep the examples, because some bugs need a value to recur.
  */
 import { askedOf, wordsOf } from '../../../client/request-words.js';
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Call } from '../../linearizability/index.js';
 import { askingOps } from '../../linearizability/value.js';
-import type { Random } from '../random.js';
 import type { SimulatedService } from './service.js';
 
 /** The last argument of a request is a written value if its operation or the argument has one of these names. */

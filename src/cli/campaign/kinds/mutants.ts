@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { Kind, Plan, Report } from '../../../campaign/kind.js';
-import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { plants } from '../../plants/plants.js';
 import { digestOfNamed, localName, mutantsScript } from '../local-code.js';
 

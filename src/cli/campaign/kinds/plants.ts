@@ -2,7 +2,7 @@
 
 import type { Kind, Plan } from '../../../campaign/kind.js';
 import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import type { Row } from '../../commands/plants/rows.js';
 import { chosen, huntFor, type PlantsFlags, report, seedStride } from '../../commands/plants.js';
 import { locatedPlants } from '../../plants/plants.js';

@@ -12,7 +12,7 @@ import type { RunOptions, RunResult } from '../../../checks/simulator/run-result
 import { simulationNamed } from '../../../registry/systems.js';
 import { runnerOf } from '../../../server/run-flag.js';
 import { E } from '../../../spec/prelude.js';
-import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
 import { seedFlags } from '../../commands/simulate/flags.js';

@@ -6,7 +6,7 @@ import { jointScope, type SearchScope } from '../../../checks/explorer/scope.js'
 import { explorationNamed, fullModelName, type ModelRequest } from '../../../registry/explorations.js';
 import { splitModelName } from '../../../registry/model-names.js';
 import { moduleOf, systemNamed } from '../../../registry/systems.js';
-import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
 import { printViolations } from '../../commands/explore/traces.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';

@@ -5,7 +5,7 @@ import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import { placeIn } from '../../../text/text-error.js';
 
 /** The result of checking a history. */

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePorts, releasePorts } from '../../../harness/processes/free-ports.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 
 /** The programs that `bench compare` needs on the PATH. */
 export const redisPrograms = ['redis-server', 'redis-benchmark'] as const;

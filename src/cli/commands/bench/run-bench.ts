@@ -8,12 +8,12 @@ import { loadCluster } from '../../../registry/cluster-config.js';
 import { configuredName, systemNamed } from '../../../registry/systems.js';
 import { contextOf, toolsOf } from '../../../registry/tool-context.js';
 import { E } from '../../../spec/prelude.js';
-import { parseConfig } from '../../../system/cluster-file/cluster-file.js';
-import type { Runner, System } from '../../../system/define-system.js';
-import type { CheckLevel } from '../../../system/serve/serve.js';
-import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/tools/bench.js';
-import { UsageError } from '../../../system/tools/outcome.js';
-import type { StoreTool } from '../../../system/tools/store.js';
+import { parseConfig } from '../../../system/config/cluster-file.js';
+import type { Runner, System } from '../../../system/define/define-system.js';
+import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/define/tools/bench.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import type { StoreTool } from '../../../system/define/tools/store.js';
+import type { CheckLevel } from '../../../system/real-node/serve.js';
 
 /** A system that can be measured. */
 export interface BenchedSystem {

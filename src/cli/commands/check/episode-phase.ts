@@ -6,7 +6,7 @@ import type { ActionTypes } from '../../../refinement/definition.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { systemNamed } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
-import type { TypedSystem } from '../../../system/define-system.js';
+import type { TypedSystem } from '../../../system/define/define-system.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
 import { counted, type Phase, workClock } from './phase.js';

@@ -6,7 +6,7 @@ import {
   ModelFault,
   randomWalks,
 } from '../../../checks/explorer/index.js';
-import type { ExplorationEntry } from '../../../system/checks/exploration-entry.js';
+import type { ExplorationEntry } from '../../../system/define/checks/exploration-entry.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';

@@ -1,6 +1,6 @@
 /** Combines the phases of `ironkeel check` into one verdict, which is the first line of the report. */
 
-import { type ExitCode, exitCodes } from '../../../system/tools/outcome.js';
+import { type ExitCode, exitCodes } from '../../../system/define/tools/outcome.js';
 import { coverageLabel } from '../../output/labels.js';
 import { type Finding, listed, type Phase } from './phase.js';
 

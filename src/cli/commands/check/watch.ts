@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { moduleContents } from '../../../campaign/module-files.js';
-import { binFile } from '../../../harness/package-root.js';
 import { nodeExecutable } from '../../../network/node-executable.js';
+import { binFile } from '../../../system/modules/package-root.js';
 
 /** Polling also works on network and container mounts, and with editors that replace a file. */
 const pollMs = 300;

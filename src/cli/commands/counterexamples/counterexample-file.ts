@@ -7,9 +7,9 @@ import { PlantNeeded } from '../../../harness/processes/planted-process.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
 import { systemOf } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
-import { isModulePath } from '../../../system/modules.js';
-import { fromFile } from '../../../system/tools/input-file.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { fromFile } from '../../../system/define/tools/input-file.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import { isModulePath } from '../../../system/modules/modules.js';
 import { readJsonFile } from '../../../text/json.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 

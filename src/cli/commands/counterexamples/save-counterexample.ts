@@ -6,7 +6,7 @@ import type { RunOptions } from '../../../checks/simulator/simulator.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
 import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
-import { placeFrom } from '../../../system/modules.js';
+import { placeFrom } from '../../../system/modules/modules.js';
 import { steeringOf } from '../../plants/plants.js';
 import { writeText } from './counterexample-file.js';
 

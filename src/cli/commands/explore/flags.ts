@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
 import type { NetworkName } from '../../../protocol/network.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import type { ProgressLine } from '../../output/progress.js';
 

@@ -4,7 +4,7 @@ import type { GroupMessage } from '../../../network/codec/group-schema.js';
 import type { ClusterNode } from '../../../refinement/definition.js';
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf, type NodeGroup } from '../../../spec/groups.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import { type ClientClusterFlags, loadAsClient } from '../../client-flags.js';
 
 /** A cluster, and the codec of its groups' admin commands. */

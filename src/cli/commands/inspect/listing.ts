@@ -1,7 +1,7 @@
 /** The lines that `ironkeel inspect` prints. Long values are shortened; the export has them in full. */
 import { fromPlain, showValue } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
-import type { InspectedFile, InspectedRecord } from '../../../system/inspect/inspected-file.js';
+import type { InspectedFile, InspectedRecord } from '../../../system/define/inspect/inspected-file.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 

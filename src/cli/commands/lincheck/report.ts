@@ -14,7 +14,7 @@ import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { oldSpaceBytes } from '../../../platform/heap.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import { placeIn } from '../../../text/text-error.js';
 
 /** The history file and the options of the check. */

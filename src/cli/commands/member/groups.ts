@@ -3,9 +3,9 @@
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { E } from '../../../spec/prelude.js';
-import type { MembershipAdmin, MembershipView } from '../../../system/clients/membership-admin.js';
-import { groupMembershipAdmin } from '../../../system/groups/membership-admin.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { groupMembershipAdmin } from '../../../system/admin/groups/membership-admin.js';
+import type { MembershipAdmin, MembershipView } from '../../../system/admin/membership-admin.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 
 const answerTimeoutMs = 1000;
 

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { packageRoot, packageVersion } from '../../../harness/package-root.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import { packageRoot, packageVersion } from '../../../system/modules/package-root.js';
 import { readJsonFile } from '../../../text/json.js';
 
 interface Lockfile {

@@ -2,7 +2,7 @@
 import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { isOfHostAlone, kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import { checkName } from '../../../refinement/check-kind.js';
-import { conclude, exitCodes } from '../../../system/tools/outcome.js';
+import { conclude, exitCodes } from '../../../system/define/tools/outcome.js';
 
 const expectationOf = (plant: Plant): string => {
   const checks = plant.checks.map(checkName).join(' or ');

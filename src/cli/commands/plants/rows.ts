@@ -5,7 +5,7 @@ import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import type { Tier } from '../../../checks/simulator/run-result.js';
 import { checkName } from '../../../refinement/check-kind.js';
-import { table } from '../../../system/tools/table.js';
+import { table } from '../../../system/define/tools/table.js';
 
 /** One hunt for one plant. */
 export interface Row {

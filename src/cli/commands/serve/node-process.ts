@@ -4,8 +4,8 @@
  */
 import { parseArgs } from 'node:util';
 import { boundOutputs, nodeEvents, startLog } from '../../../server/process-log.js';
+import { exitCodes } from '../../../system/define/tools/outcome.js';
 import type { Log } from '../../../system/monitoring/events.js';
-import { exitCodes } from '../../../system/tools/outcome.js';
 import { environmentValue } from '../../environment-flags.js';
 
 /** How long an exiting node waits for the readers of its output. */

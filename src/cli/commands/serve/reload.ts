@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { loadCluster, nodeIn } from '../../../registry/cluster-config.js';
 import { reloadCertificates } from '../../../server/certificates.js';
 import { E } from '../../../spec/prelude.js';
-import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../../../system/config/cluster-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
-import type { ServedNode } from '../../../system/serve/serve.js';
+import type { ServedNode } from '../../../system/real-node/serve.js';
 import { onHangUp } from './node-process.js';
 
 interface ReloadFlags {

@@ -4,9 +4,9 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { builtInPart, checking, layerOf } from '../../../registry/source-parts.js';
 import { moduleOf } from '../../../registry/systems.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 import { ownDirectory } from '../../../system/modules/hooks.js';
-import { isDeployed, isModulePath } from '../../../system/modules.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { isDeployed, isModulePath } from '../../../system/modules/modules.js';
 
 /** The files of a report. */
 export interface CoverageScope {

@@ -2,7 +2,7 @@
 import type { AnyFaultName } from '../../../checks/simulator/faults/faults.js';
 import { type Trigger, triggeredFaults } from '../../../checks/simulator/faults/triggers.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 
 /** The flags, each as often as it was given. */
 export interface FaultFlags {

@@ -12,7 +12,7 @@ import type { Claims } from '../../../checks/simulator/simulated-system.js';
 import { currentSimulatorVersion, versionFlagsOf } from '../../../checks/simulator/simulator-version.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
-import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
+import { UsageError, wholeFlag } from '../../../system/define/tools/outcome.js';
 import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
 import { linkFlag, linkHelp, linkText } from './link-flag.js';
 import { mutationFlagOf, mutationsIn } from './mutation-flag.js';

@@ -7,8 +7,8 @@ import {
   systemOptionsOf,
   type WithSystemOptions,
 } from '../../../checks/simulator/system-options.js';
-import type { System } from '../../../system/define-system.js';
-import { UsageError } from '../../../system/tools/outcome.js';
+import type { System } from '../../../system/define/define-system.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
 
 /** The flags that set a system's options. `--changes` and `--hand-overs` are accepted for every system, as in 0.1.0. */
 export interface SystemOptionFlags {

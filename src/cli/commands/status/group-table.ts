@@ -1,7 +1,8 @@
 /** The table of groups that `ironkeel status` and `ironkeel group` print. */
+
+import { table } from '../../../system/define/tools/table.js';
 import { quotaWords } from '../../../system/monitoring/byte-words.js';
 import type { ClusterView } from '../../../system/monitoring/cluster-view.js';
-import { table } from '../../../system/tools/table.js';
 import { printable } from '../../../text/printable.js';
 
 /** The table; empty for a cluster without groups. */

@@ -1,10 +1,10 @@
 /** The table of nodes that `ironkeel status` prints. */
 
-import type { StatusFields } from '../../../system/clients/status.js';
+import type { StatusFields } from '../../../system/admin/status.js';
+import { table } from '../../../system/define/tools/table.js';
 import { byteWords, quotaWords } from '../../../system/monitoring/byte-words.js';
 import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
 import { transferWords } from '../../../system/monitoring/transfer-watch.js';
-import { table } from '../../../system/tools/table.js';
 import { printable } from '../../../text/printable.js';
 
 /** What is known about a node. */

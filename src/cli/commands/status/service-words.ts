@@ -1,8 +1,8 @@
 /** The lines of `status` about the builds and versions of a user's service. */
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
-import { isModulePath } from '../../../system/modules.js';
+import { exitCodes } from '../../../system/define/tools/outcome.js';
+import { isModulePath } from '../../../system/modules/modules.js';
 import type { NodeView } from '../../../system/monitoring/cluster-view.js';
-import { exitCodes } from '../../../system/tools/outcome.js';
 import { printable } from '../../../text/printable.js';
 
 type Known = NonNullable<NodeView['service']> & { readonly id: string };

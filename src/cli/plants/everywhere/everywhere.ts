@@ -12,8 +12,8 @@ import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
 import { loadCluster } from '../../../registry/cluster-config.js';
 import { configuredName, systemNamed } from '../../../registry/systems.js';
 import { contextOf, toolsOf } from '../../../registry/tool-context.js';
-import { UsageError } from '../../../system/tools/outcome.js';
-import type { RunningService, ServiceTool } from '../../../system/tools/service.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import type { RunningService, ServiceTool } from '../../../system/define/tools/service.js';
 
 /** The result for one plant. */
 export interface EverywhereRow {

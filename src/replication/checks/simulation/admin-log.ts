@@ -5,7 +5,7 @@
 import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembershipView, Objection } from '../../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipView, Objection } from '../../../system/admin/membership-admin.js';
 import { type Fate, fateOf } from '../../client/admin-commands.js';
 import { changed } from '../../protocol/membership.js';
 import type { Membership, Message } from '../../shared/messages.js';

@@ -1,7 +1,7 @@
 /** Generates a simulated cluster's parameters and its clients' requests from the seed. */
 
 import { drawKeyCommand, drawValue } from '../../../checks/key-value/commands.js';
-import type { Random } from '../../../checks/simulator/random.js';
+import type { Random } from '../../../platform/random.js';
 import { positions } from '../../../protocol/maps/persistent-map.js';
 import {
   encodeCommand,

@@ -1,6 +1,7 @@
 /** A faulty or hostile client, which sends well-formed messages that misuse its own session. */
-import type { Random } from '../../../checks/simulator/random.js';
+
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
+import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { natMax } from '../../../spec/nat.js';
 import type { Packet } from '../../../spec/packet.js';

@@ -2,9 +2,10 @@
  * Key versions under simulation: the commands that clients send, and a check of their replies. The check reads only the
  * commands and replies in log order, and shares only the codecs with the application.
  */
-import type { Random } from '../../../checks/simulator/random.js';
+
 import { textIn } from '../../../key-value/recorded.js';
 import type { ExpectedVersion } from '../../../key-value/versions.js';
+import type { Random } from '../../../platform/random.js';
 import type { Evidence } from '../../../refinement/cluster/cluster.js';
 import { E } from '../../../spec/prelude.js';
 import {

@@ -3,7 +3,7 @@
  * send no malformed command, rarely watch an expiring key, and seldom hold enough key versions for a state transfer in
  * several pieces.
  */
-import type { Random } from '../../../checks/simulator/random.js';
+import type { Random } from '../../../platform/random.js';
 import { E } from '../../../spec/prelude.js';
 import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
 import { type KvOperation, operationCodec } from '../../shared/applications/kv-commands.js';

@@ -5,9 +5,9 @@
 import { SimulatedLoop } from '../../../checks/redis/simulated-loop.js';
 import { RedisWorkload } from '../../../checks/redis/workload.js';
 import { VirtualTime } from '../../../checks/simulator/machine/virtual-time.js';
-import type { Random } from '../../../checks/simulator/random.js';
 import { timedOut } from '../../../client/failure.js';
 import type { GatewaySession } from '../../../client/gateway-sessions.js';
+import type { Random } from '../../../platform/random.js';
 import { failed, type Outcome, replyGone } from '../../client/outcome.js';
 import { type Asked, operationIn } from '../../client/pending.js';
 import { rsmStoreOn } from '../../client/resp-store.js';

@@ -4,7 +4,7 @@
  */
 import type { Losses } from '../../../checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembershipView } from '../../../system/clients/membership-admin.js';
+import type { MemberChange, MembershipView } from '../../../system/admin/membership-admin.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 
 /** A member list that the cluster has, or may get, from `configuration` on. */

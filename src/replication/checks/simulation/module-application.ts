@@ -12,7 +12,7 @@ import {
   type Result,
   type RunJudgement,
 } from '../../../checks/linearizability/index.js';
-import { Random } from '../../../checks/simulator/random.js';
+import { Random } from '../../../platform/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
 import { E, O } from '../../../spec/prelude.js';

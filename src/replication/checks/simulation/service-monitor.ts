@@ -5,8 +5,8 @@
 
 import { roundingMsMax } from '../../../checks/simulator/checkers/acknowledged-keys.js';
 import { followedBy, type Progress } from '../../../checks/simulator/checkers/progress.js';
-import type { Random } from '../../../checks/simulator/random.js';
 import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import type { Random } from '../../../platform/random.js';
 import { equalValues, showValue } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';

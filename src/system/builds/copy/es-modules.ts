@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { E } from '../../../spec/prelude.js';
 import { defineModules } from '../../modules/graph.js';
 import type { VirtualModule } from '../../modules/hooks.js';
-import type { Exports } from '../../modules.js';
+import type { Exports } from '../../modules/modules.js';
 import { isEsModule } from '../build.js';
 import { withImportCalls } from '../tokens.js';
 import type { PlacedModule } from './commonjs.js';

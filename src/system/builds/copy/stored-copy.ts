@@ -5,8 +5,8 @@
 import { isBuiltin } from 'node:module';
 import { loadWatched, type Probe } from '../../../protocol/purity/ambient.js';
 import { E } from '../../../spec/prelude.js';
+import { whyOf } from '../../modules/modules.js';
 import { install, type Property, type Surroundings } from '../../modules/shared-objects.js';
-import { whyOf } from '../../modules.js';
 import { type Build, isEsModule } from '../build.js';
 import { FileIndex } from '../file-index.js';
 import { requiredIn } from '../further-code.js';

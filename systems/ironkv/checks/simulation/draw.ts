@@ -1,8 +1,8 @@
 /** Generates a simulated cluster from a seed: small limits, keys at range bounds, and a wide mix of commands. */
 
 import { drawKeyCommand } from '../../../../src/checks/key-value/commands.js';
-import type { Random } from '../../../../src/checks/simulator/random.js';
 import { drawNumbers, type ParameterChoices } from '../../../../src/checks/simulator/steering.js';
+import type { Random } from '../../../../src/platform/random.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
 import type { Sizes } from '../../shared/sizes.js';

@@ -1,6 +1,7 @@
 /** A buggy or hostile client that sends well-formed messages, but breaks the rules within its own sessions. */
-import type { Random } from '../../../../src/checks/simulator/random.js';
+
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
+import type { Random } from '../../../../src/platform/random.js';
 import { natMax } from '../../../../src/spec/nat.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import { type Command, isRead } from '../../shared/commands.js';

@@ -1,6 +1,7 @@
 /** Clients that use key versions under simulation. The spec judges the replies. */
-import type { Random } from '../../../../src/checks/simulator/random.js';
+
 import type { ExpectedVersion } from '../../../../src/key-value/versions.js';
+import type { Random } from '../../../../src/platform/random.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { versionOf, watchedIn } from '../../protocol/protocol.js';

@@ -1,6 +1,7 @@
 /** A faulty client that forges sessions to expire those of other clients (README.md, "Misbehaving clients"). */
-import type { Random } from '../../../../src/checks/simulator/random.js';
+
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
+import type { Random } from '../../../../src/platform/random.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { natMax } from '../../../../src/spec/nat.js';
 import type { Packet } from '../../../../src/spec/packet.js';

@@ -1,7 +1,7 @@
 /** The planner of `rebalance` and of removals. It empties a leaving owner first, then evens out sizes, then load. */
 import { groupNameOf } from '../../../../src/spec/groups.js';
+import { keyText } from '../../../../src/system/define/tools/answer.js';
 import { byteWords } from '../../../../src/system/monitoring/byte-words.js';
-import { keyText } from '../../../../src/system/tools/answer.js';
 import { bytesOfKey } from '../../shared/commands.js';
 import { partShare } from '../../shared/size-report.js';
 import { tagPrefixOf } from '../../shared/tags.js';

@@ -6,7 +6,7 @@ import type { OwnerFill } from '../../../../src/redis/owner-fills.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../../src/spec/groups.js';
 import { E } from '../../../../src/spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../../../../src/system/cluster-file/cluster-file.js';
+import { type ClusterConfig, clientSocketFor } from '../../../../src/system/config/cluster-file.js';
 import type { KvMessage, Message } from '../../shared/messages.js';
 import { quotaInCounters } from '../../shared/size-report.js';
 import { covers, movesUnderWay, ownedParts, silentHosts } from '../coverage.js';

@@ -1,5 +1,5 @@
 /** The parameters that a seed draws for an IronRSM cluster. Recorded seeds depend on the order of the draws. */
-import type { Random } from '../../../../src/checks/simulator/random.js';
+import type { Random } from '../../../../src/platform/random.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
 
 /** In one run of six, held requests hit their byte limit before their count limit. */

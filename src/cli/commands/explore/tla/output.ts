@@ -1,8 +1,8 @@
 /** What `ironkeel explore FILE.tla` prints and writes. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ExitCode, exitCodes, UsageError } from '../../../../system/tools/outcome.js';
-import { table } from '../../../../system/tools/table.js';
+import { type ExitCode, exitCodes, UsageError } from '../../../../system/define/tools/outcome.js';
+import { table } from '../../../../system/define/tools/table.js';
 import { printableLines } from '../../../../text/printable.js';
 import type { SpecResult } from '../../../../tla/model/check.js';
 import { headlineOf, traceLines, violationItf } from '../../../../tla/model/report.js';

@@ -3,7 +3,7 @@
 import { runInNewContext } from 'node:vm';
 import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
 import { ModelFault } from '../../../../checks/explorer/fault.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/tools/outcome.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/define/tools/outcome.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
 import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import { TlaError } from '../../../../tla/syntax/source.js';

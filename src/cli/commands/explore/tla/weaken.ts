@@ -2,7 +2,7 @@
 
 import { configText } from '../../../../registry/cluster-config.js';
 import { reviewOf } from '../../../../registry/deployed.js';
-import { UsageError } from '../../../../system/tools/outcome.js';
+import { UsageError } from '../../../../system/define/tools/outcome.js';
 import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import type { ExploreFlags } from '../flags.js';
 import { say } from './output.js';

@@ -1,0 +1,79 @@
+/** Snapshots of a system's nodes, and new clusters that begin from them (docs/guides/backup-and-restore.md). */
+
+import { systemDisk } from '../../host/disk.js';
+import type { SystemDefinition } from '../../refinement/definition.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import { E } from '../../spec/prelude.js';
+import { readIdentity } from '../../storage/identity.js';
+import type { SnapshotParts } from '../../storage/snapshot-parts.js';
+import { withBuilds } from '../builds/with-builds.js';
+import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
+import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
+import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
+import type { CopyFailure } from './node-copy.js';
+import { withDataFiles } from './one-copy.js';
+import { type Saved, saveNode } from './saved-node.js';
+
+export { readSnapshotsAt } from './backup-directory.js';
+export type { NewNode, RestoreReport } from './new-node.js';
+export { withDataFiles } from './one-copy.js';
+export type { Saved } from './saved-node.js';
+export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
+
+/** A system's snapshot operations. `Left` describes a failure. */
+export interface Snapshots {
+  /** Saves a data directory to `path`, which must not exist. The node may be running, and is not affected. */
+  save(directory: string, path: string): Promise<E.Either<string, Saved>>;
+  /** Creates a new node's data directory, and reports data that may be missing. `config` must have passed `check`. */
+  restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
+  /** Saves all nodes of a running cluster over the network. */
+  backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
+  /** Present if other systems of the same service can restore these snapshots. */
+  readonly source?: SnapshotSource;
+}
+
+/** A restore may execute the last entries of the old log, which only their own build can do. */
+const forRestore = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { snapshots }: NewNode,
+): SystemDefinition<T> => withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true });
+
+/** Builds the snapshot operations of a system. */
+export const snapshotsOf = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  shape: SystemShape,
+  parts: SnapshotParts<T['state']>,
+): Snapshots => ({
+  save: (directory, path) => saveNode(withBuilds(definition, { directory }), parts, directory, path),
+  restore: async (config, node) => {
+    const all = withDataFiles(node.snapshots);
+    if (E.isLeft(all)) return all;
+    return makeNode(forRestore(definition, node), shape, parts, config, { ...node, snapshots: all.right });
+  },
+  backUp: (request) => {
+    const { config, lost } = request;
+    const application = config.application ?? null;
+    return backUp(request, {
+      replicas: parts.replicas,
+      save: (directory, path, copied) =>
+        saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, {
+          ...copied,
+          application,
+        }),
+      tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
+    });
+  },
+  ...(parts.portable && { source: sourceOf((node) => forRestore(definition, node), parts.portable, parts.replicas) }),
+});
+
+/** The name of the system that wrote a data directory. `Left` is an error message. */
+export const systemAt = (directory: string): E.Either<string, string> => {
+  const none = `${directory} is not an Ironkeel data directory. Pass the directory of a node that runs without --in-memory`;
+  const read = E.tryCatch(
+    () => readIdentity(systemDisk, directory),
+    () => none,
+  );
+  const identity = E.isLeft(read) ? read : read.right;
+  if (E.isLeft(identity)) return identity;
+  return identity.right === undefined ? E.left(none) : E.right(identity.right.system);
+};

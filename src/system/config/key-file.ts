@@ -1,0 +1,53 @@
+/** Secret key files. Each holds 32 bytes in base64, and only its owner should be able to read it. */
+import { randomBytes } from 'node:crypto';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type KeyPair, keyPairOf, loadNoise } from '../../network/encryption/noise.js';
+import { E } from '../../spec/prelude.js';
+import { readTextFile } from '../../text/file.js';
+import { fileKinds } from '../../text/limits.js';
+import { TextError } from '../../text/text-error.js';
+
+/** The default path of a node's secret key, next to the cluster configuration `file`. */
+export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
+
+/** Reads a secret key and derives its key pair. `Left` is an error message. */
+export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
+  const noise = loadNoise();
+  if (E.isLeft(noise)) return noise;
+  let text: string;
+  try {
+    text = readTextFile(path, fileKinds.key).text.trim();
+  } catch (error) {
+    if (!(error instanceof TextError)) throw error;
+    return E.left(`${error.in(path)}; generate a key with ironkeel keys new, or pass its file with --key`);
+  }
+  const secret = Buffer.from(text, 'base64');
+  if (secret.length === 32 && secret.toString('base64') === text) return E.right(keyPairOf(secret));
+  return E.left(`${path} does not contain a secret key; generate one with ironkeel keys new`);
+};
+
+/** Writes a new secret key to a new file with mode 0600, and returns the public key. `Left` is an error message. */
+export const newKeyFile = (path: string): E.Either<string, string> => {
+  const noise = loadNoise();
+  if (E.isLeft(noise)) return noise;
+  const secret = randomBytes(32);
+  try {
+    writeFileSync(path, `${secret.toString('base64')}\n`, { mode: 0o600, flag: 'wx' });
+  } catch (error) {
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    // If the write failed, this call created the file. Remove it, or a retry would fail with EEXIST.
+    if (syscall === 'write') rmSync(path, { force: true });
+    const why = code === 'EEXIST' ? 'already exists, and a key is never overwritten' : `cannot be written (${code})`;
+    return E.left(`${path} ${why}`);
+  }
+  return E.right(keyPairOf(secret).publicKey.toString('base64'));
+};
+
+/** A warning if other users have access to the key file. `undefined` if the file is private or missing. */
+export const readersOf = (path: string): string | undefined => {
+  const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
+  // Windows has no POSIX permission bits.
+  if (process.platform === 'win32' || (mode & 0o077) === 0) return undefined;
+  return `${path} contains a secret key, and other users of this machine can read it: run chmod 600 ${path}`;
+};
