@@ -1,10 +1,12 @@
 /** A stored build replays what it read, or is open. */
 import { existsSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
 import { buildBytesMax } from '../../src/system/builds/build.js';
+import { Enclosure } from '../../src/system/builds/copy/enclosure.js';
 import { textDigest } from '../../src/system/builds/tokens.js';
 import { asking, configured, replayed, scratch, unpack } from './recorded.js';
 
@@ -14,6 +16,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
+const { extensions } = createRequire(import.meta.url);
 const fs = "import fs from 'node:fs'; const here = (name) => new URL(name, import.meta.url);";
 const required = "import { createRequire } from 'node:module'; const load = createRequire(import.meta.url);";
 const calendar = (month: string) => ({
@@ -123,12 +126,15 @@ it.each([
   ["import './imports.cjs';", 'uses import() in CommonJS'],
   ["import('./later.mjs');", 'does not await an import()'],
   ["import './cache.cjs';", 'uses require.cache'],
+  [`${required} load.extensions['.js'] = load.extensions['.js'];`, 'uses require.extensions'],
+  [`${required} Object.assign(load.extensions, { '.min.js': () => {} });`, 'uses require.extensions'],
   ['Array.prototype.polyfilled = function () {};', 'changes Array.prototype.polyfilled'],
   ['const { rate } = globalThis.ofProgram;', 'shares the global variable ofProgram'],
   [`${fs} fs.readFileSync(here('large'));`, '32 MiB'],
 ])('%s makes a build open', async (head, why) => {
   vi.stubGlobal('ofProgram', { rate: 1 });
   onTestFinished(() => void Reflect.deleteProperty(Array.prototype, 'polyfilled'));
+  onTestFinished(() => void Reflect.deleteProperty(extensions, '.min.js'));
   const { record } = await configured({
     'imports.cjs': "'use strict'; import('./later.mjs');",
     'later.mjs': '',
@@ -137,6 +143,35 @@ it.each([
     'service.mjs': asking(head, '1'),
   });
   expect((await record()).left).toContain(why);
+});
+
+it.each(['a.tpl', 'a'])(
+  'a library may register a kind of file, and only the configured code loads %s',
+  async (name) => {
+    onTestFinished(() => void Reflect.deleteProperty(extensions, '.tpl'));
+    const { origin, record, ask } = await configured({
+      'node_modules/templates/index.js': `'use strict'; require.extensions['.tpl'] = (module, file) => {
+      module.exports = require('node:fs').readFileSync(file, 'utf8').toUpperCase(); };`,
+      'mails/a.tpl': 'dear customer',
+      'service.mjs': asking(`import 'templates'; ${required}`, "x ? load('./mails/' + x) : 'none'"),
+    });
+    const { build } = (await record()).right;
+    expect(ask(name)).toBe('DEAR CUSTOMER');
+    // The next release may not have the library.
+    Reflect.deleteProperty(extensions, '.tpl');
+    const copy = await replayed(build, origin.surroundings);
+    expect([copy.ask(), copy.inputs.fault]).toEqual(['none', undefined]);
+    expect(() => copy.ask(name)).toThrow();
+    expect(copy.inputs.fault).toMatch(/requires \S*mails\/a/);
+  },
+);
+
+it('only the time for which a loading copy waits is limited', async () => {
+  const enclosure = new Enclosure({ replaced: [], variables: [], pristine: [] });
+  const compilesSlowly = () => sleep(20).then(() => enclosure.around(() => 'loaded'));
+  expect(await enclosure.loading(compilesSlowly, 1)).toBe('loaded');
+  const waits = () => enclosure.around(() => new Promise(() => undefined));
+  await expect(enclosure.loading(waits, 1)).rejects.toThrow('its loading does not end');
 });
 
 it('each copy has its own global variables, and leaves the process as it was', async () => {

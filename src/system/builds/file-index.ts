@@ -1,15 +1,20 @@
 /** Answers lookups of files and modules from a build's stored files alone. It says "unknown" instead of guessing. */
+import { createRequire } from 'node:module';
 import { basename, dirname, resolve } from 'node:path';
+import { codeUrl } from '../../spec/bundled.js';
 import type { PinnedFiles } from '../modules/late-require.js';
 import type { BuildModule } from './build.js';
 import { type KeptFiles, requireKey } from './kept-files.js';
 
 export const withoutBom = (text: string): string => text.replace(/^\uFEFF/, '');
 
+const { extensions: extensionsOfProcess } = createRequire(codeUrl);
+
 export class FileIndex implements PinnedFiles {
   readonly #modules: readonly BuildModule[];
   readonly #byPath: ReadonlyMap<string | undefined, BuildModule>;
   readonly #parts: KeptFiles[];
+  readonly #extensions = new Set<string>();
 
   constructor(modules: readonly BuildModule[], ...parts: readonly KeptFiles[]) {
     this.#modules = modules;
@@ -19,6 +24,11 @@ export class FileIndex implements PinnedFiles {
 
   add(part: KeptFiles): void {
     this.#parts.push(part);
+  }
+
+  /** Notes a file extension that a copy has added to its own `require.extensions`. */
+  addExtension(extension: string): void {
+    this.#extensions.add(extension);
   }
 
   /** A file's contents. */
@@ -64,14 +74,18 @@ export class FileIndex implements PinnedFiles {
     return root ? this.#moduleAt(resolve(root, rest), specifier) : undefined;
   }
 
-  /** Node's search for a path, except that a directory with a `package.json` is unknown. */
+  /** Node's search for a path. A directory with a `package.json` is unknown, and so is a file for another loader. */
   #moduleAt(path: string, specifier: string): string | null | undefined {
-    const asFile = /(^|\/)\.{0,2}$/.test(specifier) ? [] : ['', '.js', '.json', '.node'];
+    const ofNode = ['.js', '.json', '.node'];
+    const added = [...Object.keys(extensionsOfProcess), ...this.#extensions].filter((one) => !ofNode.includes(one));
+    const extensions = [...ofNode, ...added];
+    const asFile = /(^|\/)\.{0,2}$/.test(specifier) ? [] : ['', ...extensions];
     const inDirectory =
-      this.kindOf(path) === 'file' ? [] : ['/package.json', '/index.js', '/index.json', '/index.node'];
+      this.kindOf(path) === 'file' ? [] : ['/package.json', ...extensions.map((one) => `/index${one}`)];
     for (const ending of [...asFile, ...inDirectory]) {
       const kind = this.kindOf(path + ending);
-      if (kind === undefined || (kind === 'file' && ending === '/package.json')) return undefined;
+      const isUnknown = ending === '/package.json' || added.some((one) => ending.endsWith(one));
+      if (kind === undefined || (kind === 'file' && isUnknown)) return undefined;
       if (kind === 'file') return path + ending;
     }
     return null;

@@ -21,6 +21,8 @@ export interface Linking {
   readonly importLater: () => unknown;
   /** Throws. It gets a clause that says what Node's loader would have done. */
   readonly unsupported: (what: string) => never;
+  /** Called when the copy registers a loader for a further file extension. */
+  readonly onExtension?: (extension: string) => void;
   /** Properties that hide the global variables of the same names. */
   readonly scope?: object;
   /** Compiles an ES module to CommonJS. */
@@ -34,6 +36,21 @@ const namespaceOf = (exports: unknown): object =>
     { get: (own, key) => Reflect.get(Object.hasOwn(own, key) ? own : Object(exports), key) },
   );
 
+/**
+ * The copy's `require.extensions`. A library may register its own kind of file, as Handlebars does, because the linker
+ * refuses to load such a file. Any other use could change how Node loads the files that the linker does load.
+ */
+const extensionsFor = ({ unsupported, onExtension }: Linking): object => {
+  const refuse = (): never => unsupported('uses require.extensions');
+  const register = (_: object, key: string | symbol): boolean => {
+    if (typeof key !== 'string' || !/^\.(?!([cm]?js|json|node)$)\w+$/.test(key)) return refuse();
+    onExtension?.(key);
+    return true;
+  };
+  const others = ['get', 'has', 'ownKeys', 'getOwnPropertyDescriptor', 'defineProperty', 'deleteProperty'];
+  return new Proxy({}, { ...Object.fromEntries(others.map((trap) => [trap, refuse])), set: register });
+};
+
 export class CommonJsLinker {
   /** Whether a module has required a name that the build's imports lack, or has done so in a request. */
   hasRequiredLate = false;
@@ -42,6 +59,7 @@ export class CommonJsLinker {
   readonly #modules: readonly PlacedModule[];
   readonly #byPath: Map<string, PlacedModule>;
   readonly #linking: Linking;
+  readonly #extensions: object;
   #cache = new Map<PlacedModule, { exports: unknown }>();
   #hasLoaded = false;
 
@@ -49,6 +67,7 @@ export class CommonJsLinker {
     this.#modules = modules;
     this.#byPath = new Map(modules.map((module) => [module.path, module]));
     this.#linking = linking;
+    this.#extensions = extensionsFor(linking);
   }
 
   /** The exports of the build's module `index`. The first call runs it. */
@@ -91,9 +110,8 @@ export class CommonJsLinker {
       const exports = this.#exportsOf(module, parent);
       return isCompiled && !isEsModule(module) ? namespaceOf(exports) : exports;
     };
-    for (const name of ['cache', 'extensions'])
-      Object.defineProperty(require, name, { get: () => unsupported(`uses require.${name}`) });
-    return Object.assign(require, { resolve });
+    Object.defineProperty(require, 'cache', { get: () => unsupported('uses require.cache') });
+    return Object.assign(require, { resolve, extensions: this.#extensions });
   }
 
   #moduleAt(path: string): PlacedModule {

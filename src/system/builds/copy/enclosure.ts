@@ -8,7 +8,7 @@ import { globalVariables, install, type Property, watchBuiltIns } from '../../mo
 
 const real = { process, setTimeout, clearTimeout, setImmediate };
 
-const loadMsMax = 10_000;
+const loadWaitMsMax = 10_000;
 
 const ignore = (): void => undefined;
 
@@ -75,7 +75,8 @@ export class Enclosure {
   readonly #parts: EnclosureParts;
   #variables: readonly Property[];
   #undo: readonly Property[] = [];
-  #isLoading = false;
+  /** Set while the copy loads. It starts the time limit anew. */
+  #onLoadingPause: (() => void) | undefined;
   #changes: (() => readonly Property[]) | undefined;
 
   constructor(parts: EnclosureParts) {
@@ -96,7 +97,7 @@ export class Enclosure {
     this.#undo = install([...pristine, ...hidden, ...replaced]);
     // This property has a setter. Redefining it would discard all optimized code that mentions it.
     globalThis.process = process as NodeJS.Process;
-    this.#changes = this.#isLoading ? watchBuiltIns() : undefined;
+    this.#changes = this.#onLoadingPause ? watchBuiltIns() : undefined;
     this.#undo = [...install(this.patches), ...this.#undo];
     install(this.#variables);
     current = this;
@@ -109,6 +110,7 @@ export class Enclosure {
     if (this.#changes !== undefined) this.patches = install(this.#changes());
     globalThis.process = real.process;
     install(this.#undo);
+    this.#onLoadingPause?.();
     // An unhandled rejection would end the process.
     for (const promise of unguarded.splice(0)) Promise.prototype.then.call(promise, undefined, ignore);
   }
@@ -122,22 +124,27 @@ export class Enclosure {
     }
   };
 
-  /** Runs `load`, which must call `enter` where the copy's code begins. Rejects if it does not end. */
-  async loading<A>(load: () => Promise<A>): Promise<A> {
+  /**
+   * Runs `load`, which must call `enter` where the copy's code begins. Rejects if that code then waits for `waitMsMax`.
+   * Compiling and running do not count, because a slow or busy machine must not make a build open.
+   */
+  async loading<A>(load: () => Promise<A>, waitMsMax = loadWaitMsMax): Promise<A> {
     loads++;
-    this.#isLoading = true;
     followPromises();
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<never>((_, reject) => {
-      timer = real.setTimeout(() => reject(new Error('its loading does not end')), loadMsMax);
+      this.#onLoadingPause = () => {
+        real.clearTimeout(timer);
+        timer = real.setTimeout(() => reject(new Error('its loading does not end')), waitMsMax);
+      };
     });
     try {
       return await Promise.race([load(), timeout]);
     } finally {
-      real.clearTimeout(timer);
       // What the copy has started without awaiting it is part of its loading.
       await new Promise((done) => real.setImmediate(done));
-      this.#isLoading = false;
+      real.clearTimeout(timer);
+      this.#onLoadingPause = undefined;
       loads--;
       stopHooksSoon();
     }

@@ -83,6 +83,7 @@ const unloaded = (build: Build, own: ReadonlyMap<string, object>, options: CopyO
     textOf: (file) => inputs.textOf(file),
     importLater: () => node.dropped('import() in CommonJS'),
     unsupported: (what) => inputs.miss(what),
+    onExtension: (extension) => index.addExtension(extension),
   });
   const texts = [...modules.map(({ source }) => source), ...Object.values(kept?.texts ?? {})];
   const isMentioned = (name: string): boolean => name === 'fetch' || texts.some((text) => text.includes(name));
