@@ -174,6 +174,29 @@ it('only the time for which a loading copy waits is limited', async () => {
   await expect(enclosure.loading(waits, 1)).rejects.toThrow('its loading does not end');
 });
 
+it.each([
+  "const require = createRequire(import.meta.url); const set = require('set');",
+  "const load = createRequire(import.meta.url); const set = load('set');",
+  "const set = createRequire(import.meta.url)('set');",
+])('the library in %s counts for the ID, and its ignored writes are looked for', async (head) => {
+  const builds = [];
+  for (const mode of ['', "'use strict';"])
+    builds.push(
+      await configured({
+        'node_modules/set/index.js': `${mode} module.exports = function (o) { o.n = 1; };`,
+        'service.mjs': asking(`import { createRequire } from 'node:module'; ${head}`, '1'),
+      }),
+    );
+  const [sloppy, strict] = builds;
+  expect(sloppy.id).not.toBe(strict.id);
+  const former = (await sloppy.origin.former.load()).right;
+  expect([sloppy.code.configured, strict.code.configured, former].map(({ isSloppy }) => isSloppy)).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
 it('each copy has its own global variables, and leaves the process as it was', async () => {
   onTestFinished(() => void Reflect.deleteProperty(globalThis, 'shopSettings'));
   const shop = (fee: number) => ({

@@ -32,19 +32,18 @@ export const configuredBuild = async (
   const { modules, further, kept, index } = captured;
   const source = { modules, exported, further, kept };
   const surroundings = surroundingsOf(file);
-  const isSloppy = hasSloppyCode(source);
   const [id, formerId] = idsOf(captured, exported);
   const load = async (): Promise<E.Either<string, LoadedBuild>> => {
     const loaded = await importApart(file, `${copy}-former`);
     if (E.isLeft(loaded)) return loaded;
     const api = loaded.right[exported];
     return isService(api)
-      ? E.right({ id: formerId, latest: definitionOf(api), isSloppy })
+      ? E.right({ id: formerId, latest: definitionOf(api), isSloppy: hasSloppyCode({ modules, exported }) })
       : E.left(`${file} has changed while the node started`);
   };
   const former = further === undefined ? undefined : { id: formerId, load };
   const around = requiringFrom(commonJsOf(file, copy), index, surroundings.sharedFiles);
   const api = former === undefined ? service : wrapService(service, around);
   const origin = { file, source, captured, surroundings, former };
-  return [api, { id, latest: definitionOf(api), isSloppy, origin }];
+  return [api, { id, latest: definitionOf(api), isSloppy: hasSloppyCode(source), origin }];
 };

@@ -19,6 +19,15 @@ const packagePrefix = /['"`]((?:@[\w.-]+\/)?\w[\w.-]*)\/[\w./-]*(?:['"]\s*\+|\$\
 export const requiredIn = (source: string): readonly string[] =>
   [...source.matchAll(literalRequire)].map((match) => match[2] as string);
 
+/** The literal names that a module passes to a result of `createRequire` which is not called `require`. */
+const requiredByAlias = (source: string): readonly string[] => {
+  if (!source.includes('createRequire(')) return [];
+  const aliases = [...source.matchAll(/\b(\w+)\s*=\s*(?:\w+\.)?createRequire\(/g)].map((match) => match[1]);
+  const callee = ['createRequire\\([^()]*\\)', ...aliases].join('|');
+  const calls = new RegExp(`(?<![\\w.])(?:${callee})\\(\\s*(['"])([^'"\\n]+)\\1\\s*\\)`, 'g');
+  return [...source.matchAll(calls)].map((match) => match[2] as string);
+};
+
 /** Whether a module may require a name that its text does not spell out. */
 export const mayComputeRequire = (module: BuildModule): boolean =>
   canRequire(module) && otherRequire.test(module.source);
@@ -76,7 +85,7 @@ class Collector {
       else for (const named of this.keeper.named(source, [dirname(file)])) this.#addFile(named, true);
       for (const [, name = ''] of source.matchAll(packagePrefix)) this.#addPrefixed(file, name);
     }
-    this.#addRequired(file, requiredIn(source));
+    this.#addRequired(file, [...requiredIn(source), ...requiredByAlias(source)]);
   }
 
   #addRequired(from: string, specifiers: readonly string[]): void {
