@@ -51,6 +51,12 @@ describe('a monitor that stops its node', () => {
     expect(evidenceOf(started('stop', founder).grant(1, 2, holding, true))?.why).toContain('must wait for the disk');
   });
 
+  it('refuses a step for which the link throws', () => {
+    const { monitor } = started('stop', founder);
+    const events = [{ tag: 'send', target: b, bytes: new Uint8Array(), settled: true }];
+    expect(evidenceOf(monitor.check({ step: 1, events } as StepRecord<never>, []))?.why).toContain('cannot be decoded');
+  });
+
   it("trusts its saved state, and not the protocol's", () => {
     const first = started('stop', founder);
     const before = first.monitor.save();
