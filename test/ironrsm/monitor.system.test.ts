@@ -45,6 +45,41 @@ it('does not run in the seeds of earlier releases', async () => {
   expect(steps).toBe(0);
 });
 
+it('fails a run in which only the replay of a WAL is refused', async () => {
+  const executed = new Map<EndPoint, number>();
+  let hasThrown = false;
+  const refuseOneRepetition: Tidy = ({ host, after: { executor } }) => {
+    const isRepeated = executor.opsComplete < (executed.get(host) ?? 0);
+    executed.set(host, executor.opsComplete);
+    if (!isRepeated || hasThrown) return;
+    hasThrown = true;
+    throw new Error('a repeated step');
+  };
+  const run = { seed: 1, tier: 'full', nodes: 3, faults: ['restart'], strengths: { restart: 1 } } as const;
+  const { found } = await simulateWith(refuseOneRepetition, run);
+  expect(found).toMatchObject({ code: 'MONITOR_REFUSED', evidence: { why: 'a repeated step' } });
+});
+
+it('refuses to let a replica supply batches or a state before its own vote is on disk', async () => {
+  let last: Transition<RsmTypes> | undefined;
+  await simulateWith((transition) => (last = transition), { seed: 1, nodes: 3, steps: 50, faults: [] });
+  const { host, after } = last as Transition<RsmTypes>;
+  const { configuration } = after.constants;
+  const target = configuration.replicas.find((replica) => replica !== host) as EndPoint;
+  const { refinement } = ironrsmSimulation.definition;
+  const mayLeaveEarly = (message: RsmMessage): boolean => {
+    const sent = { tag: 'send', target, bytes: refinement.codec.encode(message), settled: true } as const;
+    return E.isRight(new Monitor(ironrsmMonitor, configuration, host, after, undefined).check([sent], [], refinement));
+  };
+  const bytes = Uint8Array.of(1);
+  const messages: readonly RsmMessage[] = [
+    { tag: 'catchUpSupply', opn: 0, batches: [bytes], opsComplete: 1 },
+    { tag: 'statePiece', opn: 1, at: { tag: 'sessions', offset: 0 }, bytes, next: null, digest: digestOf(bytes) },
+    { tag: 'confirmed', ballot: after.election.view, round: 1 },
+  ];
+  expect(messages.map(mayLeaveEarly)).toEqual([false, false, true]);
+});
+
 const rowsOf = ({ variables }: Monitor<RsmTypes>): number =>
   Object.values(variables).reduce<number>((sum, value) => sum + (value instanceof Table ? value.size : 0), 0);
 
