@@ -11,7 +11,9 @@ const tla = String.raw;
 /** Every occurrence of a text is replaced, so that the proof changes with the spec. */
 type Mutation = readonly [what: string, text: string, replacement: string];
 
-const theorems: readonly (readonly [module: string, system: string, mutations: readonly Mutation[]])[] = [
+type Theorem = readonly [module: string, system: string, mutations: readonly Mutation[]];
+
+const theorems: readonly Theorem[] = [
   [
     'LiveLock',
     'lock',
@@ -29,20 +31,21 @@ const theorems: readonly (readonly [module: string, system: string, mutations: r
     ],
   ],
   ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
-  [
-    'LiveViews',
-    'ironrsm',
+  // In CI, monitors.integration.test.ts checks that the monitor is current, and modules.system.test.ts proves the lock's.
+  ...campaignOnly<Theorem>(
+    ['Replica', 'ironrsm', [['a vote that keeps the promise', tla`m.bal >= maxBal[n] /\ ProposalIn`, 'ProposalIn']]],
     [
-      ['the rule for the longest epoch', 'EpochMax[a] > Delay + Work', 'EpochMax[a] >= Delay + Work'],
-      ...campaignOnly<Mutation>(
+      'LiveViews',
+      'ironrsm',
+      [
+        ['the rule for the longest epoch', 'EpochMax[a] > Delay + Work', 'EpochMax[a] >= Delay + Work'],
         ['doubling epochs', '2 * (IF waiting', '1 * (IF waiting'],
         ['a quorum of suspicions', tla`\E Q \in Quorums : Q \subseteq suspectors[r]`, 'suspectors[r] # {}'],
         ['an end to leadership transfers', tla`~Timely /\ view[r].proposer = r`, 'view[r].proposer = r'],
         ['a bound on old heartbeats', tla`=> r # a /\ IsRecent(a)`, '=> r # a'],
-      ),
+      ],
     ],
-  ],
-  ['Replica', 'ironrsm', []],
+  ),
   ['Execution', 'ironrsm', [['the check of the floor', 'q.seq >= m.floor[q.session]', 'TRUE']]],
   [
     'Replicated',
