@@ -5,6 +5,7 @@ import {
   deleteRequest,
   rangeRequest,
   rangeResponse,
+  txnRequest,
   type WatchCreate,
   type WatchResponse,
   watchRequest,
@@ -68,6 +69,20 @@ test('a slow watch gets bounded responses, delays no other, and has its progress
   slow.take(Infinity);
   expect(slow.revisions()).toEqual(fast.revisions());
   expect(slow.responses.at(-1)).toMatchObject({ watchId: '-1', revision: 21 });
+});
+
+test('a watch from the compacted revision gets no later version for a put that its transaction deleted', () => {
+  const store = new LocalStore();
+  // As in etcd, a delete up to the last key does not count as a duplicate of the put.
+  const success = [{ put: { key: 'k' } }, { deleteRange: { key: 'k', rangeEnd: '\0' } }];
+  store.run('txn', txnRequest.encode({ success }));
+  store.compact();
+  store.wait(1000);
+  store.put('k');
+  store.settle();
+  const client = watching(store, { key: 'ka' });
+  client.ask({ create: { key: 'k', startRevision: 2 } });
+  expect(client.revisions()).toEqual([2, 3]);
 });
 
 test('a compaction cancels only the watches that still need its history', () => {

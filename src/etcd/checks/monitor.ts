@@ -2,8 +2,17 @@
 import { equalValues } from '../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import type { KeyValue, WatchResponse } from '../api/messages.js';
-import { type EtcdSpec, eventsDue, keysAt, mayCancel, next, type SpecStep, type SpecWatch } from '../spec.js';
+import { eventTypes, type KeyValue, type WatchResponse } from '../api/messages.js';
+import {
+  type EtcdSpec,
+  eventsDue,
+  keysAt,
+  mayCancel,
+  next,
+  type SpecEvent,
+  type SpecStep,
+  type SpecWatch,
+} from '../spec.js';
 import { commandKinds, commandReply } from '../store/commands.js';
 import { purge } from '../store/compaction.js';
 import { isDeleting, removeDeleted } from '../store/deletions.js';
@@ -164,7 +173,7 @@ export class EtcdMonitor {
     this.count(events.length > 0 ? 'watch event' : 'watch progress');
     // A compaction may have removed the previous versions of its own revision's events.
     const expected =
-      eventsDue(this.spec, watch, revision)?.map((event, i) =>
+      this.eventsOwed(watch, revision, events)?.map((event, i) =>
         event.kv.modRevision <= this.spec.compacted && !events[i]?.prevKv ? { ...event, prevKv: undefined } : event,
       ) ?? 'no response with this revision';
     if (!equalValues(events, expected))
@@ -174,6 +183,19 @@ export class EtcdMonitor {
         found: events,
         expected,
       });
+  }
+
+  /**
+   * The events that a watch must get up to `through`. A compaction may have removed a put whose own transaction deleted
+   * the key, so such a put counts only if it was `found`.
+   */
+  eventsOwed(watch: SpecWatch, through: number, found: WatchResponse['events'] = []): readonly SpecEvent[] | undefined {
+    return eventsDue(this.spec, watch, through)?.filter(({ type, kv: { key, modRevision } }) => {
+      if (type !== eventTypes.put || modRevision > this.spec.compacted) return true;
+      const last = this.spec.history[modRevision]?.events.findLast(({ kv }) => kv.key === key);
+      if (last?.type !== eventTypes.delete) return true;
+      return found.some((one) => one.type === type && one.kv?.key === key && one.kv.modRevision === modRevision);
+    });
   }
 
   /** A client may rely on a lease until `untilMs`. */
