@@ -360,6 +360,8 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
   // `& Table<S>` lets TypeScript infer the state's type from the actions if a parameter of `init` has no annotation.
   table: T & Table<S>,
 ): ActionProtocol<C, S, M, StepsIn<T, M>> => {
+  if (table === undefined)
+    throw new Error('protocolOf needs three arguments: a name, the initial state and a table of actions');
   const checked = Object.entries(table).map(([tag, action]) => [
     tag,
     pureAction({ name: `the action ${tag}`, ...advice }, action),

@@ -1,6 +1,7 @@
 /** A missing part is named. */
 import { expect, it } from 'vitest';
 import { defineSystem } from '../../src/index.js';
+import { protocolOf } from '../../src/protocol/actions.js';
 import { hostedCounter } from './systems.js';
 
 const { parts } = hostedCounter();
@@ -28,4 +29,8 @@ it('a protocol needs an initial state, and a simulation its claims', async () =>
   expect(() => defineSystem(without(parts, ['protocol', 'init']))).toThrow('needs "protocol.init"');
   const system = defineSystem(without(parts, ['simulation', 'liveUnder']));
   await expect(system.simulation('host')).rejects.toThrow('needs "liveUnder"');
+});
+
+it('a protocol needs its table of actions', () => {
+  expect(() => protocolOf('empty', () => 0, undefined as never)).toThrow('a table of actions');
 });

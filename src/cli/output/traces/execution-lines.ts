@@ -118,10 +118,18 @@ export const executionLines = (execution: ShownExecution, recordedSteps = 0): re
   const part = skipped === 0 ? '' : `the last ${shown.length} of `;
   const origin = recordedSteps > total ? `, shrunk from ${recordedSteps}` : '';
   const changes = (window?.lastChanges ?? []).filter(({ number }) => number <= skipped);
+  const last = shown.map((step, i) => ({ number: skipped + i + 1, step }));
+  // No step shows a loss, although the cause of a stall is often a packet that was in flight at the heal.
+  const healedAfter = execution.found?.check === 'LIVE' ? (window?.healedAfter ?? Infinity) : Infinity;
+  const firstHealed = [...changes, ...last].find(({ number }) => number > healedAfter);
+  const linesOf = (one: (typeof last)[number]): readonly string[] => [
+    ...(one === firstHealed ? [`     (the faults heal after step ${healedAfter}; earlier packets may be lost)`] : []),
+    ...stepLines(one.number, one.step, execution),
+  ];
   return [
     ...(changes.length === 0 ? [] : ['the last requests and state changes before the trace, apart from timers:']),
-    ...changes.flatMap(({ number, step }) => stepLines(number, step, execution)),
+    ...changes.flatMap(linesOf),
     `trace (${part}${total} ${total === 1 ? 'step' : 'steps'}${origin}):`,
-    ...shown.flatMap((step, i) => stepLines(skipped + i + 1, step, execution)),
+    ...last.flatMap(linesOf),
   ];
 };
