@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { searchEpisodes } from '../../../src/checks/episodes/search.js';
 import { verdictOf } from '../../../src/cli/commands/check/verdict.js';
-import { unexercised } from '../../../src/cli/commands/check/warnings.js';
+import { livenessGaps, unexercised } from '../../../src/cli/commands/check/warnings.js';
 import { greeter } from '../../checks/episodes/timed-systems.js';
 
 const clocks = { driftMax: 0.01 };
@@ -29,4 +29,11 @@ it('the warnings of a skipped search follow the verdict', async () => {
   );
   expect(verdict).toMatchObject({ exitCode: 0, fields: { warnings } });
   expect(verdict.lines.slice(1, 3)).toEqual(Array(2).fill(expect.stringMatching(/^warning: .*did not run/)));
+});
+
+it('a goal is not covered with a stopped node, unless liveUnder allows a crash', async () => {
+  const gapsOf = async (parts: object) => livenessGaps(await greeter(100, parts).simulated());
+  expect(await gapsOf({})).toEqual([expect.stringContaining('while a node stays down')]);
+  expect(await gapsOf({ liveUnder: ['crash'] })).toEqual([]);
+  expect(await gapsOf({ eventually: undefined })).toEqual([]);
 });

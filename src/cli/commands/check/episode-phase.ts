@@ -10,9 +10,9 @@ import type { TypedSystem } from '../../../system/define/define-system.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
 import { counted, type Phase, workClock } from './phase.js';
-import { unexercised } from './warnings.js';
+import { livenessGaps, unexercised } from './warnings.js';
 
-const coverageOf = (counts: EpisodeCounts): Phase => {
+const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase => {
   const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates, converged, unsettled } =
     counts;
   const some = (count: number, what: string): readonly string[] =>
@@ -31,6 +31,7 @@ const coverageOf = (counts: EpisodeCounts): Phase => {
       ...some(unsettled, 'the search met a limit while it waited for "eventually"'),
       ...some(undecided, 'the replies had too many possible orders to check'),
       ...some(unconfirmed, 'a failure did not recur in the replay'),
+      ...gaps,
     ],
     fields: { ...counts },
   };
@@ -56,7 +57,7 @@ export const episodePhase = async (
   warn(unexercised(system, typeof searched.right === 'string' ? undefined : searched.right.counts));
   if (typeof searched.right === 'string') return searched.right;
   const { counts, finding } = searched.right;
-  if (finding === undefined) return coverageOf(counts);
+  if (finding === undefined) return coverageOf(counts, livenessGaps(system));
 
   const limits = { stepsMax: Infinity, msMax: 1000 * shrinkSecondsForTerminal, nowMs: clock };
   const made = counterexampleOf(finding, plain, isEndless(finding.found) ? undefined : limits);

@@ -1,5 +1,6 @@
 /** Warns if a check never exercised something that the system declares, because its pass would suggest otherwise. */
 import { type EpisodeCounts, hasTimedInvariant } from '../../../checks/episodes/search.js';
+import { claimsLiveness } from '../../../checks/simulator/faults/faults-of-network.js';
 import type { SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 
@@ -24,3 +25,9 @@ export const unexercised = <T extends SystemTypes>(
     : 'it was never false; check that it can be, or raise --seconds';
   return [...warnings, `"eventually" was not tested in any episode: ${why(reason)}`];
 };
+
+/** The simulator lists `crash` among its faults, but by default requires no progress after one. */
+export const livenessGaps = <T extends SystemTypes>({ claims, eventually }: SimulatedSystem<T>): readonly string[] =>
+  eventually === undefined || claimsLiveness(claims, ['crash'])
+    ? []
+    : [`"eventually" while a node stays down: liveUnder does not include 'crash'`];
