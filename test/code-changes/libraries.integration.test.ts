@@ -9,7 +9,7 @@ import { type Library, libraries, recordable } from '../../bench/libraries/table
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
-import { type Entry, LibraryCluster } from './library-cluster.js';
+import { type Entry, ids, LibraryCluster } from './library-cluster.js';
 
 const services: Readonly<Record<string, readonly Library[]>> = {
   all: recordable,
@@ -41,12 +41,14 @@ const deploy = async (cluster: LibraryCluster, next: Image, mayRefuse: boolean, 
     return false;
   }
   await cluster.call(2);
-  await cluster.stop('b', 'SIGKILL');
-  await cluster.mustStart('b', next);
-  // Two stored copies now execute requests that no process has seen before.
+  for (const id of ids.slice(1, -1)) {
+    await cluster.stop(id, 'SIGKILL');
+    await cluster.mustStart(id, next);
+  }
+  // The stored copies now execute requests that no process has seen before.
   await cluster.call(6);
-  await cluster.stop('c');
-  await cluster.mustStart('c', next);
+  await cluster.stop(ids.slice(-1));
+  await cluster.mustStart(ids.slice(-1), next);
   if (killsDuringSwitch) {
     await cluster.stop('a', 'SIGKILL');
     await cluster.mustStart('a', next);
@@ -65,7 +67,7 @@ const everyCase = Object.keys(services).flatMap((service) =>
   ),
 );
 
-const inCi = ['all serve ironrsm', 'sodium serve raft'];
+const inCi = ['all serve ironrsm', 'sodium embedded raft', 'tsx serve raft'];
 
 const isInCi = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
   inCi.includes(`${service} ${entry} ${engine}`);
@@ -75,7 +77,7 @@ const named = (rows: typeof everyCase) =>
 
 describe('deployment:', () => {
   it.each(named([...everyCase.filter(isInCi), ...campaignOnly(...everyCase.filter((row) => !isInCi(row)))]))(
-    '%s takes edits and a rollback',
+    '%s switches at one entry, or refuses the edit',
     async (_, { service, entry, engine }) => {
       const first = imageOf(service);
       const mayRefuse = mayBeRefused(first, entry);
@@ -84,28 +86,31 @@ describe('deployment:', () => {
       await cluster.call(2);
       if (isCampaign) await deploy(cluster, { ...first, comment: 'Books an order, and replies.' }, mayRefuse);
       const previous = cluster.active;
-      if (await deploy(cluster, { ...previous, rate: 3 }, mayRefuse)) await deploy(cluster, { ...previous }, mayRefuse);
+      const isDeployed = await deploy(cluster, { ...previous, rate: 3 }, mayRefuse);
+      // A start with all libraries takes long, so CI leaves the rollback to a smaller service.
+      if (isDeployed && (isCampaign || service !== 'all')) await deploy(cluster, { ...previous }, mayRefuse);
       await cluster.verify();
     },
   );
 });
 
-describe('operations:', () => {
-  it.each([['tsx', 'raft'], ...campaignOnly(['all', 'raft'], ['all', 'ironrsm'])])(
-    '%s serve %s goes through a kill during the switch, a join and a restore',
-    async (service, engine) => {
-      const first = imageOf(service);
-      const cluster = new LibraryCluster(engine, 'serve', first);
-      await cluster.found();
-      await cluster.call(2);
-      await deploy(cluster, { ...first, rate: 3 }, false, true);
-      await cluster.replace('b');
-      await cluster.call(3);
-      await cluster.restore();
-      await cluster.call(3);
-      await cluster.verify();
-    },
-  );
+describe.runIf(isCampaign)('operations:', () => {
+  it.each([
+    ['tsx', 'raft'],
+    ['all', 'raft'],
+    ['all', 'ironrsm'],
+  ])('%s serve %s goes through a kill during the switch, a join and a restore', async (service, engine) => {
+    const first = imageOf(service);
+    const cluster = new LibraryCluster(engine, 'serve', first);
+    await cluster.found();
+    await cluster.call(2);
+    await deploy(cluster, { ...first, rate: 3 }, false, true);
+    await cluster.replace('b');
+    await cluster.call(3);
+    await cluster.restore();
+    await cluster.call(3);
+    await cluster.verify();
+  });
 });
 
 describe.runIf(isCampaign).each(['0.4.0', '0.5.0'] as const)('upgrade from %s:', (release) => {
@@ -119,7 +124,7 @@ describe.runIf(isCampaign).each(['0.4.0', '0.5.0'] as const)('upgrade from %s:',
       // Earlier releases lose a locale that a request loads, and their rules hold until the upgrade is complete. These
       // calls therefore stay below the sixth, from which on the service loads one.
       await cluster.call(2);
-      for (const id of 'abc') {
+      for (const id of ids) {
         // This release must replay the write-ahead log that the kill leaves.
         await cluster.stop(id, id === 'a' ? 'SIGKILL' : 'SIGTERM');
         await cluster.mustStart(id, current);

@@ -1,10 +1,11 @@
-/** Three nodes of a service on real libraries, each in its own image, and the replies that they owe. */
+/** The nodes of a service on real libraries, each in its own image, and the replies that they owe. */
 import { realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { type Image, interfaceText, nodeFlags, serviceFile, unpack } from '../../bench/libraries/image.js';
 import { connect } from '../../src/index.js';
+import { sized } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, type Running } from '../cli/command-line.js';
 
 /** The Node.js of the nodes and of `api.apply`. */
@@ -12,6 +13,9 @@ const node = process.env.IRONKEEL_TEST_NODE ?? process.execPath;
 
 /** Replicas compare their states at most this often, so each round of calls gets a comparison. */
 const comparisonPeriodMs = 110;
+
+/** Two nodes are enough to run a stored copy beside the build itself. With three, the copies can be a majority. */
+export const ids = sized('ab', 'abc');
 
 export type Entry = 'serve' | 'embedded';
 
@@ -54,9 +58,9 @@ export class LibraryCluster {
 
   /** Starts all nodes. `prepare` fills a node's data directory first. */
   async found(prepare?: (id: string) => Promise<void>): Promise<void> {
-    this.#ports = await this.#bench.ports(3);
-    for (const id of 'abc') await prepare?.(id);
-    await Promise.all([...'abc'].map((id) => this.mustStart(id, this.active)));
+    this.#ports = await this.#bench.ports(ids.length);
+    for (const id of ids) await prepare?.(id);
+    await Promise.all([...ids].map((id) => this.mustStart(id, this.active)));
     const module = this.#bench.file('interface.mjs', interfaceText(this.active.libraries));
     this.#client = await connect(this.#bench.file(`${this.#name}.yaml`, this.#config(module)), { timeoutMs: 60_000 });
   }
@@ -81,10 +85,10 @@ export class LibraryCluster {
     expect((await this.start(id, image, ...flags))?.stderr, `${id} does not start`).toBeUndefined();
   }
 
-  async stop(ids: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    this.#expectRunning(ids);
-    for (const id of ids) this.nodes[id].child.kill(signal);
-    for (const id of ids) expect((await this.nodes[id].ended).stderr).not.toContain('"event":"violation"');
+  async stop(some: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    this.#expectRunning(some);
+    for (const id of some) this.nodes[id].child.kill(signal);
+    for (const id of some) expect((await this.nodes[id].ended).stderr).not.toContain('"event":"violation"');
   }
 
   /** Calls every request, `rounds` times. From the first reply with the logic of `next`, that release is active. */
@@ -107,12 +111,12 @@ export class LibraryCluster {
 
   /** Waits until every node runs the code with which it was started. Returns the name of that build. */
   async settled(): Promise<string> {
-    const builds = [...'abc'].map(async (id) => {
+    const builds = [...ids].map(async (id) => {
       await this.nodes[id].printed('"event":"serviceVersion"');
       return [...this.nodes[id].stderr.matchAll(/"event":"serviceVersion".*"build":"(\w+)"/g)].at(-1)?.[1];
     });
     const names = await this.#unlessStopped(Promise.all(builds));
-    expect(names).toEqual([expect.any(String), names[0], names[0]]);
+    expect([...new Set(names)]).toEqual([expect.any(String)]);
     return names[0] as string;
   }
 
@@ -132,14 +136,14 @@ export class LibraryCluster {
       });
     await snapshot('save', '--config', 'cluster.yaml');
     await this.#client?.close();
-    await this.stop('abc');
+    await this.stop(ids);
     this.#name = 'restored';
     await this.found((id) => snapshot('restore', ...this.#place(id)));
   }
 
   /** Stops the nodes. Compares every reply with that of `api.apply`, in a process without a node for each release. */
   async verify(): Promise<void> {
-    await this.stop('abc');
+    await this.stop(ids);
     let state: unknown = null;
     for (const { image, requests, replies } of this.#periods) {
       const words = [JSON.stringify(state), JSON.stringify(requests)];
@@ -165,7 +169,7 @@ export class LibraryCluster {
   }
 
   #config(module: string): string {
-    const members = this.#ports.map((port, i) => `  - { id: ${'abc'[i]}, address: "127.0.0.1:${port}" }\n`).join('');
+    const members = this.#ports.map((port, i) => `  - { id: ${ids[i]}, address: "127.0.0.1:${port}" }\n`).join('');
     return `cluster: ${this.#name}\nsystem: ${this.#engine}\napplication: ${module}\nnodes:\n${members}`;
   }
 
@@ -179,8 +183,8 @@ export class LibraryCluster {
     return this.#run(machine, image, join(image.ironkeel, 'bin', 'ironkeel.js'), words);
   }
 
-  #expectRunning(ids: string): void {
-    for (const id of ids) {
+  #expectRunning(some: string): void {
+    for (const id of some) {
       const { child, stderr } = this.nodes[id];
       expect(child.exitCode ?? child.signalCode, `${id} stopped by itself: ${stderr.slice(-1500)}`).toBeNull();
     }
@@ -190,7 +194,7 @@ export class LibraryCluster {
   async #unlessStopped<A>(work: Promise<A>): Promise<A> {
     const ended = Object.values(this.nodes).map((running) => running.ended);
     await Promise.race([work.catch(() => undefined), ...ended]);
-    this.#expectRunning('abc');
+    this.#expectRunning(ids);
     return work;
   }
 }

@@ -109,7 +109,7 @@ it.each([
   expect(await cluster.ask('show', 60_000, fresh.config(cluster.next))).toBe(`${rare}`);
 });
 
-it.each(['ironrsm', ...campaignOnly('raft')])(
+it.runIf(isCampaign).each(['ironrsm', 'raft'])(
   'on %s, one stored copy stops, and --repair brings it back',
   async (engine) => {
     const cluster = await founded(engine);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import {
   type Edit,
@@ -46,9 +46,9 @@ const filesOf = (id: string): readonly unknown[] =>
     .filter((name) => /^(state|code)\.|\.journal$/.test(name))
     .map((name) => [name, readFileSync(join(bench.folder, id, name), 'base64')]);
 
-it.each(sampledOr('raft(api)'))('%s refuses undeclared edits after a kill and in a rolling restart', async (form) => {
+it.each(sampledOr('raft(api)'))('%s refuses undeclared edits in a rolling restart and in a join', async (form) => {
   const [project, config] = await running(form, 'abc');
-  for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+  for (const signal of sized<readonly NodeJS.Signals[]>(['SIGTERM'], ['SIGKILL', 'SIGTERM'])) {
     await project.stop('a', signal);
     const files = filesOf('a');
     for (const [name, [edit, cause]] of Object.entries(edits).slice(0, sized(1, Infinity)))
@@ -139,12 +139,9 @@ it.runIf(isCampaign).each(['raft(api)'] as const)('%s stops a replica whose edit
 
 const withOldRelease = it.skipIf(whyNoBuild(releases['0.3.0']) !== undefined);
 
-const earlierForms = [
-  ...formsOr('raft').map((form) => [form, '0.3.0'] as const),
-  ...campaignOnly(...forms.map((form) => [form, '0.4.0'] as const)),
-];
+const earlierForms = (['0.3.0', '0.4.0'] as const).flatMap((release) => forms.map((form) => [form, release] as const));
 
-withOldRelease.each(earlierForms)(
+it.runIf(isCampaign && whyNoBuild(releases['0.3.0']) === undefined).each(earlierForms)(
   '%s of %s upgrades and rolls back, and answers clients of both releases',
   async (form, release) => {
     const { bin } = earlierBuild(releases[release]);
@@ -154,7 +151,8 @@ withOldRelease.each(earlierForms)(
       ['a', 'SIGKILL'],
       ['a', 'SIGTERM', bin],
       ['a', 'SIGTERM'],
-      ...campaignOnly(['a', 'SIGKILL', bin], ['a', 'SIGKILL']),
+      ['a', 'SIGKILL', bin],
+      ['a', 'SIGKILL'],
       ['b', 'SIGKILL'],
       ['c', 'SIGTERM'],
     ] as const;

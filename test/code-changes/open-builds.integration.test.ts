@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
 
@@ -92,7 +92,7 @@ it('samples print nothing, and start nothing', async () => {
 });
 
 it.each(['leader', ...campaignOnly('follower')])(
-  'a stored build stops a %s at a file outside its recording, and the deployment can be repeated',
+  'a stored build stops a %s at a file outside its recording, and the build itself takes over',
   async (role) => {
     const step = `(n === ${rare} ? Number(fs.existsSync('/absent/' + n)) + 5 : n)`;
     const old = moduleOf('', tally(step));
@@ -112,11 +112,13 @@ it.each(['leader', ...campaignOnly('follower')])(
     await cluster.serve('b', old);
     expect(await sum).toBe(5);
     expect(await cluster.add(0)).toBe(5);
-    await eventually(async () => expect((await cluster.rows()).map(({ lag }) => lag?.value)).toEqual([0, 0]));
-    await cluster.restart('ba', next, 'SIGTERM');
-    expect(await cluster.add(0)).toBe(5);
-    await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
-    expect(await cluster.add()).toBe(15);
+    if (isCampaign) {
+      await eventually(async () => expect((await cluster.rows()).map(({ lag }) => lag?.value)).toEqual([0, 0]));
+      await cluster.restart('ba', next, 'SIGTERM');
+      expect(await cluster.add(0)).toBe(5);
+      await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
+      expect(await cluster.add()).toBe(15);
+    }
   },
 );
 
@@ -154,21 +156,25 @@ it('a changed file is refused or reported, switches with an edit, and stays in t
   const next = moduleOf(`${head} // New rates.`, service);
   await cluster.restart('a', next);
   expect(await cluster.add()).toBe(4);
-  await cluster.stop('a');
-  expect(await cluster.refusal('a', old)).toMatch(/gives another state.*the file \S*rates has changed/);
-  await cluster.serve('a', next);
-  await cluster.stop('a', 'SIGTERM');
-  bench.file('rates', '2,7');
-  expect(await cluster.refusal('a', old)).toContain('Roll that back together with the code');
-  bench.file('rates', '3,1');
-  await cluster.serve('a', next);
+  if (isCampaign) {
+    await cluster.stop('a');
+    expect(await cluster.refusal('a', old)).toMatch(/gives another state.*the file \S*rates has changed/);
+    await cluster.serve('a', next);
+    await cluster.stop('a', 'SIGTERM');
+    bench.file('rates', '2,7');
+    expect(await cluster.refusal('a', old)).toContain('Roll that back together with the code');
+    bench.file('rates', '3,1');
+    await cluster.serve('a', next);
+  }
   await cluster.restart('b', next);
   await cluster.nodes.a.printed('"event":"serviceVersion"');
   expect(await cluster.add()).toBe(7);
-  await cluster.restart('ab', next, 'SIGTERM');
-  await cluster.restart('ab', next, 'SIGTERM');
-  await cluster.stop('ab');
-  expect(holders()).toEqual([]);
+  if (isCampaign) {
+    await cluster.restart('ab', next, 'SIGTERM');
+    await cluster.restart('ab', next, 'SIGTERM');
+    await cluster.stop('ab');
+    expect(holders()).toEqual([]);
+  }
 });
 
 it('a build that was rolled back before its switch is loaded only if the cluster has switched to it', async () => {
@@ -188,15 +194,17 @@ it('a build that was rolled back before its switch is loaded only if the cluster
   bench.file(`test-b/pending-build-${build}`, '');
   await cluster.serve('b', old);
   expect([await cluster.add(), marks()]).toEqual([21, []]);
-  await cluster.stop('ab');
-  bench.file(`test-b/pending-build-${build}`, '');
-  expect(await cluster.refusal('b', old)).toContain('Start the node again');
-  await cluster.serve('ab', old);
-  await cluster.nodes.b.printed('"event":"serviceVersion"');
-  expect(await cluster.add()).toBe(22);
+  if (isCampaign) {
+    await cluster.stop('ab');
+    bench.file(`test-b/pending-build-${build}`, '');
+    expect(await cluster.refusal('b', old)).toContain('Start the node again');
+    await cluster.serve('ab', old);
+    await cluster.nodes.b.printed('"event":"serviceVersion"');
+    expect(await cluster.add()).toBe(22);
+  }
 });
 
-it('a node does not run other code as an open build to which the cluster switched while it was down', async () => {
+it.runIf(isCampaign)('a node does not run other code as an open build to which the cluster has switched', async () => {
   const old = moduleOf('', tally('n'));
   const next = moduleOf('setInterval(() => {}, 1000).unref();', tally(`(n === ${rare} ? 1 : n)`));
   const cluster = await running('raft', 'abc', old);
