@@ -11,7 +11,13 @@ import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
-import { readSnapshot, SnapshotWriter, writeSnapshot } from '../../src/storage/state-file.js';
+import {
+  damagedSnapshot,
+  readOutline,
+  readSnapshot,
+  SnapshotWriter,
+  writeSnapshot,
+} from '../../src/storage/state-file.js';
 import { sized } from '../campaign-size.js';
 
 let folder: string;
@@ -133,4 +139,21 @@ it('reads a byte string in parts, so that its text may exceed the limit of a str
   writeSnapshot(systemDisk, path, null, state);
   const read = readSnapshot(systemDisk, path);
   expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
+});
+
+it.each([
+  ['all of it', 0],
+  ['all but its last line', 65],
+])('a large file is refused through a small buffer if zeros replace %s', (_, keptBytes) => {
+  const path = join(folder, 'state');
+  const size = writeSnapshot(systemDisk, path, {}, { text: 'a'.repeat(8 * 2 ** 20) });
+  writeFileSync(path, readFileSync(path).fill(0, 0, size - keptBytes));
+  let bufferBytes = 0;
+  const read: typeof systemDisk.read = (file, bytes, ...rest) => {
+    bufferBytes = Math.max(bufferBytes, bytes.length);
+    return systemDisk.read(file, bytes, ...rest);
+  };
+  for (const reader of [readOutline, readSnapshot])
+    expect(reader({ ...systemDisk, read }, path)).toEqual(E.left(damagedSnapshot));
+  expect(bufferBytes).toBe(2 ** 20);
 });

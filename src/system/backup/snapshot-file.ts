@@ -5,6 +5,7 @@ import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
 import type { Allocate } from '../../storage/entry-line.js';
 import { readOutline, readSnapshot } from '../../storage/state-file.js';
+import { foreignFormatOf } from './foreign-files.js';
 
 const format = 'ironkeel-snapshot';
 
@@ -120,7 +121,7 @@ export const withState = ({ path, facts: saved, digest }: SnapshotFile, state: u
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
   const read = readOutline(systemDisk, path);
-  if (E.isLeft(read)) return E.left(`${path} is not an intact snapshot: ${read.left}`);
+  if (E.isLeft(read)) return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${read.left}`}`);
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
