@@ -1,5 +1,5 @@
-/** A gateway's transactions on one key, while the hosts serve no key versions. */
-import { expect, test } from 'vitest';
+/** A gateway's transactions, while the hosts serve no key versions. */
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { applied, type Held } from '../../src/key-value/applied.js';
 import type { Settlement } from '../../systems/ironkv/client/outcome.js';
 import { Cursors, KvRespSession } from '../../systems/ironkv/client/resp-session.js';
@@ -36,4 +36,52 @@ test('a transaction does not pair the old value with a condition that failed on 
 
 test('a transaction that reads only the value is not retried', async () => {
   expect(await raced({ tag: 'length', key })).toMatchObject({ outcomes: [{ value: before }, { length: 6 }] });
+});
+
+describe('a transaction whose keys are on two hosts', () => {
+  /** Sends a transaction and then a SET. The first `refusals` commits get KEYS_APART. */
+  const start = (keys: readonly string[], refusals: number) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const sent: string[] = [];
+    const request = ({ tag }: Command, settled: (settlement: Settlement) => void): void => {
+      const isApart = sent.push(tag) <= refusals && tag === 'together';
+      const outcome: Outcome = isApart ? { tag: 'failed', error: 'KEYS_APART' } : { tag: 'done', done: true };
+      void Promise.resolve().then(() => settled({ tag: 'outcome', outcome }));
+    };
+    const runs = new Runs({ request, close: () => undefined }, { owns: () => false, valueAt: () => undefined });
+    const parts = { cursors: new Cursors(), valueBytesMax, countKeys: async () => 0, savesRounds: true };
+    const session = new KvRespSession(runs, parts);
+    const sets = keys.map((text) => ({ tag: 'set', key: Buffer.from(text), value: after, when: 'always' }) as const);
+    const results: string[] = [];
+    session.all(sets, [], (ended) => results.push(ended.tag === 'failed' ? ended.error.message : ended.tag));
+    session.request(sets[0], () => undefined);
+    return { session, sent, results };
+  };
+  const tagged = ['cart:{1}:items', 'cart:{1}:total'];
+
+  test('waits for the rest of a moving tag, and later commands wait behind it', async () => {
+    const { sent, results } = start(tagged, 2);
+    await vi.runAllTimersAsync();
+    expect([sent, results]).toEqual([['together', 'together', 'together', 'set'], ['outcomes']]);
+  });
+
+  test.for([
+    [tagged, 7],
+    [['cart:{1}:items', 'cart:{2}:items'], 1],
+    [['cart:1:items', 'cart:1:total'], 1],
+  ] as const)('fails if they stay there: %j', async ([keys, attempts]) => {
+    const { sent, results } = start(keys, Infinity);
+    await vi.runAllTimersAsync();
+    expect(sent).toEqual([...Array(attempts).fill('together'), 'set']);
+    expect(results).toEqual([expect.stringMatching(/^KEYS_APART/)]);
+  });
+
+  test('is not repeated after its connection has closed', async () => {
+    const { session, sent } = start(tagged, 1);
+    await vi.advanceTimersByTimeAsync(1);
+    session.close();
+    await vi.runAllTimersAsync();
+    expect(sent).toEqual(['together']);
+  });
 });

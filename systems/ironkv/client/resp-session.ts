@@ -21,6 +21,7 @@ import {
 } from '../../../src/redis/store.js';
 import { compact } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
+import { shareTag } from '../shared/tags.js';
 import { byText, bytesHeldBy, commitOf, commitOfKnown, draftOf, sameValue, valuesBytesMax } from './drafts.js';
 import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
@@ -83,6 +84,12 @@ const storeSettlement = (command: kv.Command, ended: Settlement): StoreSettlemen
 /** The maximum number of attempts of a transaction that conflicts with other clients. */
 const triesMax = 1000;
 
+/**
+ * A range moves in pieces, so a tag's keys can be on two hosts for a moment. A transaction on one tag is repeated after
+ * pauses that double between these bounds. They are short, because a tag can also stay split.
+ */
+const tagPauseMs = { first: 10, last: 320 };
+
 const tooMuch = refused(
   'the commands and the values of their keys exceed the limits of one request; nothing was executed',
 );
@@ -94,6 +101,7 @@ export class KvRespSession implements StoreSession {
   /** The calls queued behind the running transaction, or `undefined` if none is running. */
   #waiting: (() => void)[] | undefined;
   readonly #onHeldBytes: (bytes: number) => void;
+  #isClosed = false;
 
   /** `onHeldBytes` is called with the total size of the values that a transaction keeps in memory, on each change. */
   constructor(session: Runs, parts: SessionParts, onHeldBytes: (bytes: number) => void = () => undefined) {
@@ -113,13 +121,20 @@ export class KvRespSession implements StoreSession {
       return;
     }
     this.#waiting = [];
-    void this.#all(commands, expected).then((settlements) => {
+    const isOneTag = (): boolean => shareTag([...expected, ...commands].map(({ key }) => textOfKey(key)));
+    const attempt = async (pauseMs: number): Promise<void> => {
+      const settlements = await this.#all(commands, expected);
+      if (settlements === apart && pauseMs <= tagPauseMs.last && isOneTag()) {
+        this.#pause(pauseMs, () => void attempt(2 * pauseMs));
+        return;
+      }
       const waiting = this.#waiting ?? [];
       this.#waiting = undefined;
       this.#onHeldBytes(0);
       settled(settlements);
       for (const next of waiting) next();
-    });
+    };
+    void attempt(tagPauseMs.first);
   };
 
   readonly versions: NonNullable<StoreSession['versions']> = (keys, settled) => {
@@ -166,7 +181,15 @@ export class KvRespSession implements StoreSession {
     return this.#parts.countKeys();
   };
 
-  readonly close = (): void => this.#session.close();
+  readonly close = (): void => {
+    this.#isClosed = true;
+    this.#session.close();
+  };
+
+  /** A closed session may have been lent to another connection, so it must send nothing after the pause. */
+  #pause(ms: number, resume: () => void): void {
+    eventLoop.setTimeout(() => this.#isClosed || resume(), ms);
+  }
 
   /** Resolves once no earlier transaction is running or queued. */
   async #turn(): Promise<void> {
