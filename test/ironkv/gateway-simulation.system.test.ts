@@ -5,6 +5,7 @@ import type { RunResult } from '../../src/checks/simulator/run-result.js';
 import { eventLoop } from '../../src/network/event-loop.js';
 import { KeyOrder } from '../../src/redis/sharded/key-order.js';
 import { simulationNamed } from '../../src/registry/systems.js';
+import { isCampaign } from '../campaign-size.js';
 import { runOnLink } from '../checks/simulator/link-runs.js';
 import { watchGatewayPaths } from './gateway-paths.js';
 
@@ -18,7 +19,7 @@ describe.each(['ironkv', 'ironkv-replicated'])('a gateway of %s', (system) => {
     expect(reached).toMatchObject({ 'rounds and outages of a Redis gateway checked': 1 });
   });
 
-  it('fails both checks with the code of release 0.5.0', async () => {
+  it.runIf(isCampaign || system === 'ironkv')('fails both checks with the code of release 0.5.0', async () => {
     const { found } = await runOnLink(system, 'rtt=10,bytes=100', { systemOptions: { scales: false } });
     const slow = ['MGET', 'MSET', 'DEL', 'EXISTS', 'MULTI', 'reads from one', 'and writes to one', 'writes to several'];
     const excesses = [
@@ -29,8 +30,8 @@ describe.each(['ironkv', 'ironkv-replicated'])('a gateway of %s', (system) => {
   });
 });
 
-/** Seeds with Redis clients. The first two suffice, unless a change to the system alters their runs. */
-const seeds = new Set([75, 61, ...Array.from({ length: 40 }, (_, i) => 5 + 7 * i)]);
+/** Seeds with Redis clients. The first three suffice, unless a change to the system alters their runs. */
+const seeds = new Set([75, 61, 145, ...Array.from({ length: 40 }, (_, i) => 5 + 7 * i)]);
 
 /** Runs the seeds on groups, until one fails or `isEnough`. */
 const firstViolation = async (steps: number, isEnough = (_: RunResult) => false): Promise<RunResult['found']> => {
