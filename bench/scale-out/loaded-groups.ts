@@ -47,7 +47,7 @@ const moverOf = (hosts: readonly EndPoint[], ranges: number) => {
   return { program, placed: () => seqno };
 };
 
-/** A library client with default settings. */
+/** The core of a library client, without congestion control, so that its load is fixed. */
 const writerOf = (hosts: readonly EndPoint[], onWritten: () => void): ClientProgram<KvMessage> => {
   let driven: DrivenClients<KvMessage> | undefined;
   const start = (io: ClientIo<KvMessage>): void => {
