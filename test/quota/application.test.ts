@@ -105,3 +105,25 @@ it('takes under the packed charges every command that it took before, also above
     );
   }
 });
+
+it('lets TTLs take a full store 8 MiB or an eighth above its quota, and no further', () => {
+  const key = Buffer.from('k');
+  const set: KvKeyCommand = { tag: 'set', key, value: key, when: 'always' };
+  const expire: KvKeyCommand = { tag: 'expire', key, ttlMs: 9, when: 'always' };
+  const stored = kv.apply(kv.upgraded(kv.initial, 6), operationCodec.encode(set), 0).state;
+  const isRefused = (command: KvKeyCommand, limitBytes: number, ttlBytes: number, dataBytes = limitBytes): boolean => {
+    const state = { ...stored, quota: { limitBytes, usedBytes: dataBytes + ttlBytes, ttlBytes } };
+    const { reply } = kv.apply(state, operationCodec.encode(command), 0);
+    return isOutOfMemory(command, right(operationReplyCodec.decode(reply)));
+  };
+  const MiB = 2 ** 20;
+  for (const [limit, allowance] of [
+    [MiB, 8 * MiB],
+    [200 * MiB, 25 * MiB],
+  ])
+    for (const command of [expire, { ...set, tag: 'setWithTtl', ttlMs: 9 } as const]) {
+      expect([81, 80].map((free) => isRefused(command, limit, allowance - free))).toEqual([false, true]);
+      expect(isRefused(set, limit, 2 * allowance)).toBe(false);
+      expect(isRefused(command, limit, 2 * allowance, limit + 1)).toBe(false);
+    }
+});

@@ -47,12 +47,22 @@ export const charged = (
 
 const dataBytes = ({ usedBytes, ttlBytes = 0 }: KvQuota): number => usedBytes - ttlBytes;
 
-/** Whether a write grew the keys and values, and left the store above its limit. A full store still takes a TTL. */
-export const exceeds = (before: KvQuota | undefined, after: KvQuota | undefined): boolean =>
-  before !== undefined &&
-  after !== undefined &&
-  after.usedBytes > after.limitBytes &&
-  dataBytes(after) > dataBytes(before);
+/**
+ * A full store still takes TTLs, so that a client can free memory with them. A TTL on every key could double the
+ * store, and a state transfer would then exceed the heap. The minimum is negligible in any heap.
+ */
+const ttlAllowanceBytes = (limitBytes: number): number => Math.max(8 * 2 ** 20, limitBytes / 8);
+
+/** Whether a write grew the keys and values above the limit, or the TTLs above their allowance. */
+export const exceeds = (before: KvQuota | undefined, after: KvQuota | undefined): boolean => {
+  if (before === undefined || after === undefined || after.usedBytes <= after.limitBytes) return false;
+  if (dataBytes(after) > dataBytes(before)) return true;
+  const { usedBytes, limitBytes } = after;
+  // Only `--max-memory` sets a limit below the data, and such a store has always taken every TTL.
+  if (usedBytes <= before.usedBytes || dataBytes(after) > limitBytes) return false;
+  // Not simulated: a run is too small to exceed the allowance.
+  return usedBytes > limitBytes + ttlAllowanceBytes(limitBytes);
+};
 
 /** The quota of a store whose keys were all removed. */
 export const emptied = (quota: KvQuota): KvQuota => ({
