@@ -18,8 +18,9 @@ import { expectHealthy, patiently, startStore } from './processes.js';
 import { peakMebibytes } from './resident.js';
 
 const keyOf = (n: number): string => `key:${String(n).padStart(16, '0')}`;
-const value = new Uint8Array(100).fill(118);
-const versionOf = (n: number) => ({ key: keyOf(n), createRevision: 1, modRevision: 1, version: 1, value, lease: '0' });
+const valueFor = ({ valueBytes = 100 }: FullStore, byte = 118): Uint8Array => new Uint8Array(valueBytes).fill(byte);
+const firstRevision = { createRevision: 1, modRevision: 1, version: 1, lease: '0' };
+const versionOf = (n: number, value: Uint8Array) => ({ key: keyOf(n), ...firstRevision, value });
 
 /** Overwrites of one such value make a checkpoint due at little cost. */
 const long = new Uint8Array(400_000).fill(118);
@@ -29,13 +30,19 @@ type Write = (keys: readonly string[], bytes: Uint8Array) => Promise<boolean>;
 
 const stores = {
   kv: {
-    keysIn: (quotaBytes: number): number => Math.floor((quotaBytes - 2 ** 19) / packedBytes(keyOf(0), value)),
-    filler: (count: number) => {
+    keysIn: (quotaBytes: number, value: Uint8Array): number =>
+      Math.floor((quotaBytes - 2 ** 19) / packedBytes(keyOf(0), value)),
+    filler: (count: number, value: Uint8Array, hasTtls = false) => {
       const values = kv.initial.values.withMutations((draft) => {
         for (let n = 0; n < count; n++) draft.set(keyOf(n), value);
       });
-      const usedBytes = count * packedBytes(keyOf(0), value);
-      return (app: KvState) => ({ ...app, values, quota: { ...app.quota, usedBytes } });
+      const dataBytes = count * packedBytes(keyOf(0), value);
+      const ttls = hasTtls ? Math.floor(Math.max(2 ** 23, dataBytes / 8) / 100) : 0;
+      const ends = kv.initial.ends.withMutations((draft) => {
+        for (let n = 0; n < ttls; n++) draft.set(keyOf(n), 2 ** 50 + n);
+      });
+      const quota = { usedBytes: dataBytes + 100 * ttls, ttlBytes: 100 * ttls };
+      return (app: KvState) => ({ ...app, values, ends, quota: { ...app.quota, ...quota } });
     },
     writer: (node: NodeProcess): Write => {
       const client = new PipelinedClient(node.respPort);
@@ -48,13 +55,13 @@ const stores = {
   },
   etcd: {
     // An overwrite needs room until it is compacted.
-    keysIn: (quotaBytes: number): number =>
-      Math.floor((quotaBytes - 2 ** 22) / versionBytes({ hasPackedCharges: true }, versionOf(0))),
-    filler: (count: number) => {
+    keysIn: (quotaBytes: number, value: Uint8Array): number =>
+      Math.floor((quotaBytes - 2 ** 22) / versionBytes({ hasPackedCharges: true }, versionOf(0, value))),
+    filler: (count: number, value: Uint8Array) => {
       const live = initialState.live.withMutations((draft) => {
-        for (let n = 0; n < count; n++) draft.set(keyOf(n), versionOf(n));
+        for (let n = 0; n < count; n++) draft.set(keyOf(n), versionOf(n, value));
       });
-      return (app: EtcdState) => ({ ...app, live, usedBytes: count * versionBytes(app, versionOf(0)) });
+      return (app: EtcdState) => ({ ...app, live, usedBytes: count * versionBytes(app, versionOf(0, value)) });
     },
     writer: (node: NodeProcess): Write => {
       const client = new TestClient(portOf(node));
@@ -92,10 +99,15 @@ export interface FullStore {
   /** The container is imitated: V8 enforces the heap that Node would choose, and the test checks the peak. */
   readonly mebibytes: number;
   readonly memoryBytesMax?: number;
+  /** 100 by default. */
+  readonly valueBytes?: number;
+  /** Whether a `kv` store also has all the TTLs that it takes above its quota. */
+  readonly hasTtls?: boolean;
 }
 
 /** Writes the keys into the checkpoints of a new cluster, which costs far less than sending them. */
-const stoppedAndFull = async ({ system, application, mebibytes, memoryBytesMax }: FullStore) => {
+const stoppedAndFull = async (run: FullStore) => {
+  const { system, application, mebibytes, memoryBytesMax } = run;
   const cluster = await startStore({
     system,
     application,
@@ -110,9 +122,9 @@ const stoppedAndFull = async ({ system, application, mebibytes, memoryBytesMax }
     ],
   });
   await expect.poll(() => cluster.nodes.every((node) => eventOf(node, 'quota')), patiently).toBe(true);
-  const count = stores[application].keysIn(eventOf(cluster.node('r1'), 'quota').limitBytes);
+  const count = stores[application].keysIn(eventOf(cluster.node('r1'), 'quota').limitBytes, valueFor(run));
   await Promise.all(cluster.nodes.map((node) => node.end('SIGTERM')));
-  const filled = stores[application].filler(count);
+  const filled = stores[application].filler(count, valueFor(run), run.hasTtls);
   for (const { id } of cluster.nodes) {
     const [path] = checkpointsOf(cluster, id);
     const { head, state } = readSnapshot(systemDisk, path).right;
@@ -139,7 +151,7 @@ export const expectWithinContainer = async (run: FullStore): Promise<object> => 
         if (
           await write(
             Array.from({ length: 128 }, () => keyOf((7919 * next++) % count)),
-            value.map(() => 119),
+            valueFor(run, 119),
           )
         )
           overwrites += 128;
@@ -158,22 +170,26 @@ export const expectWithinContainer = async (run: FullStore): Promise<object> => 
   const slowly = { timeout: 600_000, interval: 250 };
 
   const [first] = checkpointsOf(cluster, 'r1');
-  while (checkpointsOf(cluster, 'r1').join() === first && running.every(({ exit }) => exit === undefined))
-    await writers[0](['long'], long);
+  const growWal = async (write: Write): Promise<void> => {
+    while (checkpointsOf(cluster, 'r1').join() === first && running.every(({ exit }) => exit === undefined))
+      await write(['long'], long);
+  };
+  await Promise.all(writers.slice(0, 4).map(growWal));
   await overwriteDuring('checkpoint', expect.poll(() => checkpointsOf(cluster, 'r1'), slowly).not.toContain(first));
 
   const goal = await metricOf(running[0], 'batches_executed_total');
   const receiver = await cluster.restart(cluster.node('r3'));
   running.push(receiver);
+  const flags = ['--config', cluster.configFile, '--timeout', String(slowly.timeout)];
   await overwriteDuring(
-    'transfer',
-    expect.poll(() => metricOf(receiver, 'batches_executed_total'), slowly).toBeGreaterThanOrEqual(goal),
+    'transfer and backup',
+    Promise.all([
+      expect.poll(() => metricOf(receiver, 'batches_executed_total'), slowly).toBeGreaterThanOrEqual(goal),
+      ironkeel('snapshot', 'save', ...flags, join(scratch(), 'backup')),
+    ]),
   );
   // A short transfer may end before a node reports it.
   if (run.memoryBytesMax === undefined) expect(running.some((node) => eventOf(node, 'transfer'))).toBe(true);
-
-  const flags = ['--config', cluster.configFile, '--timeout', String(slowly.timeout)];
-  await overwriteDuring('backup', ironkeel('snapshot', 'save', ...flags, join(scratch(), 'backup')));
   await Promise.all(running.map((node) => node.end('SIGKILL')));
   return report;
 };
