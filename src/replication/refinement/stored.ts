@@ -4,6 +4,7 @@ import { storedWithout } from '../../refinement/definition.js';
 import type { HostRefinement } from '../../refinement/host/host-refinement.js';
 import type { ServiceReplica } from '../protocol/state.js';
 import { streamingVersion } from '../shared/streaming.js';
+import { restoredTransfer, storedTransfer } from './stored-snapshots.js';
 import type { EngineTypes } from './types.js';
 
 const without = <S extends ServiceReplica>(s: S): S => {
@@ -14,8 +15,15 @@ const without = <S extends ServiceReplica>(s: S): S => {
 };
 
 /** The part `stored` of an engine: it leaves out the constants, and keeps state transfers out of checkpoints. */
-export const storedReplica = <T extends EngineTypes>(): HostRefinement<T>['trace'] => ({
-  ...storedWithout<T>(['constants']),
-  transfers: { without, droppedSince: streamingVersion },
-  continuesWalSince: streamingVersion,
-});
+export const storedReplica = <T extends EngineTypes>(): HostRefinement<T>['trace'] => {
+  const { strip, restore } = storedWithout<T>(['constants']);
+  return {
+    strip: (state) => ({ ...(strip(state) as object), transfer: storedTransfer(state) }),
+    restore: (initial, stripped) => {
+      const state = restore(initial, stripped);
+      return { ...state, transfer: restoredTransfer(state.transfer) };
+    },
+    transfers: { without, droppedSince: streamingVersion },
+    continuesWalSince: streamingVersion,
+  };
+};
