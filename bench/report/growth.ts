@@ -28,7 +28,7 @@ export const measureSize = async (keys: number): Promise<Size> => {
 /** The smallest container whose quota holds these keys (docs/guides/deploy.md, "Size the memory"). */
 const containerMiB = (keys: number): number => {
   const total = Math.ceil((keys * packedBytes('k'.repeat(16), new Uint8Array(128))) / 2 ** 20);
-  return Math.ceil(Math.max(5.2 * total, 4 * total + 224));
+  return Math.ceil(Math.max(6.4 * total, 4 * total + 224));
 };
 
 /** One row for each size. */

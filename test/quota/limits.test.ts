@@ -64,10 +64,10 @@ it.each([
   [246, 492, 67],
   [256, 512, 72],
   [4096, 512, 72],
-  [512, 1024, 200],
-  [640, 1024, 250],
-  [4096, 1024, 250],
-  [2048, 4096, 799],
+  [512, 1024, 160],
+  [640, 1024, 200],
+  [4096, 1024, 200],
+  [2048, 4096, 640],
 ])('gives a shared store with a heap of %i MiB in a container of %i a quota of %i', (heap, container, quota) => {
   const limits = {
     heapLimitBytes: Infinity,

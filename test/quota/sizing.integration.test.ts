@@ -15,7 +15,7 @@ const [keys, keyBytes, valueBytes, counted, container] = /^For example, .* need 
 
 it.runIf(process.platform === 'linux')("the guide's container holds its keys, and not many more", async () => {
   expect(Math.ceil((keys * packedBytes({ length: keyBytes }, { length: valueBytes })) / 2 ** 20)).toBe(counted);
-  expect(container).toBe(Math.max(5.2 * counted, 4 * counted + 224));
+  expect(container).toBe(Math.max(6.4 * counted, 4 * counted + 224));
   const { nodes } = await startStore({
     system: 'ironrsm',
     application: 'kv',

@@ -19,9 +19,10 @@ const shares = 5;
 
 /**
  * Host and judge share a built-in store. Its second copy is an incoming state, or the old versions in a snapshot. Both
- * copies stay below 80% of the heap, where V8 starts to give up on collections that free little.
+ * copies, their TTLs above the quota and the rest of the node must stay below 80% of the heap. Above that, V8 aborts
+ * after a few collections that free little.
  */
-const sharedHeapShare = 0.39;
+const sharedHeapShare = 5 / 16;
 
 /** What a small heap needs beside those two copies. */
 const sharedReservedBytes = 112 * mebibyte;

@@ -25,5 +25,5 @@ const bytesIn = (text: string): number => {
 export const maxMemoryOption = (): Option =>
   new Option(
     '--max-memory <size>',
-    'memory quota of a key-value store, such as 2GiB (default: about two fifths of the heap limit or a fifth of the container for kv and etcd, and otherwise half of that)',
+    'memory quota of a key-value store, such as 2GiB (default: about 30% of the heap limit or 15% of the container for kv and etcd, and otherwise two thirds of that)',
   ).argParser(bytesIn);
