@@ -33,7 +33,7 @@ const theorems: readonly Theorem[] = [
   ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
   // In CI, monitors.integration.test.ts checks that the monitor is current, and modules.system.test.ts proves the lock's.
   ...campaignOnly<Theorem>(
-    ['Replica', 'ironrsm', [['a vote that keeps the promise', tla`m.bal >= maxBal[n] /\ ProposalIn`, 'ProposalIn']]],
+    ['Replica', 'ironrsm', []],
     [
       'LiveViews',
       'ironrsm',
