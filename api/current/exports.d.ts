@@ -2711,6 +2711,19 @@ declare class GroupsHistory {
   outputIn({ source, target, message }: Packet<ReplicatedMessage>): Packet<InnerMessage> | undefined;
   remember(change: GroupChange): void;
 }
+interface GuardOptions {
+  readonly me: EndPoint;
+  readonly dataDir?: string | undefined;
+  readonly join?: boolean;
+  readonly autoJoin?: boolean;
+  readonly journal?: string | undefined;
+  readonly onAwaitingSwitch?: (message: string) => void;
+  readonly acceptChangedCode?: boolean | undefined;
+  readonly onCodeChanged?: (message: string) => void;
+  readonly onCodeUnchecked?: (message: string) => void;
+  readonly holdVersion?: number | undefined;
+  readonly switchWithMajority?: boolean | undefined;
+}
 type Guess = {
   readonly order: readonly number[];
 } | {
@@ -7674,29 +7687,18 @@ interface SequencerState {
   tokens: readonly Token[];
   dueMs: number;
 }
-interface ServeOptions extends NodeEvents {
-  readonly me: EndPoint;
+interface ServeOptions extends NodeEvents, GuardOptions {
   readonly check: CheckLevel;
   readonly monitor?: MonitorMode | undefined;
   readonly names?: Pick<NameOptions, "resolve" | "onEvent">;
   readonly dgram?: typeof dgram;
   readonly understudy?: boolean;
-  readonly dataDir?: string | undefined;
-  readonly join?: boolean;
-  readonly autoJoin?: boolean;
-  readonly journal?: string | undefined;
   readonly objection: () => string | undefined | Promise<string | undefined>;
   readonly onExcluded: (refusal: Refusal$ironkeel2, mayJoin: boolean) => void;
   readonly onFolderFault?: (why: string) => void;
   readonly onCopyingOrigin?: () => void;
   readonly onUnlocked?: (message: string) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
-  readonly holdVersion?: number | undefined;
-  readonly acceptChangedCode?: boolean | undefined;
-  readonly onCodeChanged?: (message: string) => void;
-  readonly onCodeUnchecked?: (message: string) => void;
-  readonly onAwaitingSwitch?: (message: string) => void;
-  readonly switchWithMajority?: boolean | undefined;
   readonly repair?: boolean | undefined;
   readonly versionMin?: number | undefined;
   readonly memoryBytesMax?: number | undefined;
