@@ -33,14 +33,15 @@ export interface BuildSource {
 }
 
 /** Recovery reports an identity or a record that cannot be read. */
+const readFrom = <A>(directory: string | undefined, read: (from: string) => E.Either<string, A>): A | undefined => {
+  const result = directory === undefined ? undefined : E.tryCatch(() => read(directory), String);
+  return result && E.isRight(result) && E.isRight(result.right) ? result.right.right : undefined;
+};
+
 const deploymentFrom = ({ directory, terms, isStrict }: BuildSource): Deployment => {
   const deployment = new Deployment();
-  const orNothing = <A>(read: (from: string) => E.Either<string, A>): A | undefined => {
-    const result = directory === undefined ? undefined : E.tryCatch(() => read(directory), String);
-    return result && E.isRight(result) && E.isRight(result.right) ? result.right.right : undefined;
-  };
-  const record = orNothing(readCodeFile);
-  const settings = terms ?? orNothing((from) => readIdentity(systemDisk, from))?.terms;
+  const record = readFrom(directory, readCodeFile);
+  const settings = terms ?? readFrom(directory, (from) => readIdentity(systemDisk, from))?.terms;
   const version = Number(
     settings
       ?.find(({ name }) => name === 'application')
@@ -113,10 +114,17 @@ export class BuildStore implements OtherBuilds {
   async #loadFormer({ configured, stored }: ServiceCode): Promise<E.Either<string, LoadedBuild>> {
     const former = configured.origin?.former;
     if (former === undefined) return E.right(configured);
-    const loaded = stored.get(former.id) ?? (await former.load());
+    const loaded = stored.get(former.id) ?? (await former.load(this.#mayHaveEarlierLog(former.id)));
     stored.set(former.id, loaded);
     this.formerIds.add(former.id);
     return loaded;
+  }
+
+  /** False if the process has no data, or this release wrote it and has never run the build `formerId` on it. */
+  #mayHaveEarlierLog(formerId: number): boolean {
+    const { directory } = this.#source;
+    if (directory === undefined) return false;
+    return readFrom(directory, readCodeFile)?.sampler === undefined || storedBuilds(directory).includes(formerId);
   }
 
   async #add(code: ServiceCode, directory: string, id: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** The build that a cluster configuration names. Node's own loader runs it. */
 import { E } from '../../spec/prelude.js';
-import { requiringFrom } from '../modules/late-require.js';
+import { requiringFrom, withStaleResolutions } from '../modules/late-require.js';
 import { commonJsOf, importApart, surroundingsOf } from '../modules/modules.js';
 import { type AnyService, isService } from '../service/api.js';
 import { definitionOf } from '../service/definition.js';
@@ -33,8 +33,14 @@ export const configuredBuild = async (
   const source = { modules, exported, further, kept };
   const surroundings = surroundingsOf(file);
   const [id, formerId] = idsOf(captured, exported);
-  const load = async (): Promise<E.Either<string, LoadedBuild>> => {
-    const loaded = await importApart(file, `${copy}-former`);
+  const { own, calls } = commonJsOf(file, copy);
+  const load = async (hasEarlierLog = false): Promise<E.Either<string, LoadedBuild>> => {
+    // The host's copy was the first. If a later one cannot load like this, no earlier release has run this code.
+    const earlier =
+      hasEarlierLog && copy !== 'host'
+        ? await withStaleResolutions(calls, () => importApart(file, `${copy}-earlier`))
+        : undefined;
+    const loaded = earlier !== undefined && E.isRight(earlier) ? earlier : await importApart(file, `${copy}-former`);
     if (E.isLeft(loaded)) return loaded;
     const api = loaded.right[exported];
     return isService(api)
@@ -42,7 +48,7 @@ export const configuredBuild = async (
       : E.left(`${file} has changed while the node started`);
   };
   const former = further === undefined ? undefined : { id: formerId, load };
-  const around = requiringFrom(commonJsOf(file, copy), index, surroundings.sharedFiles);
+  const around = requiringFrom(own, index, surroundings.sharedFiles);
   const api = former === undefined ? service : wrapService(service, around);
   const origin = { file, source, captured, surroundings, former };
   return [api, { id, latest: definitionOf(api), isSloppy: hasSloppyCode(source), origin }];

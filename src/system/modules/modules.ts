@@ -13,7 +13,7 @@ import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
 import { importsCommonJs, startHooks, urlOfCopy } from './graph.js';
 import { ownDirectory } from './hooks.js';
-import { loadingApart, type ModuleCache } from './late-require.js';
+import { loadingApart, type ModuleCache, type RequireCalls } from './late-require.js';
 import { type Surroundings, watchSurroundings } from './shared-objects.js';
 import { noticingSloppyFiles } from './strict-mode.js';
 import { importChecked } from './twin.js';
@@ -92,14 +92,20 @@ export const findExport = (is: (value: unknown) => boolean): string | undefined 
   return undefined;
 };
 
+/** The CommonJS modules of one copy, and the calls that loaded them. */
+interface CommonJs {
+  readonly own: ModuleCache;
+  readonly calls: RequireCalls;
+}
+
 const surroundings = new Map<string, Surroundings>();
-const caches = new Map<string, ModuleCache>();
+const caches = new Map<string, CommonJs>();
 
 /** What the process had when `importApart` first loaded `file`, and what that load changed. */
 export const surroundingsOf = (file: string): Surroundings => surroundings.get(realpathSync(file)) as Surroundings;
 
 /** The CommonJS modules of the copy `copy`, which `importApart` has loaded. */
-export const commonJsOf = (file: string, copy: string): ModuleCache => caches.get(urlOfCopy(file, copy)) as ModuleCache;
+export const commonJsOf = (file: string, copy: string): CommonJs => caches.get(urlOfCopy(file, copy)) as CommonJs;
 
 /**
  * Like `importModule`, but loads the isolated copy named `copy`. CommonJS is rejected, because outside strict mode a
@@ -108,14 +114,14 @@ export const commonJsOf = (file: string, copy: string): ModuleCache => caches.ge
 export const importApart = async (file: string, copy: string): Promise<E.Either<string, Exports>> => {
   if (!existsSync(file)) return E.left(`${file} does not exist`);
   const isUsers = !pathToFileURL(file).href.startsWith(ownDirectory);
-  const [[loaded, isCommonJs], own] = await loadingApart(async (known) => {
+  const [[loaded, isCommonJs], own, calls] = await loadingApart(async (known) => {
     const watched = isUsers && !surroundings.has(realpathSync(file)) ? watchSurroundings(known) : undefined;
     const exports = await load(file, copy);
     if (watched !== undefined) surroundings.set(realpathSync(file), watched());
     return [exports, Object.hasOwn(cache, file)] as const;
   });
   // Node evaluates a copy only once, so a later call adds no modules.
-  if (isUsers && !caches.has(urlOfCopy(file, copy))) caches.set(urlOfCopy(file, copy), own);
+  if (isUsers && !caches.has(urlOfCopy(file, copy))) caches.set(urlOfCopy(file, copy), { own, calls });
   return isCommonJs && E.isRight(loaded)
     ? E.left(`${file} is a CommonJS module: write it as an ES module, with "export default"`)
     : loaded;
