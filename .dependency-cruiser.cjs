@@ -38,7 +38,7 @@ const belowTools = [
 
 const nodeRuntime = ['src/bootstrap', 'src/client', 'src/node', 'src/storage'];
 
-/** The parts of `src/system`, lowest first. Each may import the core, these earlier parts, and these other directories. */
+/** The parts of `src/system`, lowest first. Each may import the core, and the parts and directories it lists. */
 const systemParts = [
   ['modules', [], []],
   ['config', ['modules'], ['src/client']],

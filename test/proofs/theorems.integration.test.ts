@@ -31,7 +31,8 @@ const theorems: readonly Theorem[] = [
     ],
   ],
   ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
-  // In CI, monitors.integration.test.ts checks that the monitor is current, and modules.system.test.ts proves the lock's.
+  // In CI, monitors.integration.test.ts checks that the monitor is current, and modules.system.test.ts proves
+  // the lock's.
   ...campaignOnly<Theorem>(
     ['Replica', 'ironrsm', []],
     [
