@@ -20,7 +20,11 @@ export const watchService = (log: Log, nameOf: (address: EndPoint) => string): (
     else if (obstacle !== undefined)
       log('error', 'serviceBlocked', { active, supported, message: `${stays}: ${obstacle}` });
     else if (names.length > 0) {
-      const message = `${stays} until these members run the same code of version ${supported}${pendingBuild === undefined ? '' : `, build ${pendingBuild}`}: ${names.join(', ')}`;
+      const awaited =
+        pendingBuild === undefined
+          ? `the same code of version ${supported}`
+          : `build ${pendingBuild} of version ${supported}`;
+      const message = `${stays} until these members run ${awaited}: ${names.join(', ')}`;
       log('info', 'serviceWaiting', { active, supported, for: names, message });
     }
   };

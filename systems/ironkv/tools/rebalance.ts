@@ -55,6 +55,9 @@ const measure = async (
   }
 };
 
+const noMoves = `No move would improve the balance enough.
+Keys move once an owner's fill is 10 percentage points from the mean, or its load is uneven. To move a range now, run ironkeel client shard LO HI OWNER.`;
+
 /** Measures and plans. Also makes the moves if `administrator` is given. */
 const planAndMove = async (
   { config, flags: { periods, timeout }, print, warn }: CommandContext<typeof flags>,
@@ -75,7 +78,7 @@ const planAndMove = async (
   print(ownerTable(hosts));
   if (shortage !== undefined)
     return { text: `Nothing was moved, because ${shortage}.`, fields: { ...fields, why: shortage } };
-  print(proposals.length === 0 ? 'No move would improve the balance enough.' : `\n${moveTable(proposals)}`);
+  print(proposals.length === 0 ? noMoves : `\n${moveTable(proposals)}`);
   if (administrator === undefined) return { fields };
   const { applied, why } = await carryOut(moves, measured.right, { administrator, surveyor, timeoutMs: () => timeout });
   print(`Completed ${applied} of ${moves.length} moves.`);

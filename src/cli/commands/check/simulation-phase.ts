@@ -20,7 +20,8 @@ const reasons: Readonly<Record<string, string>> = {
   'host refinement': 'the system has no host code, so its protocol ran alone',
   invariants: 'the system declares none',
   'spec refinement': 'the system has no spec of packets, which is optional',
-  linearizability: 'the clients have no model of the service, or recorded no reply',
+  linearizability:
+    'the clients have no model of the service, or recorded no reply. With time, timers or "upgrade", only the spec checks replies',
   liveness: 'no run required progress; see liveUnder',
 };
 
