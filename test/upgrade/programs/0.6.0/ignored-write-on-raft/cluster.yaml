@@ -1,0 +1,4 @@
+cluster: program
+system: ./program.mjs
+nodes:
+  - { id: a, address: 127.0.0.1:9403 }
