@@ -2,7 +2,6 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
 import { fromFile } from '../../system/define/tools/input-file.js';
 import { UsageError } from '../../system/define/tools/outcome.js';
 import { readJsonFile } from '../../text/json.js';
@@ -132,6 +131,6 @@ export const hasChanged = (located: LocatedPlant): boolean => {
 export const isOutdated = (located: LocatedPlant): boolean => {
   const recorded = recordedSeedOf(located);
   // Without monitors, a seed of version 3 gives the same run as one of version 4.
-  const oldest = located.bug.hunt.monitored === true ? currentSimulatorVersion : 3;
+  const oldest = located.bug.hunt.monitored === true ? 4 : 3;
   return recorded !== undefined && (recorded.scope.simulatorVersion ?? 1) < oldest;
 };
