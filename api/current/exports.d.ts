@@ -4167,6 +4167,7 @@ interface Linked<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly state: T["state"];
   readonly variables: Readonly<Record<string, unknown>>;
+  readonly hostSteps?: number;
   carry(channel: string, value: unknown): void;
   take(action: string, ...args: unknown[]): void;
   set(elements: readonly unknown[]): Table;

@@ -5,6 +5,7 @@ import { successor } from '../../spec/nat.js';
 import type { Request, View } from '../shared/messages.js';
 import { switchesBuild } from '../shared/requests.js';
 import { logAllowance } from '../shared/streaming.js';
+import { reportExecution } from './execution-report.js';
 import { type Answer, batchIn, ran } from './machine.js';
 import { expectsNewcomer } from './members.js';
 import { type Decided, type Executor, indexOf, type ServiceReplica, type Transfer } from './state.js';
@@ -100,8 +101,10 @@ export const execute = (s: ServiceReplica, firstNeeded: number): Execution | und
       { log: PersistentMap.empty<number, Uint8Array>(), logStart: successor(opsComplete), logBytes: 0 }
     : logged(s, decided.batch, firstNeeded);
   const mine = decided.ballot !== null && decided.ballot.proposer === indexOf(s);
+  const executor = { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes };
+  reportExecution(executor, { from: machine, batch: decided.batch, answers });
   return {
-    executor: { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes },
+    executor,
     transfer: transferAfter(s.transfer, opsComplete),
     requests: batch.requests,
     answers: mine ? answers : [],
