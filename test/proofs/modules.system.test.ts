@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systemNamed } from '../../src/registry/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
+import { isCampaign } from '../campaign-size.js';
 
 const systems = ['lock', 'lockserv', 'ironrsm', 'ironkv', 'wormspace', 'raft'];
 const declared = (await Promise.all(systems.map(async (name) => (await (await systemNamed(name)).proofs?.()) ?? [])))
@@ -38,7 +39,8 @@ it('finds the modules that the systems declare', () => {
 });
 
 describe.each(modules)('%s', (name, { path, ...claims }) => {
-  it('is proved for any size, and every action can run', async () => {
+  // For the others, records.system.test.ts shows that the last proof still applies.
+  it.runIf(isCampaign || name === 'LockNode')('is proved for any size, and every action can run', async () => {
     const { result, warnings, text } = await proveTla(path, claims);
     expect({ result, warnings }, text).toEqual({ result: 'proved', warnings: [] });
   });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { ProvedModule } from '../../src/refinement/cluster/proved-module.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 
 const tla = String.raw;
 
@@ -63,7 +63,8 @@ describe.each(theorems)('%s', async (name, system, mutations) => {
   const { path, ...claims } = await declared(system, name);
   const source = readFileSync(path, 'utf8');
 
-  it('is proved for any size', async () => {
+  // In CI, records.system.test.ts shows that the last proof still applies.
+  it.runIf(isCampaign)('is proved for any size', async () => {
     const { result, warnings, text } = await proveTla(path, claims);
     expect(result, text).toBe('proved');
     expect(warnings.filter((warning) => !/LivePaxos.*no behavior was shown/.test(warning))).toEqual([]);
