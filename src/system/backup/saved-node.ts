@@ -53,7 +53,7 @@ interface Found<S> extends DirectoryFacts {
 const disk = systemDisk;
 
 const otherCodeAdvice =
-  'Save with the code that the node executes. During a deployment, that is the old code until the switch';
+  'Save with the code that the node executes, and with the files and environment variables that this code reads. During a deployment, those are the old ones until the switch';
 
 /**
  * An application's module may have been replaced since the WAL was written. A follower's WAL holds no replies, so

@@ -13,8 +13,9 @@ import { buildPath, isPending, type OpenBuild, readBuild, readOpenBuild, storedB
 import { type Copy, loadCopy } from './copy/stored-copy.js';
 import { buildName, Deployment } from './deployment.js';
 import { readCodeFile } from './guard/code-file.js';
+import { environmentObjection } from './guard/sampled-code.js';
 import type { BuildOrigin, LoadedBuild, OtherBuilds, ServiceCode } from './service-code.js';
-import { textDigest } from './tokens.js';
+import { moduleDigests, textDigest } from './tokens.js';
 import { wrapService } from './wrap-service.js';
 
 /** Where a process finds the builds of its data. */
@@ -64,6 +65,8 @@ export class BuildStore implements OtherBuilds {
   #isRecovering = true;
   readonly #source: BuildSource;
   readonly #deployment: Deployment;
+  /** The results of `environmentObjection`, which are the same for all sides. */
+  readonly #objections = new Map<number, string | undefined>();
   readonly #sides = new Map<string, ServiceCode>();
 
   constructor(source: BuildSource) {
@@ -150,12 +153,14 @@ export class BuildStore implements OtherBuilds {
       return this.#loadFormer(code);
     }
     const place = resolve(buildPath(directory, id));
-    const copy = await loadCopy(build.right, { surroundings, place });
+    if (!this.#objections.has(id)) this.#objections.set(id, await environmentObjection(build.right, surroundings));
+    const objection = this.#objections.get(id);
+    const copy = objection === undefined ? await loadCopy(build.right, { surroundings, place }) : E.left(objection);
     if (E.isLeft(copy)) {
       if (build.right.recording === undefined) return E.left(`${place} cannot be loaded: ${copy.left}`);
       const isFormer = build.right.further === undefined && build.right.modules.some(canRequire);
       // Even the same text would run with what has changed, so no digest matches.
-      return this.#standIn(code, { id, why: copy.left, text: '', isFormer });
+      return this.#standIn(code, { id, why: copy.left, text: '', modules: moduleDigests(build.right), isFormer });
     }
     const { exported } = copy.right;
     if (!isService(exported)) return E.left(`${place} cannot be loaded: it exports no service`);

@@ -20,10 +20,7 @@ export const environmentOf = (inputs: Inputs, onWrite: () => unknown): Record<st
       set: (_, key, value) => write(key, String(value)),
       defineProperty: (_, key, { value }) => write(key, String(value)),
       deleteProperty: (_, key) => write(key, undefined),
-      ownKeys: () => {
-        inputs.hasListedEnv = true;
-        return [...new Set([...inputs.variableNames, ...written.keys()])].filter(has);
-      },
+      ownKeys: () => [...new Set([...inputs.listVariables(), ...written.keys()])].filter(has),
       // With a getter, a listing of the names reads no value.
       getOwnPropertyDescriptor: (_, key) =>
         has(key) ? { get: () => get(key), enumerable: true, configurable: true } : undefined,

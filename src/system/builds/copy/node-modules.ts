@@ -3,6 +3,7 @@
  * outlive a call is a miss while the copy loads, and is dropped in a request, whose result cannot depend on it.
  */
 import fs from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import util from 'node:util';
 import type { Property } from '../../modules/shared-objects.js';
 import { fileReaders } from '../recording/file-readers.js';
@@ -238,7 +239,23 @@ export class NodeModules {
     if (inputs.recording === undefined && !ends) return call();
     if (inputs.isLoading || !(ends || outputs.test(path))) inputs.miss(`uses ${path}`);
     if (onOutsideUse !== undefined) return onOutsideUse(path);
-    return ends ? inputs.miss(`uses ${path}`) : call();
+    return ends ? inputs.miss(`uses ${path}`) : this.#output(call);
+  }
+
+  /** A deployment may have removed the old release's directory. The original's write succeeds, so this one must too. */
+  #output(write: () => unknown): unknown {
+    const isGone = (directory: string): boolean => {
+      const kind = this.#inputs.index.kindOf(directory);
+      if (kind !== undefined) return kind === 'directory' && !fs.existsSync(directory);
+      return directory !== dirname(directory) && isGone(dirname(directory));
+    };
+    try {
+      return write();
+    } catch (error) {
+      const { path } = error as NodeJS.ErrnoException;
+      if (path === undefined || !isGone(dirname(resolve(path)))) throw error;
+      return undefined;
+    }
   }
 
   #guarded(member: unknown, use: (call: () => unknown) => unknown): unknown {

@@ -4,25 +4,29 @@ import { noteCommonJs } from '../../../protocol/purity/ignored-writes.js';
 import { E } from '../../../spec/prelude.js';
 import { keepForAudit } from '../audit-builds.js';
 import type { Build } from '../build.js';
-import { isPending, markPending, readBuild, storedBuilds, writeBuild, writeOpenBuild } from '../build-files.js';
-import { type Copy, loadCopy } from '../copy/stored-copy.js';
+import {
+  isPending,
+  markPending,
+  type OpenBuild,
+  readBuild,
+  storedBuilds,
+  writeBuild,
+  writeOpenBuild,
+} from '../build-files.js';
+import { loadCopy } from '../copy/stored-copy.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
 import { type Recorded, recordBuild } from '../recording/recorder.js';
 import { changedInputs, changedNames, type Recording } from '../recording/recording.js';
 import type { BuildOrigin, ServiceCode } from '../service-code.js';
-import { textDigest } from '../tokens.js';
+import { editedModule, moduleDigests, textDigest } from '../tokens.js';
 import type { CodeRecord } from './code-file.js';
 import type { LoadedCode } from './loaded-code.js';
 import { nativeDifference } from './native-copy.js';
-import { codeOfApplication, type SampledCode } from './sampled-code.js';
+import { type SampledCode, subjectsIn } from './sampled-code.js';
 import { noteOutsideUse } from './sealed-copy.js';
-import { type Subject, subjectsOf } from './subjects.js';
 
 export const inputAdvice =
   'To change it at one log entry, deploy it together with an edit of the code, even of a comment';
-
-const subjectsIn = ({ exported, enclosure }: Copy): readonly Subject[] =>
-  subjectsOf(codeOfApplication(exported), undefined).map((subject) => ({ ...subject, around: enclosure.around }));
 
 /** For a node with a data directory. */
 export class BuildGuard {
@@ -74,8 +78,15 @@ export class BuildGuard {
     const executing = deployment.executing(active);
     const open = store?.open.get(executing);
     if (open === undefined) return executing === configured.id ? this.#inputObjection(last) : undefined;
-    if (configured.latest.version > active.version || open.text === textDigest(this.#origin.source)) return undefined;
-    return `its code differs from the active build ${buildName(executing)}, which cannot run from a stored copy because ${open.why}. The edit would take effect on this node alone. Keep the active code unchanged as version ${active.version}, and declare the new code as version ${active.version + 1} with "upgrade: { from }" (docs/code-changes.md)`;
+    if (open.text === textDigest(this.#origin.source)) return undefined;
+    const advice =
+      configured.latest.version > active.version
+        ? this.#versionAdvice(open, active)
+        : `The edit would take effect on this node alone. Keep the active code unchanged as version ${active.version}, and declare the new code as version ${active.version + 1} with "upgrade: { from }"`;
+    return (
+      advice &&
+      `its code differs from the active build ${buildName(executing)}, which cannot run from a stored copy because ${open.why}. ${advice} (docs/code-changes.md)`
+    );
   }
 
   /** A variable or a file that the configured build has read with another result than at its last start. */
@@ -92,10 +103,17 @@ export class BuildGuard {
     const isStandIn = Object.values(deployment.record.standIns).includes(configured.id);
     markPending(directory, configured.id, !wasKnown && !isStandIn && !deployment.hasExecuted(configured.id));
     const recorded = this.#recorded;
+    const { source } = this.#origin;
     for (const [id, isFormer] of this.#ids) {
       const written = E.isRight(recorded)
         ? writeBuild(directory, this.#as(recorded.right.build, isFormer))
-        : writeOpenBuild(directory, { id, why: recorded.left, text: textDigest(this.#origin.source), isFormer });
+        : writeOpenBuild(directory, {
+            id,
+            why: recorded.left,
+            text: textDigest(source),
+            modules: moduleDigests(source),
+            isFormer,
+          });
       if (E.isLeft(written)) return written;
     }
     return E.right(undefined);
@@ -107,6 +125,17 @@ export class BuildGuard {
       ? []
       : this.#ids.map(([, isFormer]) => this.#as(this.#origin.source, isFormer));
     return builds.map((build) => keepForAudit(journal, node, build, record)).find(E.isLeft) ?? E.right(undefined);
+  }
+
+  /** Until the switch, the configured modules execute the active version of an open build. */
+  #versionAdvice({ modules }: OpenBuild, { version }: ActiveCode): string | undefined {
+    if (modules === undefined)
+      return 'An earlier release of Ironkeel described that build. Start this node once with unchanged code, and deploy the new version afterwards';
+    const name = editedModule(modules, this.#origin.source, this.#service.hasRetired);
+    return (
+      name &&
+      `${name} has changed or is gone, and version ${version} would run with that change on this node alone. Restore it, and give the new version its own copy`
+    );
   }
 
   get #ids(): readonly (readonly [id: number, isFormer: boolean])[] {
@@ -148,9 +177,12 @@ export class BuildGuard {
     if (isChecked) {
       // Only new samples would read these again.
       Object.assign(build.recording.seen, { ...earlier.seen, ...build.recording.seen });
+      build.recording.samples = earlier.samples ?? code.fresh;
+      if (earlier.hasListedEnv) build.recording.hasListedEnv = true;
       return code;
     }
     const { fresh } = code;
+    build.recording.samples = fresh;
     const { fault } = copy.inputs;
     const why = fault ? `it ${fault} in a request` : await nativeDifference(this.#origin, fresh);
     if (why !== undefined) this.#recorded = E.left(why);

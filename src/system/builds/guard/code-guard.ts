@@ -167,10 +167,12 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);
     const objection = (own && this.#objectionTo(own, mayChange)) ?? (this.#peer && this.#objectionToPeer(this.#peer));
-    if (objection !== undefined) return E.left(objection);
     const doubt =
       active && !mayChange && !isForced && this.#builds?.objection(active, record?.deployment?.recent.at(-1));
-    if (doubt) return E.left(`${doubt}. ${override}`);
+    // Samples only show that an edit would take effect at once. An open build's reason says why it would.
+    const isOpen = active && service?.store?.open.has(service.deployment.executing(active));
+    if (doubt && (isOpen || objection === undefined)) return E.left(`${doubt}. ${override}`);
+    if (objection !== undefined) return E.left(objection);
     this.#record = this.#code.record([record, this.#peer?.record].filter((one) => one !== undefined));
     // The node can still be rolled back to an earlier release, which must find samples of its own kind.
     if (this.#stored && !this.#stored.sampler && this.#runsFormerRules && this.#mayBeSampler(this.#stored)) {

@@ -18,7 +18,7 @@ import { callsBack, isEffect } from '../copy/node-modules.js';
 import { type Callable, idleTimer, timerNames } from '../copy/overlay.js';
 import type { BuildOrigin } from '../service-code.js';
 import { codeOfApplication } from './sampled-code.js';
-import { differenceFrom, type Fingerprint } from './samples.js';
+import { differenceAmong, type Fingerprint } from './samples.js';
 import { noteOutsideUse } from './sealed-copy.js';
 import { subjectsOf } from './subjects.js';
 
@@ -101,9 +101,8 @@ export const nativeDifference = async (
   if (E.isLeft(loaded)) return `one more copy of it does not load (${loaded.left})`;
   const compare = (): string | undefined => {
     syncBuiltinESMExports();
-    const subjects = subjectsOf(codeOfApplication<undefined>(loaded.right[source.exported]), undefined);
-    if (subjects.length !== fingerprints.length) return 'it has other versions';
-    return subjects.map((subject, i) => differenceFrom(subject, fingerprints[i] as Fingerprint)).find(Boolean);
+    const code = codeOfApplication<undefined>(loaded.right[source.exported]);
+    return differenceAmong(subjectsOf(code, undefined), fingerprints);
   };
   const found = E.toUnion(E.tryCatch(() => enclosure.around(() => requiring(compare)), whyOf));
   syncBuiltinESMExports();

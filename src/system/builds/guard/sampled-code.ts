@@ -1,19 +1,24 @@
 /** Finds the module that holds a node's user code, and loads the copies on which samples run. */
 
+import { createRequire } from 'node:module';
 import { noteCommonJs } from '../../../protocol/purity/ignored-writes.js';
 import { pureApply } from '../../../protocol/purity/machine.js';
 import { stepMsMaxDefault } from '../../../refinement/ends-within.js';
 import type { UserCode, UserMachine } from '../../../refinement/user-code.js';
 import { E } from '../../../spec/prelude.js';
 import { findExport, isModulePath } from '../../modules/modules.js';
+import { globalVariables, type Surroundings } from '../../modules/shared-objects.js';
 import { isService } from '../../service/api.js';
 import { definitionOf, versionsOf } from '../../service/definition.js';
 import { machineOf } from '../../service/machine.js';
 import { setTrialCopy } from '../../service/trial-copy.js';
+import type { Build, BuildModule } from '../build.js';
 import { captureApart, captureShared } from '../capture.js';
+import { type Copy, loadCopy } from '../copy/stored-copy.js';
+import { changedUnkept } from '../recording/recording.js';
 import type { Sampler } from './code-file.js';
-import { contained } from './samples.js';
-import { guardingPromises, sealedLoader, takeOutsideUse } from './sealed-copy.js';
+import { contained, differenceAmong } from './samples.js';
+import { guardingPromises, noteOutsideUse, sealedLoader, takeOutsideUse } from './sealed-copy.js';
 import { type Subject, subjectsOf } from './subjects.js';
 
 type Code<C> = UserCode<C, never, never>;
@@ -23,7 +28,7 @@ export interface SampledCode {
   readonly subjects: readonly Subject[];
   readonly copies: readonly Subject[];
   readonly sampler: Sampler;
-  /** Whether the copies have done something in which samplers differ: a `require` in a request, or a computed one. */
+  /** Whether the copies have done something in which samplers differ, such as a `require` in a request. */
   dependsOnSampler(): boolean;
 }
 
@@ -38,6 +43,31 @@ export const codeOfApplication = <C>(exported: unknown): Code<C> => {
     : (exported as UserMachine);
   const checked = { ...machine, apply: pureApply(machine) };
   return { machineOf: () => checked };
+};
+
+export const subjectsIn = ({ exported, enclosure }: Copy): readonly Subject[] =>
+  subjectsOf(codeOfApplication(exported), undefined).map((subject) => ({ ...subject, around: enclosure.around }));
+
+/** Why a stored build that gets the present values of some variables cannot run, as a clause; `undefined` if it can. */
+export const environmentObjection = async (build: Build, surroundings: Surroundings): Promise<string | undefined> => {
+  const { recording } = build;
+  if (recording?.samples === undefined || !recording.hasListedEnv) return undefined;
+  const changed = changedUnkept(recording, surroundings);
+  if (changed.length === 0) return undefined;
+  const copy = await loadCopy(build, { surroundings, onOutsideUse: noteOutsideUse });
+  if (E.isLeft(copy)) return copy.left;
+  const found = differenceAmong(subjectsIn(copy.right), recording.samples);
+  return found && `it copies the environment, in which ${changed.slice(0, 5).join(', ')} changed, and now ${found}`;
+};
+
+/** Whether a sealed copy may lack what the program around the code has done, such as adding a plugin to a library. */
+const sharesWithProgram = (modules: readonly BuildModule[]): boolean => {
+  const { cache } = createRequire(import.meta.url);
+  const names = globalVariables().filter((key) => typeof key === 'string');
+  return modules.some(
+    ({ format, path = '', source }) =>
+      (format === 'commonjs' && path in cache) || names.some((name) => source.includes(name)),
+  );
 };
 
 /** `Left` says why the code cannot be sampled without effects. */
@@ -85,5 +115,6 @@ export const sampledCode = async <C>(
       },
       around,
     );
-  return E.right({ subjects: copies[0], copies: copies[1], sampler: 'sealed', dependsOnSampler: load.hasRequiredLate });
+  const dependsOnSampler = (): boolean => load.hasRequiredLate() || sharesWithProgram(modules);
+  return E.right({ subjects: copies[0], copies: copies[1], sampler: 'sealed', dependsOnSampler });
 };

@@ -191,3 +191,9 @@ export const differenceFrom = (subject: Subject, known: Fingerprint): string | u
     ? `the request "${name}" is missing`
     : `the request "${printable(name)}" has another result or effect (sample: ${shown(shortest)})`;
 };
+
+/** Like `differenceFrom`, for all versions of a service, oldest first. */
+export const differenceAmong = (subjects: readonly Subject[], known: readonly Fingerprint[]): string | undefined =>
+  subjects.length === known.length
+    ? subjects.map((subject, i) => differenceFrom(subject, known[i] as Fingerprint)).find(Boolean)
+    : 'it has other versions';

@@ -32,8 +32,8 @@ export class Inputs {
   /** The first thing that the copy has asked for in vain, as a clause. It stays, even if the copy catches the error. */
   fault: string | undefined;
   isLoading = true;
-  /** Whether the copy has listed the environment. */
-  hasListedEnv = false;
+  /** Whether the copy was loading when it last listed the environment. */
+  #listedWhileLoading: boolean | undefined;
   readonly recording: Recording | undefined;
   readonly index: FileIndex;
   readonly #parts: InputParts;
@@ -54,8 +54,11 @@ export class Inputs {
     throw new OutsideRecording(what);
   }
 
-  get variableNames(): readonly string[] {
-    return Object.keys(this.recording?.envDigests ?? realEnv);
+  listVariables(): readonly string[] {
+    this.#listedWhileLoading = this.isLoading;
+    if (this.recording !== undefined && this.#parts.recordsIn !== undefined) this.recording.hasListedEnv = true;
+    const names = Object.keys(this.recording?.envDigests ?? realEnv);
+    return names.filter((name) => !this.#takesPresent(name) || this.#parts.env[name] !== undefined);
   }
 
   hasVariable(name: string): boolean {
@@ -67,6 +70,7 @@ export class Inputs {
   /** The value of a variable that exists. */
   variable(name: string): string | undefined {
     if (this.recording === undefined) return realEnv[name];
+    if (this.#takesPresent(name)) return this.#parts.env[name];
     const { env, envDigests, salt } = this.recording;
     const isKept = Object.hasOwn(env, name);
     const value = isKept ? env[name] : this.#parts.env[name];
@@ -116,6 +120,16 @@ export class Inputs {
     });
     const bytes = this.ofFile('open', file, () => readFileSync(file, 'base64'), derived) as string;
     return withoutBom(Buffer.from(bytes, 'base64').toString());
+  }
+
+  /**
+   * A copy of the whole environment reads variables that the source never names, and that may differ at each start. A
+   * stored build gets their present values, if it has samples that can show whether they matter.
+   */
+  #takesPresent(name: string): boolean {
+    const { samples, hasListedEnv, env = {} } = this.recording ?? {};
+    const isCopying = hasListedEnv === true && this.#listedWhileLoading === this.isLoading;
+    return isCopying && samples !== undefined && !Object.hasOwn(env, name);
   }
 
   get #isRecording(): boolean {

@@ -1,12 +1,16 @@
 /** Records the configured build, by loading one more copy that passes its reads on to the process and notes them. */
+import { createRequire } from 'node:module';
 import os from 'node:os';
+import { join } from 'node:path';
 import { E } from '../../../spec/prelude.js';
+import { packageRoot } from '../../modules/package-root.js';
 import { nameOf, type Surroundings } from '../../modules/shared-objects.js';
 import { isService } from '../../service/api.js';
 import { type Build, type BuildModule, buildBytesMax, isInstalled } from '../build.js';
 import type { Captured } from '../capture.js';
 import { type Copy, loadCopy } from '../copy/stored-copy.js';
 import { rootOf } from '../file-keeper.js';
+import { installedAt, manifestIn } from '../further-code.js';
 import { namedFiles, variableNamer } from './named-inputs.js';
 import { isVolatile, newRecording, type Recording, variableWords } from './recording.js';
 
@@ -15,9 +19,6 @@ export interface Recorded {
   /** The copy that made the recording. Its requests have no effects. */
   readonly copy: Copy;
 }
-
-/** Ironkeel loads these itself, and they have no settings. */
-const stateless = /[\\/]node_modules[\\/](fp-ts|io-ts)[\\/]|\.json$/;
 
 const machineFacts = ['arch', 'endianness', 'homedir', 'hostname', 'platform', 'release', 'tmpdir', 'type'] as const;
 const processFacts = ['argv', 'execArgv', 'execPath', 'title'] as const;
@@ -28,16 +29,28 @@ const tooLarge = `it has more than ${buildBytesMax / 2 ** 20} MiB of source text
 const resolvesLater = ({ path, source }: BuildModule): boolean =>
   !isInstalled(path) && source.includes('import.meta.resolve(');
 
+/** The CommonJS files that Ironkeel's dependencies have loaded. An installer gives the application the same copies. */
+const ownFiles = (): ReadonlySet<string> => {
+  const from = join(packageRoot, 'package.json');
+  const roots = Object.keys(manifestIn(packageRoot).dependencies ?? {}).map((name) => installedAt(from, name));
+  const loaded = Object.entries(createRequire(from).cache);
+  const own = new Set(loaded.flatMap(([file, one]) => (one && roots.includes(rootOf(file)) ? [one] : [])));
+  for (const { children } of own) for (const child of children) own.add(child);
+  return new Set([...own].map(({ filename }) => filename));
+};
+
 const sharedInstance = (files: Iterable<string>, { sharedFiles }: Surroundings): string | undefined => {
-  const file = [...files].find((one) => sharedFiles.has(one) && !stateless.test(one));
+  const shared = [...files].filter((one) => sharedFiles.has(one) && !one.endsWith('.json'));
+  const own = shared.length === 0 ? undefined : ownFiles();
+  const file = shared.find((one) => !own?.has(one));
   return file && `it shares the instance of ${file} with the program that embeds it`;
 };
 
 /** Adds what a request may read later, and takes out the variables that were only copied with all others. */
-const complete = ({ modules }: Build, recording: Recording, { inputs }: Copy, { env }: Surroundings): void => {
+const complete = ({ modules }: Build, recording: Recording, { env }: Surroundings): void => {
   const isNamed = variableNamer(modules);
   const read = Object.keys(recording.env);
-  const hasCopiedAll = inputs.hasListedEnv && 2 * read.length > Object.keys(env).length;
+  const hasCopiedAll = recording.hasListedEnv && 2 * read.length > Object.keys(env).length;
   for (const name of hasCopiedAll ? read.filter((one) => !isNamed(one)) : []) {
     if (!isVolatile(name)) delete recording.env[name];
     delete recording.seen[variableWords(name)];
@@ -74,7 +87,7 @@ export const recordBuild = async (
   if (E.isLeft(loaded)) return loaded;
   const copy = loaded.right;
   if (!isService(copy.exported)) return E.left('a copy of it exports no service');
-  complete(source, recording, copy, surroundings);
+  complete(source, recording, surroundings);
   const [written] = copy.enclosure.patches;
   const why =
     (written && `it changes ${nameOf(written)}`) ??

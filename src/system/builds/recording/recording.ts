@@ -3,6 +3,7 @@
  */
 import { hash, randomUUID } from 'node:crypto';
 import type { Surroundings } from '../../modules/shared-objects.js';
+import type { Fingerprint } from '../guard/samples.js';
 import type { KeptFiles } from '../kept-files.js';
 
 /** The result of a call, or its error. */
@@ -17,7 +18,7 @@ export interface Recording {
   readonly cwd: string;
   /** The environment variables that the build has read, or that its source names. */
   readonly env: Record<string, string>;
-  /** For every variable. A stored copy gets one of the others only if it is unchanged. */
+  /** For every variable. They show whether one of the others has changed. */
   readonly envDigests: Readonly<Record<string, string>>;
   readonly salt: string;
   /** The results of reading files, resolving modules and asking the operating system. */
@@ -30,6 +31,10 @@ export interface Recording {
   readonly foreignGlobals: readonly string[];
   /** What all copies in a process share. */
   readonly settings: Readonly<Record<string, string>>;
+  /** The samples of each version, oldest first. Release 0.6.0 stored neither this nor the next field. */
+  samples?: readonly Fingerprint[];
+  /** Whether the build has listed the environment, as it does to copy it. */
+  hasListedEnv?: boolean;
 }
 
 export const shortDigest = (text: string): string => hash('sha256', text).slice(0, 24);
@@ -76,6 +81,12 @@ export const otherSetting = ({ settings }: Recording, surroundings: Surroundings
   const name = Object.keys(settings).find((one) => settings[one] !== now[one]);
   return name && `it ran with ${name} ${settings[name]}, and this process has ${now[name]}`;
 };
+
+/** The variables whose values `recording` does not keep, and that this process has with another value or not at all. */
+export const changedUnkept = ({ env, envDigests, salt }: Recording, now: Surroundings): readonly string[] =>
+  Object.keys(envDigests).filter(
+    (name) => !isVolatile(name) && !Object.hasOwn(env, name) && shortDigest(salt + now.env[name]) !== envDigests[name],
+  );
 
 /** The variables and files that the same code has read with different results in two recordings. */
 export const changedInputs = (before: Recording, now: Recording): readonly string[] =>

@@ -1,0 +1,65 @@
+/** What an open build shares with its next version, and with the program around it. */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
+import { applicationApart } from '../../src/replication/applications.js';
+import { LoadedCode } from '../../src/system/builds/guard/loaded-code.js';
+import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
+import { editedModule, moduleDigests } from '../../src/system/builds/tokens.js';
+import { asking, scratch, unpack } from './recorded.js';
+
+afterAll(() => noteCommonJs(false));
+
+const buildOf = (files: Record<string, string>) => ({
+  exported: 'default',
+  modules: Object.entries(files).map(([path, source]) => ({
+    name: path.replace(/.*\//, ''),
+    path: `/app/${path}`,
+    format: 'module' as const,
+    source,
+    imports: source.includes('ironkeel') ? { ironkeel: 'ironkeel' } : {},
+  })),
+});
+
+const declaring = (...steps: number[]): string =>
+  `import { service } from 'ironkeel'; ${steps.map((step) => `service({ step: ${step} });`).join(' ')}`;
+
+const first = {
+  'main.mjs': "export { default } from './v1.mjs';",
+  'v1.mjs': declaring(1),
+  'prices.mjs': "import { S } from 'ironkeel'; export const percent = 10;",
+  'node_modules/tax/index.js': 'export default 19;',
+};
+
+it.each([
+  ['a new entry', {}, undefined],
+  ['a comment', { 'prices.mjs': `/* Prices. */ ${first['prices.mjs']}` }, undefined],
+  ['a version beside the first', { 'v1.mjs': declaring(1, 2) }, undefined],
+  ['an edited helper', { 'prices.mjs': first['prices.mjs'].replace('10', '25') }, 'prices.mjs'],
+  ['an edited first version', { 'v1.mjs': declaring(7) }, 'v1.mjs'],
+  ['an updated package', { 'node_modules/tax/index.js': 'export default 7;' }, 'node_modules/tax/index.js'],
+])('a new version of an open build with %s', (_, changes, expected) => {
+  const next = buildOf({ ...first, 'main.mjs': declaring(2), ...changes });
+  expect(editedModule(moduleDigests(buildOf(first)), next, false)).toBe(expected);
+});
+
+it('modules may go only with a retired version', () => {
+  const edited = (hasRetired: boolean) =>
+    editedModule(moduleDigests(buildOf(first)), buildOf({ 'main.mjs': declaring(2, 3) }), hasRetired);
+  expect([edited(false), edited(true)]).toEqual(['v1.mjs', undefined]);
+});
+
+it.each([true, false])('samples of release 0.4.0 are inconclusive if a library is shared: %s', async (isShared) => {
+  const directory = scratch();
+  const file = join(directory, 'service.mjs');
+  unpack(directory, {
+    'node_modules/days/index.js': "'use strict'; module.exports = {};",
+    'service.mjs': asking("import days from 'days';", 'days.quarter'),
+  });
+  if (isShared) createRequire(file)('days').quarter = 3;
+  const machine = (await applicationApart(file, 'judge')).right;
+  const code = { machineOf: () => machine };
+  const loaded = new LoadedCode(code, undefined, (await sampledCode(code, undefined, file)).right);
+  expect(loaded.maySampleDifferently({ requests: {}, messages: {}, fingerprints: {} })).toBe(isShared);
+});
