@@ -4,8 +4,7 @@
  *
  *     npm run fixtures -- COMMIT [--name NAME] [--only PART,...] [--systems SYSTEM,...]
  */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { packageRoot } from '../src/system/modules/package-root.js';
@@ -52,8 +51,7 @@ for (const name of chosen)
 const target = join(packageRoot, 'test', 'upgrade', 'earlier', values.name ?? commit);
 if (existsSync(target)) fail(`${target} already exists. Fixtures of a release never change: choose another --name.`);
 
-const scratch = mkdtempSync(join(tmpdir(), 'ironkeel-fixtures-'));
-const release = await Release.build(commit, scratch);
+const release = await Release.build(commit);
 try {
   const expected: Expected = { commit: release.commit };
   for (const name of chosen) {
@@ -63,6 +61,5 @@ try {
   writeFileSync(release.output('expected.json'), `${JSON.stringify(expected, undefined, 1)}\n`);
   console.log(`${target}: ${pack(release.output(''), target)} bytes`);
 } finally {
-  await release.killAll();
-  rmSync(scratch, { recursive: true, force: true });
+  await release.close();
 }

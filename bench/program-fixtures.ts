@@ -4,8 +4,7 @@
  *
  *     npm run fixtures:programs -- RELEASE...
  */
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pack } from './fixtures/expected.js';
@@ -49,13 +48,11 @@ if (names.length === 0 || names.some((name) => !Object.hasOwn(releases, name))) 
   process.exit(2);
 }
 for (const version of names as (keyof typeof releases)[]) {
-  const scratch = mkdtempSync(join(tmpdir(), 'ironkeel-programs-'));
-  const release = await Release.build(releases[version], scratch);
+  const release = await Release.build(releases[version]);
   try {
     for (const { name, source } of programsOf(version))
       if (!existsSync(join(source, repliesFile))) await record(release, name, source);
   } finally {
-    await release.killAll();
-    rmSync(scratch, { recursive: true, force: true });
+    await release.close();
   }
 }

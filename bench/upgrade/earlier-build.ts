@@ -12,11 +12,11 @@ export const releases = {
   '0.3.0': '517e31a1fb648155b97fe1ea0bb37a23b144d74f',
   '0.4.0': 'ecf99352b4acdb78f77d0ee489f39c4521d1685d',
   '0.5.0': 'fedcc7df90bf7bd0889247a7ac0205237c9e72f9',
-  '0.6.0': '66c979391fe1b6107609b058a462732d9cffc81c',
+  '0.6.0': '85131eded2d83118fb7d4f0cf9c4c9daa8afe559',
 } as const;
 
 /** The commit of the latest release before this package's version. */
-export const lastRelease = releases['0.5.0'];
+export const lastRelease = releases['0.6.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {

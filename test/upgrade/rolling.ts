@@ -7,19 +7,12 @@ import { campaignOnly } from '../campaign-size.js';
 const from = (release: keyof typeof releases, systems: readonly (typeof upgradedSystems)[number][]) =>
   systems.map((system) => ({ release, system }));
 
-const allBut = (excluded: string) => upgradedSystems.filter((system) => system !== excluded);
-
-/** CI upgrades every system from the latest release, and one from each older release. */
+/** CI upgrades every system from the latest release, and one from the oldest. */
 const upgrades = [
-  ...from('0.5.0', upgradedSystems),
-  ...from('0.4.0', ['ironrsm']),
-  ...from('0.3.0', ['ironkv']),
-  ...from('0.2.0', ['raft']),
+  ...from('0.6.0', upgradedSystems),
   ...from('4e1366ef', ['ironrsm']),
   ...campaignOnly(
-    ...from('0.4.0', allBut('ironrsm')),
-    ...from('0.3.0', allBut('ironkv')),
-    ...from('0.2.0', allBut('raft')),
+    ...(['0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const).flatMap((release) => from(release, upgradedSystems)),
     ...from('4e1366ef', ['ironkv']),
   ),
 ];
