@@ -4,7 +4,7 @@
 const outcomes = ['not run', 'skipped', 'passed', 'cut off', 'failed'];
 
 /** One result for each of `files`. `signal` aborts with the reason `timeout` or `interrupt`. */
-export const runShare = async (files, rotation, run, signal) => {
+export const runShare = async (files, table, run, signal) => {
   const results = [];
   for (const file of files) {
     if (signal.aborted) {
@@ -13,10 +13,11 @@ export const runShare = async (files, rotation, run, signal) => {
     }
     const startMs = performance.now();
     const outcome = await run(file, signal);
-    // A file that was cut off keeps its turn. If it had all of the time, that would block the rotation forever.
+    // A file that was cut off keeps its turn. If it had all of the time, that would block the others forever.
     const needsMoreTime = outcome === 'cut off' && results.length === 0 && signal.reason === 'timeout';
-    if (outcome !== 'cut off' || needsMoreTime) rotation.endTurn(file);
-    results.push({ file, outcome, needsMoreTime, seconds: Math.round((performance.now() - startMs) / 1000) });
+    const seconds = Math.round((performance.now() - startMs) / 1000);
+    if (outcome !== 'cut off' || needsMoreTime) table.record(file, outcome, seconds);
+    results.push({ file, outcome, needsMoreTime, seconds });
   }
   return results;
 };

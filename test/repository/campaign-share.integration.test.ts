@@ -1,14 +1,14 @@
 /** `npm run test:campaigns:share`, on a project with a few tiny test files. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Rotation } from '../../scripts/campaign-share/rotation.mjs';
 import { exitCodeOf, runShare } from '../../scripts/campaign-share/share.mjs';
+import { CampaignTable } from '../../scripts/campaign-share/table.mjs';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 
 let project: string;
@@ -20,6 +20,7 @@ const write = (path: string, content: string): void => {
 
 beforeEach(() => {
   project = mkdtempSync(join(tmpdir(), 'ironkeel-share-'));
+  write('package.json', '{ "version": "1.0.0" }');
   write('vitest.config.mjs', 'export default { test: { globals: true, testTimeout: 600000 } };');
   write('test/passes.campaign.test.ts', "it('passes', () => expect(import.meta.env.MODE).toBe('campaign'));");
 });
@@ -43,8 +44,8 @@ it('refuses bad input', async () => {
   const refusal = (words: string) => ({ code: 2, stderr: expect.stringContaining(words) });
   expect(await start('--minutes', 'ten').ended).toMatchObject(refusal('--minutes takes a number'));
   expect(await start('passes', 'typo').ended).toMatchObject(refusal('matches "typo"'));
-  write('.ironkeel/campaign-share.json', '{');
-  expect(await start().ended).toMatchObject(refusal('Delete it'));
+  write('test/campaigns.tsv', '{');
+  expect(await start().ended).toMatchObject(refusal('campaigns.tsv:1: expected the columns'));
 });
 
 it('tells passed, failed and skipped files apart', async () => {
@@ -53,6 +54,37 @@ it('tells passed, failed and skipped files apart', async () => {
   const { code, stdout } = await start().ended;
   expect(stdout).toMatch(/^skipped +test\/skips.*\npassed +test\/passes.*\nfailed +test\/fails/m);
   expect(code).toBe(1);
+  expect(readFileSync(join(project, 'test/campaigns.tsv'), 'utf8').split('\n').slice(1, -1)).toEqual([
+    'test/fails.campaign.test.ts\t-\t-\tfailed',
+    expect.stringMatching(/^test\/passes\S+\t\d+\t1\.0\.0\tpassed$/),
+    'test/skips.campaign.test.ts\t-\t-\tskipped',
+  ]);
+  expect((await start('--list').ended).stdout).toMatch(/^test\/fails\S+\ntest\/skips\S+\n$/);
+});
+
+it('fails the release check until every file has passed on this release, and has not failed since', async () => {
+  const [file, path] = ['test/passes.campaign.test.ts', join(project, 'test/campaigns.tsv')];
+  const record = (release: string, outcome: string) =>
+    new CampaignTable(path, [file], release).record(file, outcome, 90);
+  const check = async () => (await start('--check').ended).code;
+  expect(await check()).toBe(1);
+  for (const [release, outcome, code] of [
+    ['0.9.0', 'passed', 1],
+    ['1.0.0', 'passed', 0],
+    ['1.0.0', 'failed', 1],
+    ['1.0.0', 'cut off', 1],
+    ['1.0.0', 'passed', 0],
+  ] as const) {
+    record(release, outcome);
+    expect(await check(), `${outcome} on ${release}`).toBe(code);
+  }
+  expect(await start().ended).toMatchObject({ code: 0, stdout: expect.stringContaining('on 1.0.0, in 2 minutes') });
+  expect((await start('--list', '--again').ended).stdout).toBe(`${file}\n`);
+  write('test/new.campaign.test.ts', '');
+  expect(await start('--check').ended).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^test\/new.*\n1 of 2/),
+  });
 });
 
 it('is inconclusive if the first file uses all of the time, and starts with another file next time', async () => {
@@ -65,15 +97,15 @@ it('is inconclusive if the first file uses all of the time, and starts with anot
 });
 
 it('resumes with a file that had only the rest of the time', async () => {
-  const [path, stop] = [join(project, 'turns.json'), new AbortController()];
-  const files = new Rotation(path).ordered(['a', 'b', 'c'], 'seed');
+  const [files, stop] = [['a', 'b', 'c'], new AbortController()];
+  const table = () => new CampaignTable(join(project, 'table.tsv'), files, '1.0.0');
   const run = async (file: string): Promise<string> => {
     if (file === files[0]) return 'passed';
     stop.abort('timeout');
     return 'cut off';
   };
-  expect(exitCodeOf(await runShare(files, new Rotation(path), run, stop.signal))).toBe(0);
-  expect(new Rotation(path).ordered(files, 'seed')).toEqual([files[1], files[2], files[0]]);
+  expect(exitCodeOf(await runShare(files, table(), run, stop.signal))).toBe(0);
+  expect(table().ordered(files)).toEqual([files[1], files[2], files[0]]);
 });
 
 it("ends a test's processes, and does not pass a file of which only some tests ran", async ({ onTestFinished }) => {
