@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench, logLines } from './command-line.js';
 
 let bench: Bench;
@@ -137,7 +137,7 @@ describe("a user's application under simulation", () => {
     expect(code).toBe(0);
   });
 
-  it('is caught, saved and replayed if it keeps hidden state', async () => {
+  it.runIf(isCampaign)('is caught, saved and replayed if it keeps hidden state', async () => {
     const file = join(bench.folder, 'found.json');
     const flags = ['--out', file, '--shrink-limit', sized('1', '30')];
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), ...flags);

@@ -1,5 +1,6 @@
 /** Loads that `ironkeel bench` puts on IronRSM. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 describe('ironkeel bench rsm', () => {
@@ -20,7 +21,7 @@ describe('ironkeel bench rsm', () => {
     expect(result).toMatchObject({ nodes: 3, check: 'inline', stepsChecked: result.steps });
   });
 
-  it('measures reads of existing values', async () => {
+  it.runIf(isCampaign)('measures reads of existing values', async () => {
     const flags = ['--clients', '2', '--seconds', '1', '--op', 'get', '--value-bytes', '40', '--json'] as const;
     const { code, stdout } = await bench.run('bench', 'rsm', ...flags);
     expect(code).toBe(0);

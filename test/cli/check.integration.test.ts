@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../src/system/modules/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended, lastJson } from './command-line.js';
 
 const bench = new Bench();
@@ -63,7 +64,7 @@ describe('check', () => {
     expect([page.code, page.stderr, page.stdout.includes('NOT_LINEARIZABLE')]).toEqual([0, '', true]);
   });
 
-  it('does not pass a service whose state explodes', async () => {
+  it.runIf(isCampaign)('does not pass a service whose state explodes', async () => {
     const requests = "{ double: { apply: (text) => [text + text, 'ok'] } }";
     const text = `import { service } from 'ironkeel'; export default service({ name: 'big', init: 'x', requests: ${requests} });`;
     const { code, stdout } = await run('check', write('big.ts', text));
@@ -90,7 +91,7 @@ describe('check', () => {
   });
 });
 
-it('walks by priorities find the missing write-back of ABD', async () => {
+it.runIf(isCampaign)('walks by priorities find the missing write-back of ABD', async () => {
   const source = readFileSync(join(packageRoot, 'examples/abd.ts'), 'utf8');
   const system = write('abd.ts', source.replace("(phase === 'store')", "(phase === 'store' || written === null)"));
   const flags = '--bound 200 --operations 6 --random 300 --steps 40 --priorities'.split(' ');

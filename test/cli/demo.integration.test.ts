@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Ledger } from '../../src/harness/ledger.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 describe('the ledger of acknowledged requests', () => {
@@ -74,7 +75,7 @@ describe('the demo', () => {
     expect((result.shard as { keysMoved: number }).keysMoved).toBeGreaterThan(0);
   });
 
-  it('leaves no process behind when it is killed itself', async () => {
+  it.runIf(isCampaign)('leaves no process behind when it is killed itself', async () => {
     const demo = bench.start('demo', '--seconds', '20');
     await demo.printed('clients increment');
     const pids = [...demo.stdout.matchAll(/process (\d+)/g)].map((m) => Number(m[1]));

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Patch } from '../../src/checks/plants/plant.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 import { expectSameOnTwoThreads, expectShortestTrace, explored } from './exploring.js';
 
@@ -127,7 +127,7 @@ describe('ironkeel explore', () => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
 
-  it('finds a session bound that never reaches the other host', async () => {
+  it.runIf(isCampaign)('finds a session bound that never reaches the other host', async () => {
     const { code, json } = await explored(bench, 'ironkv-sessions', '--plant', 'K18');
     expect(code).toBe(1);
     expect(json.found).toMatchObject([
@@ -135,7 +135,7 @@ describe('ironkeel explore', () => {
     ]);
   });
 
-  it.each(['KA1', ...campaignOnly('KA2', 'KA3')])(
+  it.runIf(isCampaign).each(['KA1', 'KA2', 'KA3'])(
     'finds %s, a bug in how IronKV limits the age of requests',
     async (plant) => {
       const { code, json } = await explored(bench, 'ironkv-age', '--plant', plant);
@@ -166,7 +166,7 @@ describe('ironkeel explore', () => {
     expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
   });
 
-  it('checks only the requested property', async () => {
+  it.runIf(isCampaign)('checks only the requested property', async () => {
     const { code, json } = await explored(bench, 'ironrsm', '--plant', 'R19', '--property', 'at most one batch');
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ rule: 'at most one batch is chosen for an operation' }]);

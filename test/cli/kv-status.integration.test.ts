@@ -79,7 +79,7 @@ describe('the status of a cluster of IronKV', () => {
     },
   );
 
-  it('names keys that two hosts claim because they bootstrapped separately', async () => {
+  it.runIf(isCampaign)('names keys that two hosts claim because they bootstrapped separately', async () => {
     const config = await cluster(2);
     const [a, b] = readFileSync(config, 'utf8').match(/^ {2}- .*$/gm) as [string, string];
     for (const [id, node] of Object.entries({ a, b })) {

@@ -65,7 +65,7 @@ describe('a system in a module', () => {
     expect(code).toBe(0);
   });
 
-  it('can be named in a custom command line, including its worker threads', async () => {
+  it.runIf(isCampaign)('can be named in a custom command line, including its worker threads', async () => {
     const program = bench.file(
       'tickets.mjs',
       `import { main } from '${built}cli/main.js';

@@ -23,7 +23,7 @@ describe('ironkeel plants', () => {
     expect(json.rows).toMatchObject([{ id: 'R16', caughtBy: 'RC', asExpected: true, stoppedBeforeRelease: true }]);
   });
 
-  it('detects a main loop that sends the packets of a rejected step', async () => {
+  it.runIf(isCampaign)('detects a main loop that sends the packets of a rejected step', async () => {
     const { code, stdout } = await bench.run('plants', 'lock', '--only', 'LD1', '--json');
     expect(code).toBe(0);
     const json = lastJson(stdout);

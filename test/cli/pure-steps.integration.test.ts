@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from './command-line.js';
 
 let bench: Bench;
@@ -80,18 +80,21 @@ it.each<Case>([
   }
 });
 
-it('a service under raft fails a request whose state cannot be stored, and keeps serving', async () => {
-  const config = await bench.cluster(1, `system: ${bench.file('system.mjs', moduleOf('raft', '', '[new Map()]'))}\n`);
-  const node = bench.start('serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/data`);
-  await node.printed('"event":"quota"');
-  const client = await connect(config, { timeoutMs: 120_000 });
-  try {
-    expect(await client.call('inc')).toBe(1);
-    for (let i = 0; i < 2; i++) await expect(client.call('inc')).rejects.toThrow('state.extra[0] is a Map');
-  } finally {
-    await client.close();
-  }
-});
+it.runIf(isCampaign)(
+  'a service under raft fails a request whose state cannot be stored, and keeps serving',
+  async () => {
+    const config = await bench.cluster(1, `system: ${bench.file('system.mjs', moduleOf('raft', '', '[new Map()]'))}\n`);
+    const node = bench.start('serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/data`);
+    await node.printed('"event":"quota"');
+    const client = await connect(config, { timeoutMs: 120_000 });
+    try {
+      expect(await client.call('inc')).toBe(1);
+      for (let i = 0; i < 2; i++) await expect(client.call('inc')).rejects.toThrow('state.extra[0] is a Map');
+    } finally {
+      await client.close();
+    }
+  },
+);
 
 it('loads a module with side effects once, and keeps a write from a file that is not in strict mode', async () => {
   bench.file('step.cjs', 'step = 010; exports.add = (state) => ({ state, sends: [], n: (state.n += step) });');

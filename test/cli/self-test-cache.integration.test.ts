@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from './command-line.js';
 
 const built = (path: string): string => new URL(`../../dist/${path}`, import.meta.url).href;
@@ -58,7 +59,7 @@ describe('the self-test cache', () => {
     }
   });
 
-  it('does not remember self-tests that were inconclusive', async () => {
+  it.runIf(isCampaign)('does not remember self-tests that were inconclusive', async () => {
     bench.file('report.mjs', 'export const untried = ["a check could not be tested"];');
     expect([await simulate('cache'), await simulate('cache')]).toEqual([
       [4, true],
@@ -66,7 +67,7 @@ describe('the self-test cache', () => {
     ]);
   });
 
-  it('is no error if it cannot be written', async () => {
+  it.runIf(isCampaign)('is no error if it cannot be written', async () => {
     expect(await simulate('data.cjs/cache')).toEqual([0, true]);
   });
 });

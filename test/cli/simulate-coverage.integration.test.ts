@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { LineCoverage } from '../../src/cli/commands/simulate/line-coverage.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 const bench = new Bench();
@@ -74,7 +75,7 @@ it("reports a user's TypeScript and JavaScript, as worker threads executed them"
   expect(stdout).not.toContain('next.mjs:2 ');
 });
 
-it("maps a built-in system's compiled code to its source", async () => {
+it.runIf(isCampaign)("maps a built-in system's compiled code to its source", async () => {
   const { files, unmeasured } = await covered('lock');
   expect(unmeasured).toEqual([]);
   expect(files).toMatchObject([

@@ -36,7 +36,7 @@ describe('a host with a step that never returns', () => {
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS', seed: 1, replay }]);
   });
 
-  it.each(['1', ...campaignOnly('2')])('does not defeat the time limit, on %s threads', async (jobs) => {
+  it.runIf(isCampaign).each(['1', '2'])('does not defeat the time limit, on %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--time-limit', '6']);
     expect([code, json.complete]).toEqual([4, false]);
     expect(stdout).toMatch(/^inconclusive: out of time in seed 1, where step \d+ of 10\.0\.0\.\d:7000 had run for/m);

@@ -1,5 +1,6 @@
 /** `ironkeel simulate` as a command: a campaign that shows nothing never ends with exit code 0. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from './command-line.js';
 
 let bench: Bench;
@@ -30,7 +31,7 @@ describe('simulate', () => {
     expect(stderr).toContain('a simulation worker exited unexpectedly');
   });
 
-  it('claims liveness and recovery only if it found no violation', async () => {
+  it.runIf(isCampaign)('claims liveness and recovery only if it found no violation', async () => {
     const args = ['simulate', 'lock', '--seed', '5', '--runs', '1', '--thorough'];
     expect((await bench.run(...args)).stdout).toMatch(/all recoverable.*liveness: met/s);
     const { stdout } = await bench.run(...args, '--plant', 'L3', '--no-shrink');

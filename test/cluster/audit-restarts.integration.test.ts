@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { sized } from '../campaign-size.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 import { command, RawClient } from '../redis/raw-client.js';
 import { end } from './durable-clusters.js';
@@ -92,7 +92,7 @@ it('passes three replicas through a crash, a clean stop, a lost disk and a damag
   expect(result.rows).toMatchObject([...'aabbbcc'].map((node) => ({ node, steps: expect.toSatisfy((n) => n > 0) })));
 });
 
-it.each(sized(['ironrsm'], ['ironrsm', 'raft']))(
+it.runIf(isCampaign).each(['ironrsm', 'raft'])(
   'passes %s when both sides of a state transfer are killed, and continue their WALs',
   { timeout: 240_000 },
   async (system) => {

@@ -94,7 +94,7 @@ it.each(isCampaign ? ['raft', 'ironrsm', 'wormpaxos', 'ironkv'] : ['raft'])(
   },
 );
 
-it('leaves no copy after a signal, and removes abandoned drafts but not those in use', async () => {
+it.runIf(isCampaign)('leaves no copy after a signal, and removes abandoned drafts but not those in use', async () => {
   await clusters.add('old', 2, ironkv);
   await end((await clusters.serve('old', 'ab')).slice(1), 'SIGKILL');
   const named = (prefix: string): string[] => readdirSync(bench.folder).filter((name) => name.startsWith(prefix));

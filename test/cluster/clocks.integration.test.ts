@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { DurableClusters, ironkv } from './durable-clusters.js';
 import { patiently, StoreNode, takeLock } from './store-node.js';
@@ -82,7 +83,7 @@ describe.each([
 });
 
 describe('IronRSM', () => {
-  it('answers RANDOMKEY in a few batches while expired keys are still stored', async () => {
+  it.runIf(isCampaign)('answers RANDOMKEY in a few batches while expired keys are still stored', async () => {
     await clusters.add('one', 1, ironrsm);
     const node = await new Node('one', 'a', 0, ['--hold-version', '1']).serving();
     await node.askAll(Array.from({ length: 1000 }, (_, i) => ['SET', `key${i}`, 'x', 'PX', '1500']));
@@ -92,23 +93,26 @@ describe('IronRSM', () => {
     expect((await node.metric('batches_executed_total')) - before).toBeLessThan(20);
   });
 
-  it('keeps a lock when followers restart and reboot with a wrong date, and an idle cluster loses its leader', async () => {
-    await clusters.add('three', 3, ironrsm);
-    const nodes = await Promise.all([...'abc'].map((id) => new Node('three', id).serving()));
-    await Promise.all(nodes.map((node) => node.switched()));
-    const expectLock = await takeLock(nodes[0] as Node);
-    const [first, second, third] = nodes as [Node, Node, Node];
-    await second.kill();
-    const restarted = await new Node('three', 'b', hourMs).serving();
-    await third.kill();
-    reboot('three', 'c');
-    const rebooted = await new Node('three', 'c', hourMs).serving();
-    await expectLock(rebooted);
-    await first.kill();
-    // No client asks, so only a missed tick can lead to the election.
-    const before = await restarted.metric('batches_executed_total');
-    await expect.poll(() => restarted.metric('batches_executed_total'), patiently).toBeGreaterThan(before + 1);
-    await expectLock(restarted);
-    await Promise.all([restarted.kill(), rebooted.kill()]);
-  });
+  it.runIf(isCampaign)(
+    'keeps a lock when followers restart and reboot with a wrong date, and an idle cluster loses its leader',
+    async () => {
+      await clusters.add('three', 3, ironrsm);
+      const nodes = await Promise.all([...'abc'].map((id) => new Node('three', id).serving()));
+      await Promise.all(nodes.map((node) => node.switched()));
+      const expectLock = await takeLock(nodes[0] as Node);
+      const [first, second, third] = nodes as [Node, Node, Node];
+      await second.kill();
+      const restarted = await new Node('three', 'b', hourMs).serving();
+      await third.kill();
+      reboot('three', 'c');
+      const rebooted = await new Node('three', 'c', hourMs).serving();
+      await expectLock(rebooted);
+      await first.kill();
+      // No client asks, so only a missed tick can lead to the election.
+      const before = await restarted.metric('batches_executed_total');
+      await expect.poll(() => restarted.metric('batches_executed_total'), patiently).toBeGreaterThan(before + 1);
+      await expectLock(restarted);
+      await Promise.all([restarted.kill(), rebooted.kill()]);
+    },
+  );
 });

@@ -10,6 +10,7 @@ import { E } from '../../src/spec/prelude.js';
 import { readMarks } from '../../src/storage/mark-file.js';
 import { setAsideAmong } from '../../src/storage/set-aside.js';
 import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { counter, DurableClusters, end, ironkv } from './durable-clusters.js';
 import { addressesIn } from './kv-load.js';
@@ -136,53 +137,61 @@ describe('three replicas', () => {
     expect(await end([...'abc'].map(node), 'SIGTERM')).toEqual([0, 0, 0]);
   }, 300_000);
 
-  it('stop a rolled-back node when its witness comes back, and make it wait for an intact majority', async () => {
-    await clusters.add('test', 3, kv);
-    await serve('abc');
-    await copyAndGoOn('a', 'b');
-    await client('test', 'set', 'k', 'new');
-    await kill('abc');
-    putCopyBack('a');
-    // No witness is reachable, so the rollback goes unnoticed for now.
-    await serve('a');
-    start('b');
-    expect((await node('a').ended).code).toBe(3);
-    expect(eventsOf('a', 'storageRolledBack')).toHaveLength(1);
-    await ready('b');
-    await start('a').printed('"event":"waiting"');
-    await node('a').printed('"event":"returning"');
-    expect(eventsOf('a', 'storageSetAside')).toMatchObject([{ cause: 'rolledBack' }]);
-    // The new incarnation survives a crash while it waits.
-    await kill('a');
-    await start('a').printed('"event":"returning"');
-    expect([eventsOf('a', 'ready'), eventsOf('a', 'storageSetAside')]).toEqual([[], []]);
-    await serve('c');
-    await ready('a');
-    await kill('b');
-    expect(await client('test', 'get', 'k')).toBe('new');
-  }, 300_000);
+  it.runIf(isCampaign)(
+    'stop a rolled-back node when its witness comes back, and make it wait for an intact majority',
+    async () => {
+      await clusters.add('test', 3, kv);
+      await serve('abc');
+      await copyAndGoOn('a', 'b');
+      await client('test', 'set', 'k', 'new');
+      await kill('abc');
+      putCopyBack('a');
+      // No witness is reachable, so the rollback goes unnoticed for now.
+      await serve('a');
+      start('b');
+      expect((await node('a').ended).code).toBe(3);
+      expect(eventsOf('a', 'storageRolledBack')).toHaveLength(1);
+      await ready('b');
+      await start('a').printed('"event":"waiting"');
+      await node('a').printed('"event":"returning"');
+      expect(eventsOf('a', 'storageSetAside')).toMatchObject([{ cause: 'rolledBack' }]);
+      // The new incarnation survives a crash while it waits.
+      await kill('a');
+      await start('a').printed('"event":"returning"');
+      expect([eventsOf('a', 'ready'), eventsOf('a', 'storageSetAside')]).toEqual([[], []]);
+      await serve('c');
+      await ready('a');
+      await kill('b');
+      expect(await client('test', 'get', 'k')).toBe('new');
+    },
+    300_000,
+  );
 
-  it('of a restored cluster rejoin with the restored data, by themselves or with --join', async () => {
-    await clusters.add('old', 1, kv);
-    const old = await clusters.serve('old', 'a');
-    await client('old', 'set', 'k', 'restored');
-    await end(old, 'SIGTERM');
-    const snapshots = await clusters.save('old', 'a');
-    await clusters.add('test', 3, kv);
-    await clusters.restoreAll('test', 'abc', snapshots);
-    await serve('abc');
-    await client('test', 'set', 'other', 'later');
-    await damage('a', 'truncate');
-    await serve('a');
-    await kill('b');
-    rmSync(directoryOf('b'), { recursive: true });
-    await clusters.restoreAll('test', 'b', snapshots);
-    start('b', '--join');
-    await ready('b');
-    await kill('c');
-    expect(await client('test', 'get', 'k')).toBe('restored');
-    expect(await end([node('a'), node('b')], 'SIGTERM')).toEqual([0, 0]);
-  }, 300_000);
+  it.runIf(isCampaign)(
+    'of a restored cluster rejoin with the restored data, by themselves or with --join',
+    async () => {
+      await clusters.add('old', 1, kv);
+      const old = await clusters.serve('old', 'a');
+      await client('old', 'set', 'k', 'restored');
+      await end(old, 'SIGTERM');
+      const snapshots = await clusters.save('old', 'a');
+      await clusters.add('test', 3, kv);
+      await clusters.restoreAll('test', 'abc', snapshots);
+      await serve('abc');
+      await client('test', 'set', 'other', 'later');
+      await damage('a', 'truncate');
+      await serve('a');
+      await kill('b');
+      rmSync(directoryOf('b'), { recursive: true });
+      await clusters.restoreAll('test', 'b', snapshots);
+      start('b', '--join');
+      await ready('b');
+      await kill('c');
+      expect(await client('test', 'get', 'k')).toBe('restored');
+      expect(await end([node('a'), node('b')], 'SIGTERM')).toEqual([0, 0]);
+    },
+    300_000,
+  );
 });
 
 it('a host of IronKV refuses to start on an older copy, even after its witness is gone', async () => {

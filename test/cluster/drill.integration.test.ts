@@ -3,9 +3,10 @@ import { expect, test } from 'vitest';
 import { needlessElections } from '../../bench/drill/elections.js';
 import { Writes } from '../../bench/drill/writes.js';
 import { whyNoLinks } from '../../bench/links/network.js';
+import { isCampaign } from '../campaign-size.js';
 import { runBench } from '../run-bench.js';
 
-test.skipIf(whyNoLinks() !== undefined)(
+test.skipIf(!isCampaign || whyNoLinks() !== undefined)(
   'a store keeps its writes through kills, replacements and a restore',
   { timeout: 300_000 },
   async () => {

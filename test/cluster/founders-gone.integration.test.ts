@@ -7,6 +7,7 @@ import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { command, RawClient } from '../redis/raw-client.js';
 import { addressesIn } from './kv-load.js';
@@ -44,7 +45,7 @@ const systems = [
   },
 ];
 
-it('a simulated run makes progress after the sole initial replica is replaced and lost', async () => {
+it.runIf(isCampaign)('a simulated run makes progress after the sole initial replica is replaced and lost', async () => {
   const network = 'loss,duplicate,delay,reorder,corrupt,partition,one-way,clog';
   const faults = `${network},pause,crash,skew,jump,stranger,restart,power,disk`;
   const ended = await bench.run(
@@ -67,13 +68,27 @@ it('a simulated run makes progress after the sole initial replica is replaced an
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('from 1 members to 3 1') });
 });
 
-it('a simulated run makes progress if an IronKV host joins after all initial hosts have left', async () => {
-  // The seed reaches that case with these faults and versions.
-  const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
-  const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1', '--simulator-version', '1'];
-  const ended = await bench.run('simulate', 'ironkv', ...run, '--runs', '1', '--jobs', '1');
-  expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
-});
+it.runIf(isCampaign)(
+  'a simulated run makes progress if an IronKV host joins after all initial hosts have left',
+  async () => {
+    // The seed reaches that case with these faults and versions.
+    const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
+    const run = [
+      '--nodes',
+      '2',
+      '--seed',
+      '1030',
+      '--faults',
+      faults,
+      '--hold-version',
+      '1',
+      '--simulator-version',
+      '1',
+    ];
+    const ended = await bench.run('simulate', 'ironkv', ...run, '--runs', '1', '--jobs', '1');
+    expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
+  },
+);
 
 describe.each(systems)('a cluster of $system whose first node has left', ({ system, counter }) => {
   it("serves an idle client that knew only that node, and serves through the new node's gateway", async () => {

@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 import { kvCluster, patient } from './kv-load.js';
 
@@ -37,7 +38,7 @@ describe('the hosts of a cluster of IronKV', () => {
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('b is the last member of the cluster')]);
   });
 
-  it('are never half replaced: no host joins in place of a host that cannot leave', async () => {
+  it.runIf(isCampaign)('are never half replaced: no host joins in place of a host that cannot leave', async () => {
     const config = await kvCluster(bench, 2);
     const [port] = await bench.ports(1);
     appendFileSync(config, `  - { id: c, address: "127.0.0.1:${port}", joined: true }\n`);

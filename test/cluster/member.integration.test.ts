@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadAsClient } from '../../src/cli/client-flags.js';
 import { serviceMembershipAdmin } from '../../src/replication/client/admin-client.js';
 import { E } from '../../src/spec/prelude.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, type Running } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -95,23 +96,26 @@ describe('ironkeel member', () => {
     );
   });
 
-  it('reports a conflict to the second of two changes, and never reports a pending change as failed', async () => {
-    const file = await clusterOf(4, 4);
-    const nodes = await bench.serveAll(file, ['a', 'b', 'c', 'd']);
-    const { config } = await loadAsClient({ config: file });
-    const told = await serviceMembershipAdmin.ask(config, 5000);
-    if (E.isLeft(told)) throw new Error(told.left);
-    expect((await member(file, 'remove', 'd')).code).toBe(0);
-    const second = { add: null, remove: config.nodes[2]?.address ?? null };
-    const ended = await serviceMembershipAdmin.order(config, told.right, second, 20_000);
-    expect(ended).toEqual(E.left(expect.stringContaining('another change was made first')));
-    for (const { child } of nodes.slice(1, 3)) child.kill('SIGKILL');
-    const open = await bench.run('parameter', 'set', 'sessionsMax', '77', '--config', file, '--timeout', '300');
-    expect([open.code, open.stderr]).toEqual([
-      4,
-      expect.stringContaining('a majority accepted it, but it may still take effect'),
-    ]);
-  });
+  it.runIf(isCampaign)(
+    'reports a conflict to the second of two changes, and never reports a pending change as failed',
+    async () => {
+      const file = await clusterOf(4, 4);
+      const nodes = await bench.serveAll(file, ['a', 'b', 'c', 'd']);
+      const { config } = await loadAsClient({ config: file });
+      const told = await serviceMembershipAdmin.ask(config, 5000);
+      if (E.isLeft(told)) throw new Error(told.left);
+      expect((await member(file, 'remove', 'd')).code).toBe(0);
+      const second = { add: null, remove: config.nodes[2]?.address ?? null };
+      const ended = await serviceMembershipAdmin.order(config, told.right, second, 20_000);
+      expect(ended).toEqual(E.left(expect.stringContaining('another change was made first')));
+      for (const { child } of nodes.slice(1, 3)) child.kill('SIGKILL');
+      const open = await bench.run('parameter', 'set', 'sessionsMax', '77', '--config', file, '--timeout', '300');
+      expect([open.code, open.stderr]).toEqual([
+        4,
+        expect.stringContaining('a majority accepted it, but it may still take effect'),
+      ]);
+    },
+  );
 
   it('requires a system with membership changes, and an administrator', async () => {
     const lock = await bench.cluster(2, 'system: lock\n');

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { DurableClusters, ironkv } from './durable-clusters.js';
 import { StoreNode } from './store-node.js';
@@ -40,9 +40,12 @@ it('a replicated store is not restored to a node that is too small', async () =>
   await (await backedUp('system: raft\napplication: kv\n', 'a')).expectRefusal();
 });
 
-it.each(['raft', 'ironrsm', 'wormpaxos'])('a restore measures a store of %s that never had a quota', async (system) => {
-  await (await backedUp(`system: ${system}\napplication: kv\n`, 'a', ['--hold-version', '2'])).expectRefusal();
-});
+it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos')])(
+  'a restore measures a store of %s that never had a quota',
+  async (system) => {
+    await (await backedUp(`system: ${system}\napplication: kv\n`, 'a', ['--hold-version', '2'])).expectRefusal();
+  },
+);
 
 it.each(isCampaign ? ['groups', 'hosts'] : ['groups'])(
   'shards that need two %s are restored to two, which must agree on the placement',

@@ -41,10 +41,15 @@ const expectAllKeys = async (node: StoreNode): Promise<void> => {
   await expect.poll(lengths, patiently).toEqual(keys.map((_, i) => `:${lengthOf(i)}`));
 };
 
-it.for([
-  ['ironrsm', '0.4.0'] as const,
-  ...campaignOnly(['raft', '0.4.0'], ['groups', '0.4.0'], ['ironrsm', '0.2.0'], ['groups', '0.3.0']),
-])(
+it
+  .runIf(isCampaign)
+  .for([
+    ['ironrsm', '0.4.0'] as const,
+    ['raft', '0.4.0'],
+    ['groups', '0.4.0'],
+    ['ironrsm', '0.2.0'],
+    ['groups', '0.3.0'],
+  ])(
   'a cluster of %s that %s restored is upgraded, and then replaces every disk',
   { timeout: 300_000 },
   async ([store, release], { skip }) => {

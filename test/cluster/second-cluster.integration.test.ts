@@ -1,7 +1,7 @@
 /** A cluster grew from one node, and that node loses its disk while the others stall. */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 import { expectRefused, OperatedCluster } from './operated-cluster.js';
 
@@ -64,7 +64,7 @@ it('"bootstrap: false" lets a node restart, but not bootstrap after an interrupt
   await expectRefused(cluster.start('a'), '"bootstrap: false"');
 });
 
-it('a restore with "bootstrap: false" or --join says what to change', async () => {
+it.runIf(isCampaign)('a restore with "bootstrap: false" or --join says what to change', async () => {
   const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('ab');
   const [, b] = await Promise.all([old.ready('a'), old.ready('b')]);
   await expect.poll(() => old.run('member', 'remove', 'b')).toMatchObject({ code: 0 });

@@ -9,6 +9,7 @@ import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, logLines } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -49,7 +50,7 @@ it("disables each replica's host code and logs a line, without affecting clients
   }
 });
 
-it('does not leave a Redis gateway loading forever', async () => {
+it.runIf(isCampaign)('does not leave a Redis gateway loading forever', async () => {
   const config = await bench.cluster(3, 'system: ironrsm\napplication: kv\n');
   const nodes = await startReplicas(config, ['--resp', '0']);
   await Promise.all(nodes.map((node) => node.printed('"event":"violation"')));

@@ -1,26 +1,21 @@
 /** A service on the packed package goes through a series of deployments under load. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { readdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect, watch } from '../../src/index.js';
 import { Random } from '../../src/platform/random.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { packed } from '../package/packed.js';
+import { unpackInto } from '../package/packed.js';
 import { eventually, serviceCluster } from '../service/releases.js';
 import { type Call, firstRelease, misfit, type Release, writeRelease } from './ledger.js';
 
 type Step = Partial<Release> | 'roll back' | 'replace a node' | 'restore';
 
 const steps = sized<readonly Step[]>(
-  [
-    { isFixed: true, hasRefund: true, bonus: 9, versions: '1 and 2' },
-    { versions: '2', rate: 5, isMinified: true },
-    'replace a node',
-    'restore',
-  ],
+  // The first deployment also replaces a node. In CI, empty-exports.integration.test.ts restores a service.
+  [{ isFixed: true, hasRefund: true, bonus: 9, versions: '1 and 2' }],
   [
     { isFixed: true },
     { hasRefund: true },
@@ -43,10 +38,7 @@ const steps = sized<readonly Step[]>(
 
 /** Unpacks the package. Its dependencies are those of this checkout. */
 const install = async (bench: Bench) => {
-  const home = `${bench.folder}/node_modules/ironkeel`;
-  mkdirSync(home, { recursive: true });
-  execFileSync('tar', ['-xzf', (await packed()).path, '-C', home, '--strip-components=1']);
-  symlinkSync(resolve('node_modules'), `${home}/node_modules`);
+  const home = await unpackInto(bench.folder);
   return { program: `${home}/bin/ironkeel.js` };
 };
 

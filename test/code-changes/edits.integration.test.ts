@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
 
@@ -32,43 +32,47 @@ export default service({ name: 'wallet', init: { accounts: PersistentMap.empty()
   } } } });`,
   );
 
-it.each(['ironrsm', ...campaignOnly('raft')])('%s keeps its data through edits that need a version', async (engine) => {
-  const ids = sized('a', 'abc');
-  const cluster = await serviceCluster(bench, engine, 'test', ids);
-  const first = wallet();
-  const deposit = () => ask(cluster.config(first), 'deposit 5');
-  const deploy = async (module: string, event = 'serviceVersion') => {
-    await cluster.restart(ids, module);
-    await cluster.nodes[ids.at(-1)].printed(`"event":"${event}"`);
-  };
-  await cluster.serve(ids, first);
-  expect(await deposit()).toBe('5');
+it.runIf(isCampaign).each(['ironrsm', 'raft'])(
+  '%s keeps its data through edits that need a version',
+  async (engine) => {
+    const ids = 'abc';
+    const cluster = await serviceCluster(bench, engine, 'test', ids);
+    const first = wallet();
+    const deposit = () => ask(cluster.config(first), 'deposit 5');
+    const deploy = async (module: string, event = 'serviceVersion') => {
+      await cluster.restart(ids, module);
+      await cluster.nodes[ids.at(-1)].printed(`"event":"${event}"`);
+    };
+    await cluster.serve(ids, first);
+    expect(await deposit()).toBe('5');
 
-  await cluster.stop('a');
-  expect(await cluster.start('a', wallet({ init: 'bonus: 0' })).ended).toMatchObject({
-    code: 2,
-    stderr: expect.stringMatching(/state\.bonus, which the stored data lacks.*needs a new version/),
-  });
-  await cluster.serve('a', first);
+    await cluster.stop('a');
+    expect(await cluster.start('a', wallet({ init: 'bonus: 0' })).ended).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/state\.bonus, which the stored data lacks.*needs a new version/),
+    });
+    await cluster.serve('a', first);
 
-  await deploy(wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' }), 'serviceBlocked');
-  expect(cluster.nodes[ids.at(-1)].stderr).toMatch(/serviceBlocked.*invariant \W+empty\W+ does not hold/);
-  expect(await cluster.status()).toMatch(/invariant "empty" does not hold/);
-  expect(await deposit()).toBe('10');
+    await deploy(wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' }), 'serviceBlocked');
+    expect(cluster.nodes[ids.at(-1)].stderr).toMatch(/serviceBlocked.*invariant \W+empty\W+ does not hold/);
+    expect(await cluster.status()).toMatch(/invariant "empty" does not hold/);
+    expect(await deposit()).toBe('10');
 
-  const account = 'visits: old.visits + 1';
-  const edited = wallet({ account });
-  await deploy(edited);
-  expect(await deposit()).toContain('deposit would store NaN in state.accounts.ann.visits');
-  await deploy(first);
-  expect(await deposit()).toBe('15');
+    const account = 'visits: old.visits + 1';
+    const edited = wallet({ account });
+    await deploy(edited);
+    expect(await deposit()).toContain('deposit would store NaN in state.accounts.ann.visits');
+    await deploy(first);
+    expect(await deposit()).toBe('15');
 
-  const migrate = '(s) => ({ accounts: PersistentMap.mapValues(s.accounts, (a) => ({ ...a, visits: 0 })), bonus: 0 })';
-  const head = `import from from ${JSON.stringify(`./${first.split('/').at(-1)}`)};`;
-  await deploy(wallet({ init: 'bonus: 0', account, head, more: `upgrade: { from, migrate: ${migrate} },` }));
-  await cluster.reaches(2);
-  expect(await deposit()).toBe('20');
-});
+    const migrate =
+      '(s) => ({ accounts: PersistentMap.mapValues(s.accounts, (a) => ({ ...a, visits: 0 })), bonus: 0 })';
+    const head = `import from from ${JSON.stringify(`./${first.split('/').at(-1)}`)};`;
+    await deploy(wallet({ init: 'bonus: 0', account, head, more: `upgrade: { from, migrate: ${migrate} },` }));
+    await cluster.reaches(2);
+    expect(await deposit()).toBe('20');
+  },
+);
 
 /** A service on immer, on dayjs, which is outside strict mode, and on a library that caches and sets in place. */
 const orders = (form: string): string => {
@@ -112,7 +116,7 @@ const ordersOn = async (form: string, size: number) => {
 
 const forms = ['ironrsm', 'raft', 'raft(api)'];
 
-it.each(sized(['raft', 'raft(api)'], forms))(
+it.each(sized(['raft'], forms))(
   '%s serves a harmless ignored write with a warning, and fails a lost one',
   async (form) => {
     const { config, serve, active } = await ordersOn(form, 1);

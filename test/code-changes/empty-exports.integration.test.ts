@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { campaignOnly } from '../campaign-size.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually } from '../service/releases.js';
 
@@ -39,7 +39,10 @@ export default service({ name: 'steps', init: 0, requests: {
   return { config, place, serve, ask };
 };
 
-it.runIf(whyNoBuild(releases['0.5.0']) === undefined).each([['ironrsm', '0.5.0'], ...campaignOnly(['raft', '0.4.0'])])(
+it.runIf(isCampaign && whyNoBuild(releases['0.5.0']) === undefined).each([
+  ['ironrsm', '0.5.0'],
+  ['raft', '0.4.0'],
+])(
   'a request that failed on %s under %s fails in the replay too, and works after the switch',
   async (system, release) => {
     const { serve, ask } = await counterOn(system);
@@ -71,7 +74,7 @@ it('a cluster of this release never has such a copy, even after a restore', asyn
   expect((await restored.kill()).stderr).not.toMatch(/"event":"(violation|runtimeWarning)"/);
 });
 
-it('a service that calls such a library while it loads starts under a held version', async () => {
+it.runIf(isCampaign)('a service that calls such a library while it loads starts under a held version', async () => {
   const { serve, ask } = await counterOn('ironrsm', 'step.size();');
   await serve('data', {}, '--hold-version', '5');
   expect(await ask('jump')).toBe('10');

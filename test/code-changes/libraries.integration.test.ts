@@ -67,10 +67,8 @@ const everyCase = Object.keys(services).flatMap((service) =>
   ),
 );
 
-const inCi = ['all serve ironrsm', 'sodium embedded raft', 'tsx serve raft'];
-
 const isInCi = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
-  inCi.includes(`${service} ${entry} ${engine}`);
+  service === 'all' && entry === 'serve' && engine === 'ironrsm';
 
 const named = (rows: typeof everyCase) =>
   rows.map((row) => [`${row.service} ${row.entry} ${row.engine}`, row] as const);
@@ -87,8 +85,8 @@ describe('deployment:', () => {
       if (isCampaign) await deploy(cluster, { ...first, comment: 'Books an order, and replies.' }, mayRefuse);
       const previous = cluster.active;
       const isDeployed = await deploy(cluster, { ...previous, rate: 3 }, mayRefuse);
-      // A start with all libraries takes long, so CI leaves the rollback to a smaller service.
-      if (isDeployed && (isCampaign || service !== 'all')) await deploy(cluster, { ...previous }, mayRefuse);
+      // A start with all libraries takes long, and builds.integration.test.ts rolls back in CI.
+      if (isDeployed && isCampaign) await deploy(cluster, { ...previous }, mayRefuse);
       await cluster.verify();
     },
   );

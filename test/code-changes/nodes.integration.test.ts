@@ -23,7 +23,6 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-const formsOr = (inCi: Form): readonly Form[] => sized<readonly Form[]>([inCi], forms);
 /** The forms without stored builds. */
 const sampledOr = (inCi: Form): readonly Form[] => sized<readonly Form[]>([inCi], ['raft(api)', 'handlers']);
 const editOf = (name: string): Edit => edits[name]?.[0] as Edit;
@@ -66,32 +65,38 @@ it.each(sampledOr('raft(api)'))('%s refuses undeclared edits in a rolling restar
   await project.start('c', config, ['--join']);
 });
 
-it.each(sampledOr('handlers'))('a lone node of %s takes an edit only after a clean stop', async (form) => {
-  const [project, first] = await running(form, 'a');
-  await project.stop('a', 'SIGKILL');
-  rmSync(dirname(first), { recursive: true });
-  expect(await project.refusal('a', project.deploy(rareEdit))).toMatch(/another state.*"deposit"/);
-  await project.start('a', project.deploy());
-  await project.stop('a');
-  const [swapped, withFee] = [project.deploy(editOf('swapped arguments')), project.deploy(editOf('fee'))];
-  expect(await project.refusal('a', swapped)).toContain('"payer" of "pay" would be read as "payee"');
-  await project.start('a', withFee);
-  await project.node('a').printed('"event":"codeChanged"');
-  expect(await project.ask(swapped, 'pay Ann bob 5')).toContain('the cluster declares pay differently');
-  expect(await project.ask(swapped, 'deposit Ann 11')).toBe('ok');
-  expect(await project.ask(withFee, 'balance Ann')).toBe('455');
-});
+it.runIf(isCampaign).each(sampledOr('handlers'))(
+  'a lone node of %s takes an edit only after a clean stop',
+  async (form) => {
+    const [project, first] = await running(form, 'a');
+    await project.stop('a', 'SIGKILL');
+    rmSync(dirname(first), { recursive: true });
+    expect(await project.refusal('a', project.deploy(rareEdit))).toMatch(/another state.*"deposit"/);
+    await project.start('a', project.deploy());
+    await project.stop('a');
+    const [swapped, withFee] = [project.deploy(editOf('swapped arguments')), project.deploy(editOf('fee'))];
+    expect(await project.refusal('a', swapped)).toContain('"payer" of "pay" would be read as "payee"');
+    await project.start('a', withFee);
+    await project.node('a').printed('"event":"codeChanged"');
+    expect(await project.ask(swapped, 'pay Ann bob 5')).toContain('the cluster declares pay differently');
+    expect(await project.ask(swapped, 'deposit Ann 11')).toBe('ok');
+    expect(await project.ask(withFee, 'balance Ann')).toBe('455');
+  },
+);
 
-it.each(['raft(api)'] as const)('%s checks its WAL with --check off, unless overridden', async (form) => {
-  const [project, config] = await running(form, 'a', ['--check', 'off']);
-  await project.stop('a', 'SIGKILL');
-  expect(await project.refusal('a', project.deploy(rareEdit))).toContain('"deposit"');
-  await project.start('a', project.deploy(rareEdit), ['--accept-changed-code']);
-  await project.node('a').printed('Acknowledged data may have changed');
-  expect(await project.ask(config, 'balance cy')).toBe('1');
-});
+it.runIf(isCampaign).each(['raft(api)'] as const)(
+  '%s checks its WAL with --check off, unless overridden',
+  async (form) => {
+    const [project, config] = await running(form, 'a', ['--check', 'off']);
+    await project.stop('a', 'SIGKILL');
+    expect(await project.refusal('a', project.deploy(rareEdit))).toContain('"deposit"');
+    await project.start('a', project.deploy(rareEdit), ['--accept-changed-code']);
+    await project.node('a').printed('Acknowledged data may have changed');
+    expect(await project.ask(config, 'balance cy')).toBe('1');
+  },
+);
 
-it.each(formsOr('raft(api)'))('%s takes the repair of a request that stopped it', async (form) => {
+it.runIf(isCampaign).each(forms)('%s takes the repair of a request that stopped it', async (form) => {
   const project = new Project(bench, form, await bench.ports(1));
   const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
   await project.start('a', config);
@@ -137,11 +142,11 @@ it.runIf(isCampaign).each(['raft(api)'] as const)('%s stops a replica whose edit
   expect(await project.ask(config, 'balance di')).toBe(String(total));
 });
 
-const withOldRelease = it.skipIf(whyNoBuild(releases['0.3.0']) !== undefined);
+const withOldRelease = it.runIf(isCampaign && whyNoBuild(releases['0.3.0']) === undefined);
 
 const earlierForms = (['0.3.0', '0.4.0'] as const).flatMap((release) => forms.map((form) => [form, release] as const));
 
-it.runIf(isCampaign && whyNoBuild(releases['0.3.0']) === undefined).each(earlierForms)(
+withOldRelease.each(earlierForms)(
   '%s of %s upgrades and rolls back, and answers clients of both releases',
   async (form, release) => {
     const { bin } = earlierBuild(releases[release]);

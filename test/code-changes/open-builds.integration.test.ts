@@ -68,7 +68,7 @@ it.each([
     'scale * n',
     'a recorded copy of it differs from the original',
   ],
-  ['', 'n + Number(fs.existsSync("/absent/" + n))', 'asks for exists /absent/'],
+  ...campaignOnly(['', 'n + Number(fs.existsSync("/absent/" + n))', 'asks for exists /absent/']),
 ])('%s %s is open, because of its samples', async (head, step, why) => {
   const cluster = await running('ironrsm', 'a', moduleOf(head, tally(step)));
   expect(cluster.nodes.a.stderr).toMatch(new RegExp(`cannot store this build.*${why}`));
@@ -91,7 +91,7 @@ it('samples print nothing, and start nothing', async () => {
   ]);
 });
 
-it.each(['leader', ...campaignOnly('follower')])(
+it.runIf(isCampaign).each(['leader', 'follower'])(
   'a stored build stops a %s at a file outside its recording, and the build itself takes over',
   async (role) => {
     const step = `(n === ${rare} ? Number(fs.existsSync('/absent/' + n)) + 5 : n)`;
@@ -112,13 +112,11 @@ it.each(['leader', ...campaignOnly('follower')])(
     await cluster.serve('b', old);
     expect(await sum).toBe(5);
     expect(await cluster.add(0)).toBe(5);
-    if (isCampaign) {
-      await eventually(async () => expect((await cluster.rows()).map(({ lag }) => lag?.value)).toEqual([0, 0]));
-      await cluster.restart('ba', next, 'SIGTERM');
-      expect(await cluster.add(0)).toBe(5);
-      await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
-      expect(await cluster.add()).toBe(15);
-    }
+    await eventually(async () => expect((await cluster.rows()).map(({ lag }) => lag?.value)).toEqual([0, 0]));
+    await cluster.restart('ba', next, 'SIGTERM');
+    expect(await cluster.add(0)).toBe(5);
+    await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
+    expect(await cluster.add()).toBe(15);
   },
 );
 
@@ -177,32 +175,33 @@ it('a changed file is refused or reported, switches with an edit, and stays in t
   }
 });
 
-it('a build that was rolled back before its switch is loaded only if the cluster has switched to it', async () => {
-  const old = moduleOf('', tally('n'));
-  const next = moduleOf('', tally('10 * n'));
-  const cluster = await running('ironrsm', 'ab', old);
-  await cluster.restart('b', next);
-  await cluster.restart('b', old);
-  const marks = () => readdirSync(cluster.data('b')).filter((name) => name.startsWith('pending-'));
-  expect([await cluster.add(), marks().length]).toEqual([1, 1]);
-  await cluster.restart('ba', next);
-  await cluster.nodes.b.printed('"event":"serviceVersion"');
-  expect([await cluster.add(), marks()]).toEqual([11, []]);
-  // As if b had stopped just before the switch.
-  await cluster.stop('b');
-  const [build] = /(?<=Build )\w{12}/.exec(await cluster.status());
-  bench.file(`test-b/pending-build-${build}`, '');
-  await cluster.serve('b', old);
-  expect([await cluster.add(), marks()]).toEqual([21, []]);
-  if (isCampaign) {
+it.runIf(isCampaign)(
+  'a build that was rolled back before its switch is loaded only if the cluster has switched to it',
+  async () => {
+    const old = moduleOf('', tally('n'));
+    const next = moduleOf('', tally('10 * n'));
+    const cluster = await running('ironrsm', 'ab', old);
+    await cluster.restart('b', next);
+    await cluster.restart('b', old);
+    const marks = () => readdirSync(cluster.data('b')).filter((name) => name.startsWith('pending-'));
+    expect([await cluster.add(), marks().length]).toEqual([1, 1]);
+    await cluster.restart('ba', next);
+    await cluster.nodes.b.printed('"event":"serviceVersion"');
+    expect([await cluster.add(), marks()]).toEqual([11, []]);
+    // As if b had stopped just before the switch.
+    await cluster.stop('b');
+    const [build] = /(?<=Build )\w{12}/.exec(await cluster.status());
+    bench.file(`test-b/pending-build-${build}`, '');
+    await cluster.serve('b', old);
+    expect([await cluster.add(), marks()]).toEqual([21, []]);
     await cluster.stop('ab');
     bench.file(`test-b/pending-build-${build}`, '');
     expect(await cluster.refusal('b', old)).toContain('Start the node again');
     await cluster.serve('ab', old);
     await cluster.nodes.b.printed('"event":"serviceVersion"');
     expect(await cluster.add()).toBe(22);
-  }
-});
+  },
+);
 
 it.runIf(isCampaign)('a node does not run other code as an open build to which the cluster has switched', async () => {
   const old = moduleOf('', tally('n'));

@@ -6,13 +6,14 @@ import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { Deployment } from '../../src/system/builds/deployment.js';
+import { campaignOnly } from '../campaign-size.js';
 import { runOf } from '../transformers/runs.js';
 
 const gauge = fileURLToPath(new URL('../service/gauge.ts', import.meta.url));
 
 afterEach(() => vi.restoreAllMocks());
 
-describe.each(['ironrsm', 'raft'])('default runs of a service on %s', (engine) => {
+describe.each(['ironrsm', ...campaignOnly('raft')])('default runs of a service on %s', (engine) => {
   /** The first run that fails, or that has a join between a switch and its rollback. */
   const rollout = async () => {
     const system = await (await systemNamed(engine)).simulated(gauge);

@@ -4,6 +4,7 @@ import { seqNum } from '../../src/transformers/index.js';
 import { ironkv } from '../../systems/ironkv/index.js';
 import { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import { ironrsm } from '../../systems/ironrsm/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { goodRuns } from '../transformers/runs.js';
 
 const compared = 'reply compared with the key-value model';
@@ -13,7 +14,7 @@ it('seqNum keeps the reply checks of IronRSM', async () => {
   expect((await goodRuns(await seqNum(ironrsm).simulated(), 1, ['duplicate'], options))[compared]).toBeGreaterThan(0);
 });
 
-it('seqNum keeps the reply and TTL checks of IronKV', async () => {
+it.runIf(isCampaign)('seqNum keeps the reply and TTL checks of IronKV', async () => {
   const reached = await goodRuns(await seqNum(ironkv).simulated(), 1, ['date'], { nodes: 2, strengths: { date: 1 } });
   expect(reached[compared]).toBeGreaterThan(0);
   expect(reached['TTL compared with real time']).toBeGreaterThan(0);

@@ -12,7 +12,7 @@ import { api } from '../../examples/seats.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { CallError, type Connection, connect, readClusterConfig } from '../../src/index.js';
 import { newKeyFile } from '../../src/system/config/key-file.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { must } from '../layers/processes.js';
 
 const timeoutMs = 120_000;
@@ -114,7 +114,7 @@ describe('connect', () => {
   });
 
   it.each<Options>([
-    { system: resolve('examples/seats.ts') },
+    ...campaignOnly({ system: resolve('examples/seats.ts') }),
     { system: 'ironrsm', application: `${resolve('examples/seats.ts')}#api` },
   ])('has a typed method for each request of a service, on $system', async (options) => {
     const { configFile } = await startCluster(options);
@@ -132,7 +132,7 @@ describe('connect', () => {
     await expect(connect(configFile, { api: register })).rejects.toThrow('the cluster runs seats');
   });
 
-  it('moves on from a node that has stopped, although writes stay with one node', async () => {
+  it.runIf(isCampaign)('moves on from a node that has stopped, although writes stay with one node', async () => {
     const cluster = await startCluster({ system: resolve('examples/abd.ts'), nodes: 3 });
     const client = closedAtEnd(await connect(cluster.configFile, { api: register, timeoutMs }));
     await Promise.all(upTo(sized(4, 100)).map((i) => client.write({ value: `${i}` })));

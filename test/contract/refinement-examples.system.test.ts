@@ -2,18 +2,25 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { it } from 'vitest';
 import { stack } from '../../src/index.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { lock } from '../../systems/lock/system.js';
 import { replicated } from '../../systems/raft/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { cellsWith, votingWith } from '../layers/cells.js';
 import { sizedSuite } from './refinement.js';
 
 const examples = fileURLToPath(new URL('../../examples/mpcal', import.meta.url));
 const files = readdirSync(examples, { recursive: true, encoding: 'utf8' });
 
-for (const file of files.filter((name) => name.endsWith('.yaml')).sort())
-  await sizedSuite(await systemNamed(join(examples, file)));
+/** In CI, test/mpcal runs these on processes or with planted bugs. */
+const leftToCampaigns = /pbkvs|raftkvs|cron|pages/;
+
+for (const file of files.filter((name) => name.endsWith('.yaml')).sort()) {
+  if (isCampaign || !leftToCampaigns.test(file)) await sizedSuite(await systemNamed(join(examples, file)));
+  else it(`${file} refines its service`, ({ skip }) => skip('Only campaigns run it.'));
+}
 
 await sizedSuite(stack(votingWith(), cellsWith({ overwrites: false })), {
   runs: 5,

@@ -11,7 +11,7 @@ import { loadSystem } from '../../src/registry/systems.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import type { AnySystem } from '../upgrade/behavior.js';
 
-test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) => {
+test.each(['ironrsm', ...campaignOnly('raft')])('the gateways of %s keep the spec', async (name) => {
   const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
   const missing = new Set<string>(sized(['request', 'watch event', 'lease expired'], [...etcdGoals]));
   for (let seed = 1; seed <= sized(1, 40) || (missing.size > 0 && seed <= 20); seed++) {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { plants } from '../../examples/election/plants.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 
 const example = join(packageRoot, 'examples/election');
@@ -48,7 +48,7 @@ it('is proved, and its monitors raise no false alarm in the simulator', async ()
 
 it.each([
   ['minority', /MONITOR_REFUSED.*Announce, Election\.tla:\d+:\d+: Elects\(tally\[n\], m\)/s],
-  ['twice', /MONITOR_REFUSED.*Cast, Election\.tla:\d+:\d+: m\.term > voted\[n\]/s],
+  ...campaignOnly(['twice', /MONITOR_REFUSED.*Cast, Election\.tla:\d+:\d+: m\.term > voted\[n\]/s]),
 ])('a simulated node refuses the bug "%s"', async (id, refusal) => {
   const flags = ['--plant', id, '--seed', '1', '--no-shrink'];
   const { code, stdout } = await bench.run('simulate', system, ...flags);
@@ -80,7 +80,7 @@ it('a real node stops instead of announcing a win with one vote', async () => {
   expect(client.stdout).toBe('');
 });
 
-it('without its monitor, that node announces the win, and the judge does not notice', async () => {
+it.runIf(isCampaign)('without its monitor, that node announces the win, and the judge does not notice', async () => {
   const config = await bench.cluster(3, `system: ${copyWith('minority')}\n`);
   await serve(config, '--monitor', 'off');
   expect(Number((await elect(config).ended).stdout)).toBeGreaterThan(0);

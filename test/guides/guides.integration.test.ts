@@ -43,6 +43,13 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'running IronKV': () => page('docs/ironkv.md'),
 };
 
+const leftToCampaigns: Readonly<Record<string, string>> = {
+  'evolving a service': 'test/service/versions',
+  'proving a protocol': 'test/proofs',
+  'using host names': 'test/cluster/host-names',
+  'changing members': 'test/cluster/member',
+};
+
 it.skipIf(!isInstalled('etcdctl'))('the manual has working commands for etcdctl and etcd3', async () => {
   expect(await follow(guide('use-etcd-clients'))).toEqual([]);
 });
@@ -59,8 +66,7 @@ describe.skipIf(missing.length > 0)(`the manual${missing.map((program) => ` (no 
     'has working commands for %s',
     { timeout: 300_000 },
     async ([name, stepsOf], { skip }) => {
-      skip(!isCampaign && name === 'evolving a service', 'CI runs the same rollout in test/service/job-queue.');
-      skip(!isCampaign && name === 'proving a protocol', 'CI runs the same commands in test/proofs.');
+      skip(!isCampaign && name in leftToCampaigns, `CI runs the same commands in ${leftToCampaigns[name]}.`);
       const steps = stepsOf();
       expect(steps.some(({ output }) => output !== undefined)).toBe(true);
       const problems = await follow(steps);

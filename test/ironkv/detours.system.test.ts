@@ -3,8 +3,9 @@ import { expect, test } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { ironkvSimulation } from '../../systems/ironkv/checks/simulation/simulation.js';
+import { isCampaign } from '../campaign-size.js';
 
-test.each([
+test.runIf(isCampaign).each([
   ['a newer roster with fewer hosts', 700_429],
   ['a settlement of pieces that overlap', 700_804],
 ])('host and protocol both refuse %s (seed %i)', async (_, seed) => {

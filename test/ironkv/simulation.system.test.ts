@@ -16,7 +16,7 @@ import { ironkvProtocol } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvDefinition } from '../../systems/ironkv/refinement/host.js';
 import type { Outcome } from '../../systems/ironkv/shared/commands.js';
 import type { KvMessage } from '../../systems/ironkv/shared/messages.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { RandomWalk } from './random-walk.js';
 
 const faults = faultNames.filter((name) => name !== 'crash');
@@ -115,7 +115,7 @@ const carriedIn = (packets: readonly Packet<KvMessage>[]): number => {
   return bytes;
 };
 
-test('a seed gives the same run twice', async () => {
+test.runIf(isCampaign)('a seed gives the same run twice', async () => {
   const [one, two] = await Promise.all(
     [7, 7].map((seed) => simulate(ironkvSimulation, { seed, steps: 200, faults, nodes: undefined })),
   );

@@ -4,6 +4,7 @@ import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { ironrsmGoals } from '../../systems/ironrsm/checks/simulation/goals.js';
 import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simulation.js';
+import { isCampaign } from '../campaign-size.js';
 
 test.each([
   ['forget', []],
@@ -17,7 +18,7 @@ test.each([
 const campaignGoals = ['batch fetched', 'replica removed', 'four members got a fifth', 'one of five members removed'];
 
 // These seeds reach the goals only with these faults and versions.
-test('five runs reach all other goals without a violation', async () => {
+test.runIf(isCampaign)('five runs reach all other goals without a violation', async () => {
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
   const goals: string[] = [];
   for (let seed = 341; seed <= 345; seed++) {

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simulation.js';
-import { campaignOnly } from '../campaign-size.js';
+import { isCampaign } from '../campaign-size.js';
 
 // 30929: one was answered, an equal one given up. 31500: a read was answered after its client had asked for it anew.
-it.each([30929, ...campaignOnly(31500)])('the history of seed %i is decided', async (seed) => {
+it.runIf(isCampaign).each([30929, 31500])('the history of seed %i is decided', async (seed) => {
   const { found, inconclusive } = await simulate(ironrsmSimulation, {
     seed,
     steps: 1000,

@@ -117,22 +117,26 @@ it('refuses the step of a planted host, goes on with the understudy, and saves a
   expect(replayed.stdout).toContain('STATE_MISMATCH');
 });
 
-it('refuses a new node whose spec differs from the others, and names the line', { timeout: timeoutMs }, async () => {
-  const config = await cluster('', 3);
-  const otherSpec = bench.file('other.tla', relay.spec.replace('sent + 1', 'sent + 2'));
-  const other = bench.file('other.yaml', readFileSync(config, 'utf8').replace('relay.tla', 'other.tla'));
-  const [a, c] = [bench.startNode(config, 'a'), bench.startNode(other, 'c')];
-  // Neither of two nodes can tell which spec is the wrong one, so both wait.
-  await a.printed(`spec:ASender.send (${join(bench.folder, 'relay.tla')}:28)`);
-  expect(a.stderr + c.stderr).not.toContain('"event":"ready"');
+it.runIf(isCampaign)(
+  'refuses a new node whose spec differs from the others, and names the line',
+  { timeout: timeoutMs },
+  async () => {
+    const config = await cluster('', 3);
+    const otherSpec = bench.file('other.tla', relay.spec.replace('sent + 1', 'sent + 2'));
+    const other = bench.file('other.yaml', readFileSync(config, 'utf8').replace('relay.tla', 'other.tla'));
+    const [a, c] = [bench.startNode(config, 'a'), bench.startNode(other, 'c')];
+    // Neither of two nodes can tell which spec is the wrong one, so both wait.
+    await a.printed(`spec:ASender.send (${join(bench.folder, 'relay.tla')}:28)`);
+    expect(a.stderr + c.stderr).not.toContain('"event":"ready"');
 
-  bench.startNode(config, 'b');
-  const { code, stderr } = await c.ended;
-  expect(code).toBe(2);
-  expect(logLines(stderr).find(({ event }) => event === 'excluded')?.message).toContain(
-    `spec:ASender.send (${otherSpec}:28)`,
-  );
-});
+    bench.startNode(config, 'b');
+    const { code, stderr } = await c.ended;
+    expect(code).toBe(2);
+    expect(logLines(stderr).find(({ event }) => event === 'excluded')?.message).toContain(
+      `spec:ASender.send (${otherSpec}:28)`,
+    );
+  },
+);
 
 it('reports mistakes with exit code 2, and overwrites no file of the user', { timeout: timeoutMs }, async () => {
   const config = await cluster();

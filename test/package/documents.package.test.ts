@@ -1,22 +1,15 @@
 /** What the documents name can be imported, and what they link is in the package. */
-import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
+import { packed } from './packed.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-const packed = (): readonly string[] => {
-  const words = ['pack', '--dry-run', '--json', '--ignore-scripts'];
-  const text = execFileSync('npm', words, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
-  const [{ files } = { files: [] }] = JSON.parse(text) as { readonly files: readonly { readonly path: string }[] }[];
-  return files.map(({ path }) => path);
-};
-
-const files = packed();
+const files = (await packed()).files.map(({ path }) => path);
 const documents = files.filter((path) => path.endsWith('.md'));
 
 /** Without blocks: these are programs, and type-checked. */

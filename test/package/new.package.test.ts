@@ -9,7 +9,7 @@ import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.
 import { isCampaign } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
 import { applyDiff, type Block, blocksIn } from './read-document.js';
-import { createBeside, expectAnswers, otherTemplates } from './templates.js';
+import { createBeside, expectAnswers } from './templates.js';
 
 let outside: Outside;
 let ports: readonly number[] = [];
@@ -53,10 +53,14 @@ describe('a new project', () => {
     expect(join(project(), dependencies.ironkeel.replace('file:', ''))).toBe(outside.packageFile);
   });
 
-  it.each(otherTemplates)('can have the template %s, whose three nodes answer through connect', async (template) => {
-    await createBeside(outside, 'queue', template);
-    await expectAnswers(outside, template);
-  });
+  // templates.campaign.test.ts runs every template.
+  it.each(['pluscal'] as const)(
+    'can have the template %s, whose three nodes answer through connect',
+    async (template) => {
+      await createBeside(outside, 'queue', template);
+      await expectAnswers(outside, template);
+    },
+  );
 
   it('runs on three processes with only its protocol, and answers a client', async () => {
     const [first, status, explored] = await follow('Run the protocol alone', async () => {

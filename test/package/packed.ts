@@ -1,6 +1,6 @@
 /** The package as `npm pack` makes it. That takes seconds, so all test files of a run share one. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inject, vi } from 'vitest';
@@ -34,4 +34,13 @@ export const packed = async (): Promise<Packed> => {
   const [{ failure, filename, files }] = JSON.parse(readFileSync(report, 'utf8'));
   if (failure !== undefined) throw new Error(failure);
   return { path: join(directory, filename), files };
+};
+
+/** Unpacks the package into a project, with the dependencies of this checkout. That is much faster than `npm install`. */
+export const unpackInto = async (project: string): Promise<string> => {
+  const home = join(project, 'node_modules', 'ironkeel');
+  mkdirSync(home, { recursive: true });
+  execFileSync('tar', ['-xzf', (await packed()).path, '-C', home, '--strip-components=1']);
+  symlinkSync(join(root, 'node_modules'), join(home, 'node_modules'));
+  return home;
 };

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { allFaultNames } from '../../src/checks/simulator/faults/faults.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -58,7 +59,7 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().host.simulatorVersion).toBe(recorded.host.simulatorVersion);
 });
 
-it("applies a patch that names one of Ironkeel's files by its path in release 0.3.0", async () => {
+it.runIf(isCampaign)("applies a patch that names one of Ironkeel's files by its path in release 0.3.0", async () => {
   const file = join(packageRoot, 'dist/src/storage/node-records.js');
   const patch = {
     file,
@@ -81,7 +82,7 @@ it('ignores the hunt with --defaults, reports the CPU time, and fails if the lim
   ]);
 });
 
-it('records and replays a light run for a mixed hunt', async () => {
+it.runIf(isCampaign)('records and replays a light run for a mixed hunt', async () => {
   edit('plants.ts', 'runs: ', 'mixed: true, runs: 100 + ');
   expect((await plants('--record', '--only', 'host')).code).toBe(0);
   expect(JSON.parse(readFileSync(seedsFile, 'utf8'))).toMatchObject({
@@ -112,7 +113,7 @@ it('searches when the recorded seed misses, fails with --replay-only, and record
   expect(seeds().host?.seed).toBeGreaterThan(1);
 });
 
-it('replays a seed without the kinds of fault that were added after its recording', async () => {
+it.runIf(isCampaign)('replays a seed without the kinds of fault that were added after its recording', async () => {
   edit('system.ts', 'simulation: {', "simulation: { exceptions: { differentialTests: 'They need no fault.' },");
   // The host now goes back to an older number, which arrives only if the network reorders or duplicates packets.
   edit('plants.ts', "this.highest++;\\n io.touch('highest');", 'message.number > this.highest');
@@ -125,7 +126,7 @@ it('replays a seed without the kinds of fault that were added after its recordin
   expect((await plants('--only', 'host', '--replay-only')).json.rows).toMatchObject([{ replay: 'missed' }]);
 });
 
-it('records nothing for a plant that only another check reports', async () => {
+it.runIf(isCampaign)('records nothing for a plant that only another check reports', async () => {
   edit('plants.ts', "checks: ['RC']", "checks: ['DUR']");
   edit('plants.ts', 'runs: 20', 'runs: 2');
   const { code, json } = await plants('--only', 'host', '--record');

@@ -23,7 +23,7 @@ export interface Selection<C> {
   readonly deferred: readonly C[];
 }
 
-const shareCount = 36;
+const shareCount = 60;
 
 const hashOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE(0);
 

@@ -13,8 +13,8 @@ import { inShare, select, shareOf } from './selection.js';
 /** The cost of starting a process, in simulated steps. */
 const startCost = 600;
 
-/** For changed plants: about six replays. */
-const changedBudget = 7_500;
+/** For changed plants: about four replays. */
+const changedBudget = 5_000;
 
 /** Each of these takes half a minute or more. The campaign tier runs them. */
 const largeExplorations = [

@@ -47,7 +47,7 @@ const theorems: readonly Theorem[] = [
       ],
     ],
   ),
-  ['Execution', 'ironrsm', [['the check of the floor', 'q.seq >= m.floor[q.session]', 'TRUE']]],
+  ['Execution', 'ironrsm', campaignOnly<Mutation>(['the check of the floor', 'q.seq >= m.floor[q.session]', 'TRUE'])],
   [
     'Replicated',
     'ironrsm',

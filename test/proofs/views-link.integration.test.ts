@@ -14,17 +14,17 @@ const bugs: readonly Bug[] = [
     ['Math.min(2 * (e.waiting.size', 'Math.min((e.waiting.size'],
     ['add(this.epochLengthMs, this.epochLengthMs)', 'this.epochLengthMs'],
   ],
-  [
-    'a view change without a quorum of suspicions',
-    ['e.suspectors.length < quorumOf(s)', 'e.suspectors.length < 1'],
-    ['this.suspectors.length < this.#cluster.quorum', 'this.suspectors.length < 1'],
-  ],
-  [
-    'a suspicion over a request that has just arrived',
-    ['if (e.waiting.size === 0)', 'if (e.waiting.size + e.fresh.size === 0)'],
-    ['if (this.waiting.size === 0) {', 'if (this.waiting.size + this.fresh.size === 0) {'],
-  ],
   ...campaignOnly<Bug>(
+    [
+      'a view change without a quorum of suspicions',
+      ['e.suspectors.length < quorumOf(s)', 'e.suspectors.length < 1'],
+      ['this.suspectors.length < this.#cluster.quorum', 'this.suspectors.length < 1'],
+    ],
+    [
+      'a suspicion over a request that has just arrived',
+      ['if (e.waiting.size === 0)', 'if (e.waiting.size + e.fresh.size === 0)'],
+      ['if (this.waiting.size === 0) {', 'if (this.waiting.size + this.fresh.size === 0) {'],
+    ],
     [
       'a doubling that starts over although a request is waiting',
       ['e.waiting.size === 0 ? viewTimeoutMs : e.epochLengthMs', 'viewTimeoutMs'],

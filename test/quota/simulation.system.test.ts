@@ -11,8 +11,8 @@ const faults = faultNames.filter((name) => name !== 'date');
 
 it.each<[string, readonly string[]]>([
   ['ironkv', ['full', 'piece refused']],
-  ['ironrsm', ['full']],
   ...campaignOnly<[string, readonly string[]]>(
+    ['ironrsm', ['full']],
     ['raft', ['full']],
     ['wormpaxos', ['full']],
     ['ironkv-replicated', ['full']],

@@ -4,7 +4,7 @@ import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { simulationNamed } from '../../src/registry/systems.js';
 import { Repetition } from '../../src/replication/host/repetition.js';
 import { GroupCommit } from '../../src/storage/group-commit.js';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -57,13 +57,16 @@ it('reports a lone replica that answers before its own vote is on disk', async (
   expect(code).toBe('LEFT_TOO_EARLY');
 });
 
-it.each(['ironrsm', 'raft'])('reports a heartbeat of %s that leaves early and is no copy', async (system) => {
-  vi.spyOn(Repetition.prototype, 'isSettled').mockReturnValue(true);
-  let code: string | undefined;
-  for (let seed = 1; seed <= 12 && code === undefined; seed++)
-    code = (await withPowerLoss(system, 5 * seed)).found?.code;
-  expect(code).toBe('LEFT_TOO_EARLY');
-});
+it.each(['ironrsm', ...campaignOnly('raft')])(
+  'reports a heartbeat of %s that leaves early and is no copy',
+  async (system) => {
+    vi.spyOn(Repetition.prototype, 'isSettled').mockReturnValue(true);
+    let code: string | undefined;
+    for (let seed = 1; seed <= 12 && code === undefined; seed++)
+      code = (await withPowerLoss(system, 5 * seed)).found?.code;
+    expect(code).toBe('LEFT_TOO_EARLY');
+  },
+);
 
 it('repeats a heartbeat only after it has left, and falls silent if the disk hangs', () => {
   const repetition = new Repetition();

@@ -13,6 +13,7 @@ import { defaultServiceParameters, firstLimits, sessionsCodec } from '../../src/
 import { hasLongReply, sessionParts, sliceOfParts } from '../../src/replication/shared/session-parts.js';
 import { Snapshots } from '../../systems/raft/host/snapshots.js';
 import type { WithRaft } from '../../systems/raft/protocol/core.js';
+import { campaignOnly } from '../campaign-size.js';
 import type { AnySystem } from '../upgrade/behavior.js';
 import { judgedCluster, replicas, roundMs } from './judged-cluster.js';
 
@@ -50,7 +51,7 @@ const transferring = async (engine: string, parameters = {}, version?: number) =
   return { ...cluster, sender, receiver, put, pieces, until, hasKeys };
 };
 
-describe.each(['ironrsm', 'raft', 'wormpaxos'])('a state transfer of %s', (engine) => {
+describe.each(['ironrsm', 'raft', ...campaignOnly('wormpaxos')])('a state transfer of %s', (engine) => {
   it('keeps several pieces in flight, and retains the writes that arrive meanwhile', async () => {
     const { until, hasKeys, put, run, pieces } = await transferring(engine);
     for (let i = 0; i < 30; i++, run()) put(keys + i);

@@ -6,7 +6,7 @@ import { simulate } from '../../src/checks/simulator/simulator.js';
 import { firstTimer } from '../../src/replication/service/timers.js';
 import { ironrsm } from '../../systems/ironrsm/index.js';
 import { wormpaxos } from '../../systems/wormpaxos/index.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 
 const short = { steps: 200, nodes: 3 };
@@ -26,13 +26,16 @@ const withApplication = (change) => ({
 const withSweep = (sweep) =>
   withApplication(({ expiry }) => ({ expiry: { ...expiry, sweep: (app, nowMs) => sweep(expiry.sweep, app, nowMs) } }));
 
-it.each([ironrsm, wormpaxos])('the job queue fires timers and switches its version on $name', async (engine) => {
-  expect(
-    Object.keys(
-      await goodRuns(await engine.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
-    ),
-  ).toEqual(expect.arrayContaining(['timer fired', 'switch to version 2 of the service']));
-});
+it.each(sized([ironrsm], [ironrsm, wormpaxos]))(
+  'the job queue fires timers and switches its version on $name',
+  async (engine) => {
+    expect(
+      Object.keys(
+        await goodRuns(await engine.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
+      ),
+    ).toEqual(expect.arrayContaining(['timer fired', 'switch to version 2 of the service']));
+  },
+);
 
 it.each([
   ['fires early', withSweep((sweep, app, nowMs) => sweep(app, nowMs + 1e7))],
@@ -68,7 +71,7 @@ it('a log whose time outruns real time is reported', async () => {
   expect((await firstFound({ ...system, draw }, [], short))?.rule).toBe('no timer fires early');
 });
 
-it('a replica that overlooks the timers of a recovered state is reported', async () => {
+it.runIf(isCampaign)('a replica that overlooks the timers of a recovered state is reported', async () => {
   const faulty = withApplication(({ apply, expiry }) => {
     const noticed = new WeakSet<object>();
     const noticing = (before, after) => {

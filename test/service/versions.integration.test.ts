@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from './releases.js';
 
@@ -44,12 +44,13 @@ it('a rollout survives a migration that throws and a rollback, and then locks ou
     second(`(sum) => { if (sum > 9e5) throw new Error('too rich'); return { cents: 100 * sum }; }`),
   );
   const v2 = bench.file('v2.mjs', second(inCents));
-  const cluster = await serviceCluster(bench, 'ironrsm');
-  await cluster.serve('abc', v1);
+  const others = sized('a', 'ab');
+  const cluster = await serviceCluster(bench, 'ironrsm', 'test', `${others}c`);
+  await cluster.serve(`${others}c`, v1);
   const old = await clientOf(cluster.config(v1));
   expect(await old.add({ n: 987_000 })).toBe(987_000);
 
-  await cluster.restart('ab', broken);
+  await cluster.restart(others, broken);
   await eventually(async () => expect(await cluster.status()).toMatch(/version 1.*Version 2 waits for c\b/s));
   await cluster.restart('c', broken);
   await eventually(async () => expect(await cluster.status()).toContain('cannot migrate'));
@@ -58,13 +59,13 @@ it('a rollout survives a migration that throws and a rollback, and then locks ou
   await cluster.restart('a', v1);
   expect(await old.add({ n: 1 })).toBe(987_001);
 
-  await cluster.restart('abc', v2);
+  await cluster.restart(`${others}c`, v2);
   await cluster.reaches(2);
   expect(await old.add({ n: 1 })).toBe(987_002);
   expect(await (await clientOf(cluster.config(v2))).cents()).toBe(98_700_200);
 
   // After a kill the switch is in the WAL, and after a clean stop it is in the checkpoint.
-  for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+  for (const signal of sized<readonly NodeJS.Signals[]>(['SIGKILL'], ['SIGKILL', 'SIGTERM'])) {
     await cluster.stop('c', signal);
     const files = filesIn(cluster.data('c'));
     expect(await cluster.start('c', v1).ended).toMatchObject({
@@ -74,9 +75,11 @@ it('a rollout survives a migration that throws and a rollback, and then locks ou
     expect(filesIn(cluster.data('c'))).toEqual(files);
     await cluster.serve('c', v2);
   }
-  await cluster.stop('c');
-  rmSync(cluster.data('c'), { recursive: true });
-  expect((await cluster.start('c', v1, '--join').ended).stderr).toContain('version 2 of sum');
+  if (isCampaign) {
+    await cluster.stop('c');
+    rmSync(cluster.data('c'), { recursive: true });
+    expect((await cluster.start('c', v1, '--join').ended).stderr).toContain('version 2 of sum');
+  }
   expect(await old.add({ n: 1 })).toBe(987_003);
 });
 
@@ -122,8 +125,9 @@ export default service({ name: 'deep', init: 0, requests: {
   reject: { apply: async () => { throw new Error('late'); } },
   count: { returns: S.nat, read: (count) => count } } });`,
   );
-  const cluster = await serviceCluster(bench, 'raft');
-  await cluster.serve('abc', module);
+  const ids = sized('ab', 'abc');
+  const cluster = await serviceCluster(bench, 'raft', 'test', ids);
+  await cluster.serve(ids, module);
   await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
   const client = await clientOf(cluster.config(module));
   await expect(client.reject()).rejects.toThrow('must not be asynchronous');
@@ -143,7 +147,7 @@ export default service({ name: 'deep', init: 0, requests: {
       .map(({ stderr }) => stderr)
       .join(),
   ).toMatch(/requestFailed.*at depth/);
-  await cluster.stop('abc');
-  await cluster.serve('abc', module);
+  await cluster.stop(ids);
+  await cluster.serve(ids, module);
   expect(await client.count()).toBe(succeeded);
 });

@@ -10,7 +10,7 @@ import { executedIn, loadOneCopy } from '../../src/system/backup/one-copy.js';
 import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 
-it.each(['ironrsm', 'raft', ...campaignOnly('wormpaxos', 'ironkv-replicated')])(
+it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos', 'ironkv-replicated')])(
   'in the simulated backups of %s',
   { timeout: 300_000 },
   async (name) => {

@@ -17,10 +17,13 @@ import { readSnapshotFile } from '../../src/system/backup/snapshots.js';
 import type { StoreClient, StoreTool } from '../../src/system/define/tools/store.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { CounterClient, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
-import { expectedOf, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
+import { sized } from '../campaign-size.js';
+import { expectedOf, inCi, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 import { RecoveredCluster } from './recovered-cluster.js';
 
 const clusters = rowsOf(({ clusters }) => clusters);
+/** CI recovers every data directory, and starts nodes on these. */
+const started = sized(inCi(clusters), clusters);
 const patient = { timeoutMs: 100_000 };
 
 /**
@@ -109,7 +112,7 @@ describe('the data directories of an earlier release', () => {
 describe('a cluster that starts on the data directories of an earlier release', () => {
   const pathOf = unpackedFixtures();
 
-  it.concurrent.each(clusters)('serves what it held: $release, $name', async (row) => {
+  it.concurrent.each(started)('serves what it held: $release, $name', async (row) => {
     const members = row.nodes.filter(({ end }) => end !== 'removed');
     const nodes = members.map(({ id, directory }) => [id, pathOf(row.release, directory)] as const);
     await RecoveredCluster.run(pathOf(row.release, row.config), nodes, async (cluster) => {
@@ -164,7 +167,7 @@ describe('the snapshots of an earlier release', () => {
     await RecoveredCluster.run(file, [['n', directory]], (cluster) => servesAll(cluster, row));
   };
 
-  it.each(clusters.filter(({ snapshots }) => snapshots))('restore a new cluster: $release, $name', async (row) => {
+  it.each(started.filter(({ snapshots }) => snapshots))('restore a new cluster: $release, $name', async (row) => {
     const snapshots = (row.snapshots ?? []).map((file) => must(readSnapshotFile(pathOf(row.release, file))));
     for (const [i, { state, facts }] of snapshots.entries()) {
       const recovered = jsonIn(pathOf(row.release, row.nodes[i]?.state as string));

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Counterexample, writeCounterexample } from '../../src/checks/counterexamples/counterexample.js';
 import { sized } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
-import { firstRelease, jsonIn, rowsOf, unpackedFixtures } from './fixtures.js';
+import { firstRelease, inCi, jsonIn, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();
 const first = (file: string): string => pathOf(firstRelease, file);
@@ -68,11 +68,9 @@ describe('a counterexample', () => {
     release === firstRelease ? file.includes('L1') : !file.includes('lock-L'),
   );
 
-  const inCi = replayed.filter(
-    ({ release, file }) => !['0.3.0', '0.4.0', '0.5.0'].includes(release) || /lockserv|raft/.test(file),
-  );
+  const some = inCi(replayed).filter(({ file }) => !/ironkv|vard|wormpaxos|raft/.test(file));
 
-  it.each(sized(inCi, replayed))('is replayed by the same steps: $release, $file', async (row) => {
+  it.each(sized(some, replayed))('is replayed by the same steps: $release, $file', async (row) => {
     const { code, stdout } = await bench.run('replay', pathOf(row.release, row.file), '--json');
     expect([code, lastJson(stdout)]).toMatchObject([1, row.replay]);
   });

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpack } from '../../bench/fixtures/expected.js';
 import { releases } from '../../bench/upgrade/earlier-build.js';
 import { commandsOf, programsOf, type Reply, repliesFile } from '../../bench/upgrade/user-program.js';
+import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { jsonIn } from './fixtures.js';
 
@@ -15,10 +16,12 @@ afterEach(() => bench.clean());
 
 const programs = Object.keys(releases).flatMap((release) => programsOf(release).map((one) => ({ ...one, release })));
 
-it.each(programs)('$name replies as under $release, also after another kill', async ({ source }) => {
+it.each(programs)('$name replies as under $release, also after another kill', async ({ source, release }) => {
   unpack(source, bench.folder);
   const commands = commandsOf(bench.folder);
-  for (const expected of jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile))) {
+  const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));
+  // CI repeats the kill only for the latest release.
+  for (const expected of restarts.slice(0, sized(release === Object.keys(releases).at(-1) ? 2 : 1, Infinity))) {
     const nodes = commands.nodes.map((args) => bench.start(...args));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     const replies: Reply[] = [];

@@ -12,13 +12,15 @@ import { rowsOf, unpackedFixtures } from './fixtures.js';
 const pathOf = unpackedFixtures();
 
 /** CI replays the first run of each system, and the others if they are short. */
-const stepsMax = sized(650, Infinity);
+const stepsMax = sized(400, Infinity);
 
 describe('the regressions of an earlier release', () => {
   const rows = rowsOf(({ savedRuns }) => savedRuns);
 
   const isInCi = ({ release, system }: (typeof rows)[number]): boolean =>
-    release === '0.2.0' || ['ironrsm', 'raft', 'lock'].includes(system);
+    ['ironrsm', 'lock'].includes(system) ||
+    (release === '0.2.0' && system !== 'wormpaxos') ||
+    (release === '0.6.0' && ['ironkv', 'raft'].includes(system));
 
   it.each(sized(rows.filter(isInCi), rows))(
     'replay as the same runs: $release, $system',

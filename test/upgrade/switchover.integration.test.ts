@@ -175,7 +175,7 @@ describe('a rolling upgrade to a version with new semantics', () => {
 });
 
 describe('a member that runs a release without protocol versions', () => {
-  it('holds the cluster on version 1, and is refused after the switch', async ({ skip }) => {
+  it.runIf(isCampaign)('holds the cluster on version 1, and is refused after the switch', async ({ skip }) => {
     const missing = whyNoBuild(releases['4e1366ef']);
     skip(missing !== undefined, missing);
     const { bin: program } = earlierBuild(releases['4e1366ef']);

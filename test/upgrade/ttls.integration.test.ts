@@ -2,15 +2,15 @@
 import { rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { StoreNode, takeLock } from '../cluster/store-node.js';
 
 const release = releases['0.2.0'];
 
 const stores = [
-  { system: 'ironkv', groups: ['g1', 'g2'] },
   { system: 'ironrsm', groups: [] },
+  ...campaignOnly({ system: 'ironkv', groups: ['g1', 'g2'] }),
   ...(isCampaign ? ['raft', 'wormpaxos', 'ironkv'].map((system) => ({ system, groups: [] })) : []),
 ];
 

@@ -8,7 +8,7 @@ import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormLog', () => {
-  it.each(['paxos', 'chain'])('is a shared log on %s under all faults', async (registers) => {
+  it.each(['paxos', ...campaignOnly('chain')])('is a shared log on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
     const reached = await goodRuns(await wormlog.simulated(), sized(2, 300), faultNames, options);
     expect(reached['reply: at']).toBeGreaterThan(0);

@@ -4,12 +4,10 @@ import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { onSpec } from '../../src/index.js';
 import { wormpaxos, wormpaxosLayer } from '../../systems/wormpaxos/system.js';
+import { campaignOnly } from '../campaign-size.js';
 import { explored, goodRuns, runOf } from '../transformers/runs.js';
 
-it.each([
-  ['paxos', 'sticky'],
-  ['chain', 'rotating'],
-])(
+it.each([...campaignOnly(['paxos', 'sticky']), ['chain', 'rotating']])(
   'serves its clients under all faults on %s registers, with %s leadership',
   async (registers, leadership) => {
     const options = { steps: 200, nodes: 3, drawChecks: true, systemOptions: { registers, leadership } };

@@ -9,7 +9,7 @@ import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormTX', () => {
-  it.each(['paxos', 'chain'])('commits atomically on %s under all faults', async (registers) => {
+  it.each(['paxos', ...campaignOnly('chain')])('commits atomically on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
     const reached = await goodRuns(await wormtx.simulated(), sized(2, 300), faultNames, options);
     expect(reached.returned).toBeGreaterThan(0);

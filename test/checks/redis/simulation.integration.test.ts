@@ -16,8 +16,7 @@ const redisSeed = 5;
 
 describe.each([
   ['raft', 'light'],
-  ['ironkv', 'full'],
-  ...campaignOnly(['raft', 'full'], ['ironkv', 'light'], ['ironrsm', 'light'], ['ironrsm', 'full']),
+  ...campaignOnly(['ironkv', 'full'], ['raft', 'full'], ['ironkv', 'light'], ['ironrsm', 'light'], ['ironrsm', 'full']),
 ] as const)('%s in %s runs', (name, tier) => {
   const run = async (seed: number, options: Partial<RunOptions> = {}): Promise<RunResult> => {
     const system = await ((await loadSystem(name)) as AnySystem).simulated();

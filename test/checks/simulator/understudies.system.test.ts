@@ -6,7 +6,7 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
 import { ironkvSimulation } from '../../../systems/ironkv/checks/simulation/simulation.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
-import { isCampaign, sized } from '../../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../../campaign-size.js';
 
 /** The system with hosts in whose step `step` something goes wrong. */
 const withBug = <T extends SystemTypes>(
@@ -34,12 +34,12 @@ const thrown = (): void => {
 
 const cases = [
   ['IronRSM, whose hosts throw', withBug(ironrsmSimulation, 30, thrown)],
-  [
+  ...campaignOnly([
     'IronRSM, whose hosts forget what they promised',
     withBug(ironrsmSimulation, 40, ({ acceptor }) => {
       acceptor.truncationPoint++;
     }),
-  ],
+  ]),
 ] as const;
 
 const run = (seed: number) => ({

@@ -68,20 +68,23 @@ describeWithNats('a campaign on NATS', () => {
     expect((await server.run('watch c')).stderr).toContain('There is no campaign "c"');
   });
 
-  it('reports a seed that crashes every delivery, and runs the other seeds, also those of its batch', async () => {
-    const attempts = join(bench.folder, 'attempts');
-    const beforeRun = `if (seed === 4) { fs.appendFileSync('${attempts}', 'x'); process.exit(9); }`;
-    const module = wrappedLock(bench, 'lock.mjs', { beforeRun });
-    const { code, json, stdout } = await complete(
-      `simulate ${module} --seed 1 --runs 6 --steps 5 --batch 3`,
-      `--module ${module}`,
-    );
-    expect(readFileSync(attempts, 'utf8')).toBe('xxx');
-    expect({ code, ...json }).toMatchObject({ code: 3, complete: true, results: 6, runs: 5 });
-    expect(stdout).toContain(
-      `CRASHED seed 4: the job process exited with code 9, in the last of 3 deliveries\nreproduce: ironkeel simulate ${module} --seed 4 --runs 1`,
-    );
-  });
+  it.runIf(isCampaign)(
+    'reports a seed that crashes every delivery, and runs the other seeds, also those of its batch',
+    async () => {
+      const attempts = join(bench.folder, 'attempts');
+      const beforeRun = `if (seed === 4) { fs.appendFileSync('${attempts}', 'x'); process.exit(9); }`;
+      const module = wrappedLock(bench, 'lock.mjs', { beforeRun });
+      const { code, json, stdout } = await complete(
+        `simulate ${module} --seed 1 --runs 6 --steps 5 --batch 3`,
+        `--module ${module}`,
+      );
+      expect(readFileSync(attempts, 'utf8')).toBe('xxx');
+      expect({ code, ...json }).toMatchObject({ code: 3, complete: true, results: 6, runs: 5 });
+      expect(stdout).toContain(
+        `CRASHED seed 4: the job process exited with code 9, in the last of 3 deliveries\nreproduce: ironkeel simulate ${module} --seed 4 --runs 1`,
+      );
+    },
+  );
 
   it('reports a job that three workers took and never finished, without running it a fourth time', async () => {
     await server.succeed(`submit ${walks} --runs 1 --name c`);
@@ -162,7 +165,7 @@ describeWithNats('a campaign on NATS', () => {
     expect({ code, ...lastJson(stdout) }).toMatchObject({ code: 0, results: 3, walks: 6, violations: 0 });
   });
 
-  it('finds the violation of a random walk, with a command that finds it again', async () => {
+  it.runIf(isCampaign)('finds the violation of a random walk, with a command that finds it again', async () => {
     const { code, json } = await complete('walks lockserv --seed 1 --runs 50 --random 20');
     const [{ replay = '', trace = [] } = {}] = json.found as readonly { replay?: string; trace?: unknown[] }[];
     const again = await bench.run(...replay.split(' ').slice(1), '--json');
@@ -192,7 +195,7 @@ describeWithNats('a campaign on NATS', () => {
     expect({ code, ...json }).toMatchObject({ code: 0, caught: 1, survived: 0, mutants });
   });
 
-  it('shows nothing if the self-tests of the checkers fail', async () => {
+  it.runIf(isCampaign)('shows nothing if the self-tests of the checkers fail', async () => {
     const module = wrappedLock(bench, 'lock.mjs', { selfTests: 'failing' });
     const { code, stderr } = await complete(`simulate ${module} --runs 5`, `--module ${module}`);
     expect([code, stderr]).toEqual([3, expect.stringContaining('the self-test of the checkers failed')]);

@@ -15,7 +15,7 @@ import { loadCluster } from '../../../src/registry/cluster-config.js';
 import { contextOf } from '../../../src/registry/tool-context.js';
 import { E } from '../../../src/spec/prelude.js';
 import { withClient } from '../../../src/system/define/tools/answer.js';
-import { sized } from '../../campaign-size.js';
+import { isCampaign, sized } from '../../campaign-size.js';
 import { Bench } from '../../cli/command-line.js';
 import { command, RawClient } from '../../redis/raw-client.js';
 import { type ExampleName, exampleFile } from './models.js';
@@ -60,7 +60,7 @@ describe('the Modular PlusCal examples as processes', () => {
     expect([await ask('unlock alice', 2), await ask('holder', 1)]).toEqual([true, null]);
   });
 
-  it('dqueue returns its items in order', async () => {
+  it.runIf(isCampaign)('dqueue returns its items in order', async () => {
     const { ask } = await start('dqueue', sized(2, 3));
     for (const item of ['x', 'y']) expect(await ask(`enqueue ${item}`)).toBe(true);
     expect([await ask('dequeue'), await ask('dequeue'), await ask('dequeue')]).toEqual(['x', 'y', null]);

@@ -3,20 +3,17 @@ import { expect, test } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { ironkvSimulation } from '../../systems/ironkv/checks/simulation/simulation.js';
-import { isCampaign } from '../campaign-size.js';
 
 const faults = faultNames.filter((name) => name !== 'crash');
 
 test('clusters keep every check while ranges move, and reach every goal', async () => {
   const reached = new Map<string, number>();
-  const allReached = (): boolean => ironkvSimulation.goals.every((goal) => (reached.get(goal) ?? 0) > 0);
-  for (let seed = 500; seed < 524 && (isCampaign || !allReached()); seed++) {
+  for (let seed = 500; seed < 524; seed++) {
     const result = await simulate(ironkvSimulation, {
       seed,
       steps: 300,
       faults,
       nodes: undefined,
-      drawChecks: !isCampaign,
     });
     expect(result.found, `seed ${seed}`).toBeUndefined();
     expect(result.inconclusive, `seed ${seed}`).toBeUndefined();

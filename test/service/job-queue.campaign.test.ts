@@ -1,24 +1,18 @@
 /** The job queue of the packed package, under load, through everything that happens to a service in production. */
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { cpSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { packed } from '../package/packed.js';
+import { unpackInto } from '../package/packed.js';
 import { eventually, serviceCluster } from './releases.js';
 
-const jobCount = sized(1000, 200_000);
+const jobCount = 200_000;
 const visibleMs = 1000;
 
 /** Unpacks the package beside a copy of its example. Its dependencies are those of this checkout. */
 const install = async (bench: Bench) => {
-  const home = `${bench.folder}/node_modules/ironkeel`;
-  mkdirSync(home, { recursive: true });
-  execFileSync('tar', ['-xzf', (await packed()).path, '-C', home, '--strip-components=1']);
-  symlinkSync(resolve('node_modules'), `${home}/node_modules`);
+  const home = await unpackInto(bench.folder);
   cpSync(`${home}/examples/jobs`, bench.folder, { recursive: true });
   bench.file('package.json', '{"type":"module"}');
   return { program: `${home}/bin/ironkeel.js` };
@@ -96,7 +90,7 @@ class Load {
   }
 }
 
-it.each(sized(['raft'], ['ironrsm', 'raft']))(
+it.each(['ironrsm', 'raft'])(
   'the job queue on %s loses no job and leases none twice',
   { timeout: 1_800_000 },
   async (engine) => {
