@@ -7,7 +7,7 @@ const candidates = (isChanged: (i: number) => boolean): readonly Candidate[] =>
 
 const names = (some: readonly Candidate[]): readonly string[] => some.map(({ name }) => name).sort();
 
-const commits = Array.from({ length: 200 }, (_, i) => `commit ${i}`);
+const commits = Array.from({ length: 600 }, (_, i) => `commit ${i}`);
 
 it('replays every plant as the commits go by, though none changes', () => {
   const all = candidates(() => false);

@@ -7,6 +7,7 @@ import { afterAll, beforeAll } from 'vitest';
 import { type Expected, unpack } from '../../bench/fixtures/expected.js';
 import { releases } from '../../bench/upgrade/earlier-build.js';
 import { E } from '../../src/spec/prelude.js';
+import { memoryDirectory } from '../setup/memory-directory.js';
 
 const earlier = fileURLToPath(new URL('./earlier/', import.meta.url));
 
@@ -35,15 +36,29 @@ export const rowsOf = <A>(part: (expected: Expected) => readonly A[] | undefined
 export const inCi = <A extends { readonly release: string }>(rows: readonly A[]): readonly A[] =>
   rows.filter(({ release }) => !middleReleases.includes(release));
 
-/** Unpacks all fixtures for the calling test file, which may change them. The result gives the path of one. */
+/**
+ * A copy of the fixtures for the calling test file, which may change it. The result gives the path of one, or of all
+ * for an empty release. There are thousands of files, so each release and its data directories are unpacked on demand.
+ */
 export const unpackedFixtures = (): ((release: string, file: string) => string) => {
   let directory = '';
+  const unpacked = new Set<string>();
+  const unpackOnce = (release: string, isData: boolean): void => {
+    if (unpacked.has(`${release} ${isData}`)) return;
+    unpacked.add(`${release} ${isData}`);
+    unpack(join(earlier, release), join(directory, release), (name) => /^data[\\/]/.test(name) === isData);
+  };
   beforeAll(() => {
-    directory = mkdtempSync(join(tmpdir(), 'ironkeel-fixtures-'));
-    unpack(earlier, directory);
+    directory = mkdtempSync(join(process.env.TMPDIR ?? memoryDirectory() ?? tmpdir(), 'ironkeel-fixtures-'));
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
-  return (release, file) => join(directory, release, file);
+  return (release, file) => {
+    for (const name of release === '' ? Object.keys(expectedOf) : [release]) {
+      unpackOnce(name, false);
+      if (release === '' || /^(data\b|$)/.test(file)) unpackOnce(name, true);
+    }
+    return join(directory, release, file);
+  };
 };
 
 /** The JSON in a file. */
