@@ -1,14 +1,15 @@
 /**
  * Decides when a user's service switches to this node's build and version (docs/adr/0059-services-on-engines.md).
  *
- * Once all members have the same code, each migrates a copy of its state. The leader logs the switch only after all
- * have succeeded. A `migrate` that throws thus stays out of the log, where old or repaired code could not replay it.
+ * Once all members have the same code, each migrates a copy of its state, and reproduces the others' samples. The
+ * leader logs the switch only after all have succeeded. A `migrate` that throws thus stays out of the log, where old or
+ * repaired code could not replay it.
  */
 import { hash } from 'node:crypto';
 import { codecOf } from '../network/codec/message-codec.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
 import type { NodeHealth } from '../refinement/health.js';
-import { buildsVersion, type ServiceControl } from '../refinement/service-control.js';
+import { buildsVersion, type PeerFinding, type ServiceControl } from '../refinement/service-control.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
@@ -63,6 +64,10 @@ export interface ServiceStatus {
   readonly build?: string | undefined;
   /** The build with which the node was started, until it is active. */
   readonly pendingBuild?: string | undefined;
+  /** The files and variables that have changed on this node, if the pending build is the active one. */
+  readonly changedInputs?: readonly string[] | undefined;
+  /** The members whose samples of the pending build this node does not reproduce. */
+  readonly differsFrom?: readonly EndPoint[];
   /** The members that have other code than this node's pending build, or that do not answer. */
   readonly waitingFor: readonly EndPoint[];
   /** Why this node cannot switch, although all members have the code. */
@@ -93,7 +98,7 @@ const hasNewCode = ({
   supported,
   builds,
 }: Pick<ServiceControl<never>, 'active' | 'supported' | 'builds'>): boolean =>
-  active < supported || builds?.active !== builds?.configured;
+  active < supported || builds?.active !== builds?.configured || builds?.changedInputs !== undefined;
 
 /** One node's part. Its owner calls `tick` about ten times a second. */
 export class ServiceRollout<M> {
@@ -104,6 +109,7 @@ export class ServiceRollout<M> {
   /** The peers that a switch waits for. */
   #awaited: readonly EndPoint[] = [];
   #build: string | undefined;
+  #findings: ReadonlyMap<EndPoint, PeerFinding> = new Map();
   #leads = false;
   #tick = 0;
   #nextOfferTick = 0;
@@ -118,15 +124,25 @@ export class ServiceRollout<M> {
   get status(): ServiceStatus {
     const service = this.#parts.service();
     const { name, active, supported, builds } = service;
-    const running = { name, active, supported, build: builds?.active };
-    if (!hasNewCode(service)) return { ...running, waitingFor: [] };
-    const waitingFor = this.#waitingFor;
-    const pendingBuild = builds?.configured === builds?.active ? undefined : builds?.configured;
+    const findings = [...this.#findings];
+    const differsFrom = findings.flatMap(([peer, { difference }]) => (difference === undefined ? [] : [peer]));
+    const difference = findings.find(([peer]) => peer === differsFrom[0])?.[1].difference;
+    const running = { name, active, supported, build: builds?.active, ...(difference && { differsFrom }) };
+    if (!hasNewCode(service)) return { ...running, waitingFor: [], ...(difference && { obstacle: difference }) };
+    const waitingFor = [...this.#waitingFor, ...findings.flatMap(([peer, one]) => (one.lacksChange ? [peer] : []))];
+    const changedInputs = builds?.changedInputs;
+    const pendingBuild = builds?.configured === builds?.active && !changedInputs ? undefined : builds?.configured;
     const isHeld = !this.#maySwitch(service) && this.#tick > ticks.newCluster;
     const obstacle = isHeld
       ? 'the cluster uses an older protocol version: remove --hold-version'
-      : this.#dryRun?.mistake;
-    return { ...running, pendingBuild, waitingFor, obstacle: waitingFor.length === 0 ? obstacle : undefined };
+      : (this.#dryRun?.mistake ?? difference);
+    return {
+      ...running,
+      pendingBuild,
+      changedInputs,
+      waitingFor,
+      obstacle: waitingFor.length === 0 ? obstacle : undefined,
+    };
   }
 
   /** Whether this node orders the service's inputs. */
@@ -172,8 +188,10 @@ export class ServiceRollout<M> {
     const skipsSilent = builds?.isMajorityEnough === true && this.#tick > ticks.fresh;
     const answering = members.filter((member) => member === me || this.#received.has(member));
     this.#awaited = skipsSilent && 2 * answering.length > members.length ? [...this.#received.keys()] : this.#peers;
-    if (builds?.active !== this.#build && builds?.hasSeveral()) this.#parts.checkpoint();
-    this.#build = builds?.active;
+    const build = builds && `${builds.active} ${builds.changedInputs === undefined}`;
+    if (build !== this.#build && builds?.hasSeveral()) this.#parts.checkpoint();
+    this.#build = build;
+    this.#findings = new Map();
     const before = this.#own;
     const maySwitch = this.#maySwitch(service);
     const isPending = hasNewCode(service) || (maySwitch && builds?.isLogged === false);
@@ -216,7 +234,13 @@ export class ServiceRollout<M> {
     const isRetryDue = this.#dryRun?.mistake !== undefined && this.#tick - this.#dryRun.tick >= ticks.retry;
     if (this.#dryRun?.round !== round || isRetryDue)
       this.#dryRun = { round, tick: this.#tick, mistake: service.switchMistake() };
-    return this.#dryRun.mistake === undefined ? round : '';
+    const findings = service.builds?.compare?.(this.#awaited, round);
+    this.#findings = new Map(findings);
+    const agrees = (peer: EndPoint): boolean => {
+      const finding = findings?.get(peer);
+      return findings === undefined || (finding !== undefined && !finding.difference && !finding.lacksChange);
+    };
+    return this.#dryRun.mistake === undefined && this.#awaited.every(agrees) ? round : '';
   }
 
   #announceTo(targets: readonly EndPoint[]): void {

@@ -1,4 +1,5 @@
 /** The interface between a node's runtime and a user's service on a replication engine. */
+import type { EndPoint } from '../spec/endpoint.js';
 
 /** The engines' first protocol version in which a switch names a build, and replicas ignore exception texts. */
 export const buildsVersion = 5;
@@ -8,6 +9,14 @@ export const recordingVersion = 6;
 
 /** Starts a reason of `switchMistake` that quotes only the service's code, and no data. `status` may show it. */
 export const misfitWords = 'the new code does not fit the data: ';
+
+/** How the pending build on a peer differs from the same build on this node. */
+export interface PeerFinding {
+  /** Describes a sample request with another result. It may quote data. */
+  readonly difference?: string | undefined;
+  /** Whether a file or variable that has just changed on this node is unchanged there. */
+  readonly lacksChange?: boolean | undefined;
+}
 
 /** A node's builds of a service (docs/code-changes.md). */
 export interface ServiceBuilds {
@@ -21,6 +30,10 @@ export interface ServiceBuilds {
   readonly isAwaited: boolean;
   /** Whether a switch leaves out the members that do not answer. */
   readonly isMajorityEnough: boolean;
+  /** The files and variables whose change waits for a switch. Until then, `active` runs an earlier recording. */
+  readonly changedInputs?: readonly string[] | undefined;
+  /** The findings on the peers that have answered in this round so far. A switch needs all of them to be empty. */
+  readonly compare?: ((peers: readonly EndPoint[], round: string) => ReadonlyMap<EndPoint, PeerFinding>) | undefined;
   /** Whether the WAL may hold entries of another build than `active`. */
   hasSeveral(): boolean;
 }

@@ -120,7 +120,7 @@ it.runIf(isCampaign).each(['leader', 'follower'])(
   },
 );
 
-it('a changed file is refused or reported, switches with an edit, and stays in the data directory', async () => {
+it('a changed file waits, switches with an edit, and stays in the data directory', async () => {
   const rates = bench.file('rates', '2,1,hunter2');
   const head = `const [usual, other] = fs.readFileSync(${JSON.stringify(rates)}, 'utf8').split(',').map(Number);`;
   const service = tally(`(n === ${rare} ? other : usual * n)`);
@@ -146,23 +146,17 @@ it('a changed file is refused or reported, switches with an edit, and stays in t
   expect(cluster.nodes.a.stderr).not.toContain('hunter2');
   await cluster.serve('b', old);
   bench.file('rates', '3,1');
-  expect(await cluster.refusal('a', old)).toMatch(/the file \S*rates has changed.*even of a comment/);
-  bench.file('rates', '2,9');
   await cluster.serve('a', old);
-  expect(cluster.nodes.a.stderr).toMatch(/rates changed under the active build/);
-  bench.file('rates', '3,1');
+  await cluster.nodes.a.printed('restart with a change of the file');
   const next = moduleOf(`${head} // New rates.`, service);
   await cluster.restart('a', next);
   expect(await cluster.add()).toBe(4);
   if (isCampaign) {
-    await cluster.stop('a');
-    expect(await cluster.refusal('a', old)).toMatch(/gives another state.*the file \S*rates has changed/);
-    await cluster.serve('a', next);
-    await cluster.stop('a', 'SIGTERM');
     bench.file('rates', '2,7');
-    expect(await cluster.refusal('a', old)).toContain('Roll that back together with the code');
+    await cluster.restart('a', old);
+    expect(await cluster.add(0)).toBe(4);
     bench.file('rates', '3,1');
-    await cluster.serve('a', next);
+    await cluster.restart('a', next);
   }
   await cluster.restart('b', next);
   await cluster.nodes.a.printed('"event":"serviceVersion"');

@@ -147,6 +147,7 @@ export class BuildStore implements OtherBuilds {
     if (open !== undefined) return E.isLeft(open) ? open : this.#standIn(code, open.right);
     const build = readBuild(directory, id);
     if (E.isLeft(build)) return build;
+    if (build.right.original !== undefined) this.#deployment.originals.set(id, build.right.original);
     // Under a loader that maps aliases, release 0.5.0 saw other specifiers, and so gave the same text another ID.
     if (build.right.kept === undefined && textsOf(build.right) === textsOf(source)) {
       this.formerIds.add(id);

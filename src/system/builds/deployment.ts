@@ -1,4 +1,5 @@
 /** Which build a node executes, and which builds it must keep (docs/adr/0060-stored-builds.md). It does no I/O. */
+import type { ServiceBuilds } from '../../refinement/service-control.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 
 /**
@@ -29,7 +30,10 @@ export interface ActiveCode {
 export interface DeploymentRecord {
   /** The builds with which the node was last started, oldest first. The log may still switch to one of them. */
   readonly recent: readonly number[];
-  /** By `switches`: the build that runs although the state names none, or because an operator has forced it. */
+  /**
+   * By `switches`: the build that runs although the state names none, because an operator has forced it, or because it
+   * holds the earlier recording of the state's build.
+   */
   readonly standIns: Readonly<Record<number, number>>;
   /** The number of switches that the cluster was known to have made when the node started. */
   readonly switches?: number;
@@ -45,6 +49,14 @@ export class Deployment {
   unnamed: number | undefined;
   /** The stored builds that are not loaded, because this node has never executed them. */
   readonly unloaded = new Set<number>();
+  /** For each stored build that is another one with an earlier recording, the ID of that other one. */
+  readonly originals = new Map<number, number>();
+  /** Until `start`: the IDs under which builds have the recording that they ran with, if this process has another. */
+  readonly renamed = new Map<number, number>();
+  /** The files and variables that differ from the earlier recording, if the node started with one. */
+  changedInputs: readonly string[] = [];
+  /** Absent unless the node stores builds. */
+  compare: ServiceBuilds['compare'];
   /** Called before a build executes for the first time after a start or a switch. */
   onExecuting: ((id: number) => void) | undefined;
   /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */
@@ -63,10 +75,20 @@ export class Deployment {
 
   /** The build that executes requests in a state. */
   executing({ build = unstoredBuild, switches = 0 }: ActiveCode): number {
-    const id = this.record.standIns[switches] ?? build;
+    const named = this.record.standIns[switches] ?? build;
+    const id = this.renamed.get(named) ?? named;
     if (this.#used.get(switches) !== id) this.onExecuting?.(id);
     this.#used.set(switches, id);
     return id;
+  }
+
+  originalOf(id: number): number {
+    return this.originals.get(id) ?? id;
+  }
+
+  /** Whether this node's own build executes requests, but with the files and variables of an earlier start. */
+  runsEarlierInputs(active: ActiveCode): boolean {
+    return this.own !== undefined && this.originals.get(this.executing(active)) === this.own;
   }
 
   /** Whether this process has needed a build. */
@@ -101,15 +123,21 @@ export class Deployment {
     const { build, switches = 0 } = active;
     const executing = this.executing(active);
     const standIns = Object.fromEntries(
-      Object.entries(this.record.standIns).filter(([at]) => Number(at) >= switches || this.#used.has(Number(at))),
+      Object.entries(this.record.standIns)
+        .filter(([at]) => Number(at) >= switches || this.#used.has(Number(at)))
+        .map(([at, id]) => [at, this.renamed.get(id) ?? id]),
     );
-    if (build === own) delete standIns[switches];
+    for (const [at, id] of this.#used) if (this.originals.has(id)) standIns[at] = id;
+    const keepsInputs = !isForced && this.runsEarlierInputs(active);
+    this.renamed.clear();
+    if (build === own && !keepsInputs) delete standIns[switches];
     else if (isForced) standIns[switches] = own;
     else if (executing === unstoredBuild) standIns[switches] = this.unnamed ?? own;
     const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
     const known = Math.max(switches, this.peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
-    this.record = { recent: recent.slice(Math.max(0, recent.indexOf(executing))), standIns, switches: known };
+    const first = Math.max(0, recent.indexOf(this.originalOf(executing)));
+    this.record = { recent: recent.slice(first), standIns, switches: known };
     this.isLenient = false;
   }
 

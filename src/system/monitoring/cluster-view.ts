@@ -89,6 +89,10 @@ export interface NodeView {
     /** The build that executes requests, and the one with which the node was started, if that is another. */
     readonly build?: string | undefined;
     readonly pendingBuild?: string | undefined;
+    /** The first files and variables whose change waits for a switch to the same build. */
+    readonly changedInputs?: readonly string[] | undefined;
+    /** The members whose samples of the pending build this node does not reproduce. */
+    readonly differsFrom?: readonly string[] | undefined;
     readonly waitingFor: readonly string[];
     /** Whether this node cannot switch, for example because `migrate` fails. */
     readonly isBlocked: boolean;

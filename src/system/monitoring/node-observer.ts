@@ -206,6 +206,8 @@ export class NodeObserver {
         supported: service.supported,
         build: service.build,
         pendingBuild: service.pendingBuild,
+        changedInputs: service.changedInputs?.slice(0, 3),
+        differsFrom: service.differsFrom?.map((address) => this.nameOf(address)),
         waitingFor: service.waitingFor.map((address) => this.nameOf(address)),
         // The reason may quote users' data, which not every reader of a report may see.
         isBlocked: service.obstacle !== undefined,

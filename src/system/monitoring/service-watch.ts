@@ -9,22 +9,25 @@ const stableLooksMin = 3;
 /** Returns the function to call with each new status. */
 export const watchService = (log: Log, nameOf: (address: EndPoint) => string): ((now: ServiceStatus) => void) => {
   let [last, looks] = ['', 0];
-  return ({ name, active, supported, build, pendingBuild, waitingFor, obstacle }) => {
-    const key = `${active} ${build} ${waitingFor} ${obstacle}`;
+  return ({ name, active, supported, build, pendingBuild, changedInputs, differsFrom, waitingFor, obstacle }) => {
+    const key = `${active} ${build} ${pendingBuild} ${waitingFor} ${obstacle} ${differsFrom}`;
     [last, looks] = [key, key === last ? looks + 1 : 1];
     if (looks !== stableLooksMin) return;
     const names = waitingFor.map(nameOf);
     const stays = `${name} stays at version ${active}${build === undefined ? '' : `, build ${build}`}`;
-    if (active === supported && pendingBuild === undefined)
+    const cause = differsFrom && `, because its samples differ from those of ${differsFrom.map(nameOf).join(', ')}`;
+    if (obstacle !== undefined)
+      log('error', 'serviceBlocked', { active, supported, message: `${stays}${cause ?? ''}: ${obstacle}` });
+    else if (active === supported && pendingBuild === undefined)
       log('info', 'serviceVersion', { service: name, version: active, build });
-    else if (obstacle !== undefined)
-      log('error', 'serviceBlocked', { active, supported, message: `${stays}: ${obstacle}` });
     else if (names.length > 0) {
       const awaited =
         pendingBuild === undefined
           ? `the same code of version ${supported}`
           : `build ${pendingBuild} of version ${supported}`;
-      const message = `${stays} until these members run ${awaited}: ${names.join(', ')}`;
+      const message = changedInputs
+        ? `${name} keeps its earlier inputs until these members restart with a change of ${changedInputs.slice(0, 3).join(', ')}: ${names.join(', ')}`
+        : `${stays} until these members run ${awaited}: ${names.join(', ')}`;
       log('info', 'serviceWaiting', { active, supported, for: names, message });
     }
   };

@@ -10,10 +10,20 @@ type Known = NonNullable<NodeView['service']> & { readonly id: string };
 const buildWords = (known: readonly Known[]): string => {
   const lines = (field: 'build' | 'pendingBuild', what: string): readonly string[] =>
     [...new Set(known.flatMap((node) => node[field] ?? []))].map((build) => {
-      const ids = known.filter((node) => node[field] === build).map(({ id }) => id);
-      return `Build ${printable(build)} is ${what} on ${ids.join(', ')}.\n`;
+      const nodes = known.filter((node) => node[field] === build);
+      const inputs = field === 'pendingBuild' && nodes.every(({ changedInputs }) => changedInputs);
+      const how = inputs ? ' with changed files or variables' : '';
+      return `Build ${printable(build)} is ${what}${how} on ${nodes.map(({ id }) => id).join(', ')}.\n`;
     });
   return [...lines('build', 'active'), ...lines('pendingBuild', 'pending')].join('');
+};
+
+/** The nodes that disagree with the most others. A request that fails on one node shows only in the others' samples. */
+const outliers = (known: readonly Known[]): readonly string[] => {
+  const countOf = ({ id, differsFrom }: Known): number =>
+    new Set([...(differsFrom ?? []), ...known.flatMap((node) => (node.differsFrom?.includes(id) ? node.id : []))]).size;
+  const most = Math.max(1, ...known.map(countOf));
+  return known.filter((node) => countOf(node) === most).map(({ id }) => id);
 };
 
 const switchWords = (known: readonly Known[]): string => {
@@ -24,8 +34,13 @@ const switchWords = (known: readonly Known[]): string => {
   // If the members have different code, the largest group names the others.
   const [first] = ahead.toSorted((a, b) => a.waitingFor.length - b.waitingFor.length);
   const now = `The service ${printable(known[0]?.name ?? '')} is at version ${active}.`;
+  const differing = outliers(known).join(', ');
+  if (differing !== '' && !first?.waitingFor.length)
+    return `${now} It cannot switch, because sample requests give other results on ${differing}. Compare the members' files, environment variables and Node.js.\n`;
   if (first === undefined) return supported > 1 ? `${now}\n` : '';
   const next = isNewVersion ? `Version ${supported}` : `Build ${printable(first.pendingBuild ?? '')}`;
+  if (first.waitingFor.length > 0 && first.changedInputs)
+    return `${now} The change of ${printable(first.changedInputs.join(', '))} waits for ${first.waitingFor.join(', ')} to restart with it.\n`;
   if (first.waitingFor.length > 0)
     return `${now} ${next} waits for ${first.waitingFor.join(', ')} to run the same code.\n`;
   const blocked = ahead.filter(({ isBlocked }) => isBlocked).map(({ id }) => id);

@@ -67,6 +67,8 @@ const state = t.type({
       supported: t.number,
       build: optional(t.string),
       pendingBuild: optional(t.string),
+      changedInputs: optional(t.readonlyArray(t.string)),
+      differsFrom: optional(t.readonlyArray(t.string)),
       waitingFor: t.readonlyArray(t.string),
       isBlocked: t.boolean,
       misfit: optional(t.string),

@@ -16,17 +16,15 @@ import {
 import { loadCopy } from '../copy/stored-copy.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
 import { type Recorded, recordBuild } from '../recording/recorder.js';
-import { changedInputs, changedNames, type Recording } from '../recording/recording.js';
 import type { BuildOrigin, ServiceCode } from '../service-code.js';
 import { editedModule, moduleDigests, textDigest } from '../tokens.js';
+import { changesBetween, keepEarlier, kindOf, type PendingInputs } from './changed-inputs.js';
 import type { CodeRecord } from './code-file.js';
 import type { LoadedCode } from './loaded-code.js';
 import { nativeDifference } from './native-copy.js';
 import { type SampledCode, subjectsIn } from './sampled-code.js';
+import { differenceAmong, type Fingerprint, withoutReads } from './samples.js';
 import { noteOutsideUse } from './sealed-copy.js';
-
-export const inputAdvice =
-  'To change it at one log entry, deploy it together with an edit of the code, even of a comment';
 
 /** For a node with a data directory. */
 export class BuildGuard {
@@ -36,8 +34,14 @@ export class BuildGuard {
   readonly #warn: (message: string) => void;
   /** `Left` says why the configured build is open. */
   #recorded: E.Either<string, Recorded> = E.left('it has not been recorded');
-  /** The recording of the configured build at an earlier start. */
-  #earlier: Recording | undefined;
+  /** The configured build with the recording of an earlier start. */
+  #earlier: Build | undefined;
+  /** Set if inputs have changed since. `Left` says why that recording cannot run. */
+  #kept: E.Either<string, void> | undefined;
+  /** The stored builds that are the configured one with other inputs, and how those differ. */
+  readonly #others = new Map<number, { readonly changes: readonly string[] } & Pick<PendingInputs, 'samples'>>();
+  /** The variables and files that have changed since that start. */
+  changes: readonly string[] = [];
 
   constructor(service: ServiceCode, origin: BuildOrigin, directory: string, warn: (message: string) => void) {
     this.#service = service;
@@ -60,25 +64,62 @@ export class BuildGuard {
     // A program that embeds the node may have loaded these before the module hooks could see them.
     if (source.modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
     const stored = readBuild(this.#directory, id);
-    this.#earlier = E.isRight(stored) ? stored.right.recording : undefined;
+    this.#earlier = E.isRight(stored) && stored.right.recording ? stored.right : undefined;
     this.#recorded = await recordBuild(source, captured, surroundings, noteOutsideUse);
     const code = E.isRight(this.#recorded) ? await this.#sample(this.#recorded.right, last, load) : undefined;
     if (E.isLeft(this.#recorded))
       this.#warn(
         `The node cannot store this build of ${latest.name}, because ${this.#recorded.left}. The build is open: once it is active, every edit except of comments needs a new version (docs/code-changes.md).`,
       );
+    this.changes = this.#changesFrom(this.#earlier);
     return code;
   }
 
-  /**
-   * Why the configured code may not run from now on, although no sample objects. `last` is the previous start's build.
-   */
-  objection(active: ActiveCode, last: number | undefined): string | undefined {
+  /** Call it before recovery. Each entry then runs with the files and variables that it had before. */
+  async keepInputs(): Promise<void> {
+    const { configured, deployment } = this.#service;
+    if (this.#earlier && this.changes.length > 0)
+      this.#kept = await keepEarlier(this.#service, this.#directory, this.#earlier);
+    for (const [id, original] of E.isRight(this.#recorded) ? deployment.originals : []) {
+      const build = original === configured.id ? readBuild(this.#directory, id) : undefined;
+      if (build === undefined || E.isLeft(build)) continue;
+      const changes = this.#changesFrom(build.right);
+      this.#others.set(id, { changes, samples: build.right.recording?.samples });
+      // The change has been rolled back.
+      if (changes.length === 0) deployment.renamed.set(id, configured.id);
+    }
+  }
+
+  /** Whether the changed inputs wait for a switch, so that other samples than before are no reason to refuse them. */
+  defersInputs(active: ActiveCode): boolean {
+    const isKept = this.#kept !== undefined && E.isRight(this.#kept);
+    return isKept || this.#service.deployment.runsEarlierInputs(active);
+  }
+
+  /** Whether the earlier recording gives other results than `samples`. */
+  async wasOtherThan(samples: readonly Fingerprint[]): Promise<boolean> {
+    const options = { surroundings: this.#origin.surroundings, onOutsideUse: noteOutsideUse };
+    const copy = this.#earlier && (await loadCopy(this.#earlier, options));
+    if (copy === undefined || E.isLeft(copy)) return false;
+    return differenceAmong(subjectsIn(copy.right).map(withoutReads), samples) !== undefined;
+  }
+
+  /** `undefined` unless the configured build runs an earlier recording. */
+  pendingInputs(active: ActiveCode): (PendingInputs & { readonly changes: readonly string[] }) | undefined {
+    const other = this.#others.get(this.#service.deployment.executing(active));
+    return other && { ...other, kinds: [...new Set(other.changes.map(kindOf))] };
+  }
+
+  /** Why the configured code may not run from now on, although no sample objects. */
+  objection(active: ActiveCode): string | undefined {
     const { configured, deployment, store } = this.#service;
     const executing = deployment.executing(active);
     const open = store?.open.get(executing);
-    if (open === undefined) return executing === configured.id ? this.#inputObjection(last) : undefined;
-    if (open.text === textDigest(this.#origin.source)) return undefined;
+    if (executing === configured.id && this.#kept !== undefined && E.isLeft(this.#kept))
+      this.#warn(
+        `On this node, ${this.changes[0]} has changed, and takes effect at once, because the earlier recording cannot run: ${this.#kept.left}. If results depend on it, stop this node (docs/code-changes.md).`,
+      );
+    if (open === undefined || open.text === textDigest(this.#origin.source)) return undefined;
     const advice =
       configured.latest.version > active.version
         ? this.#versionAdvice(open, active)
@@ -87,12 +128,6 @@ export class BuildGuard {
       advice &&
       `its code differs from the active build ${buildName(executing)}, which cannot run from a stored copy because ${open.why}. ${advice} (docs/code-changes.md)`
     );
-  }
-
-  /** A variable or a file that the configured build has read with another result than at its last start. */
-  get changedInput(): string | undefined {
-    const now = E.isRight(this.#recorded) ? this.#recorded.right.build.recording : undefined;
-    return this.#earlier && now && changedInputs(this.#earlier, now)[0];
   }
 
   /** Stores the configured build under each ID that the node needs it by. `Left`: one sentence. */
@@ -124,7 +159,11 @@ export class BuildGuard {
     const builds = E.isLeft(this.#recorded)
       ? []
       : this.#ids.map(([, isFormer]) => this.#as(this.#origin.source, isFormer));
-    return builds.map((build) => keepForAudit(journal, node, build, record)).find(E.isLeft) ?? E.right(undefined);
+    // An audit has no recordings, and so needs only the original of an earlier one.
+    const { deployment } = this.#service;
+    const pairs = Object.entries(deployment.record.standIns).map(([at, id]) => [at, deployment.originalOf(id)]);
+    const kept = { ...record, deployment: { recent: [], standIns: Object.fromEntries(pairs) } };
+    return builds.map((build) => keepForAudit(journal, node, build, kept)).find(E.isLeft) ?? E.right(undefined);
   }
 
   /** Until the switch, the configured modules execute the active version of an open build. */
@@ -154,12 +193,12 @@ export class BuildGuard {
     load: (sampled: SampledCode) => LoadedCode<C>,
   ): Promise<LoadedCode<C> | undefined> {
     const { surroundings } = this.#origin;
-    const earlier = this.#earlier;
+    const earlier = this.#earlier?.recording;
     const isChecked =
       earlier?.runtime === build.recording.runtime &&
       last?.sampler === 'recorded' &&
       last.deployment?.recent.at(-1) === this.#service.configured.id &&
-      changedInputs(earlier, build.recording).length + changedNames(earlier, build.recording).length === 0;
+      this.#changesFrom(this.#earlier).length === 0;
     // The other clock shows which results depend on the time of loading.
     const options = { surroundings, onOutsideUse: noteOutsideUse, probe: new Probe(1) };
     const second = isChecked ? E.right(copy) : await loadCopy(build, options);
@@ -189,21 +228,7 @@ export class BuildGuard {
     return code;
   }
 
-  /** A changed input takes effect at once, because the build's ID is the same. */
-  #inputObjection(last: number | undefined): string | undefined {
-    if (this.#earlier === undefined || E.isLeft(this.#recorded)) return undefined;
-    const { id } = this.#service.configured;
-    const { recording } = this.#recorded.right.build;
-    const read = changedInputs(this.#earlier, recording);
-    const changed = [...new Set([...read, ...changedNames(this.#earlier, recording)])];
-    if (changed.length === 0) return undefined;
-    const finding = `${changed.slice(0, 3).join(', ')} changed under the active build ${buildName(id)}`;
-    // After another build, the samples are that build's, and cannot show what the change does.
-    if (read.length > 0 && last !== id) return `${finding}. Roll that back together with the code`;
-    if (read.some((name) => /\.c?js$/.test(name))) return `${finding}. ${inputAdvice}`;
-    this.#warn(
-      `On this node, ${finding}, and takes effect at once. If results depend on it, stop this node. ${inputAdvice}.`,
-    );
-    return undefined;
+  #changesFrom(earlier: Build | undefined): readonly string[] {
+    return earlier && E.isRight(this.#recorded) ? changesBetween(earlier, this.#recorded.right.build) : [];
   }
 }

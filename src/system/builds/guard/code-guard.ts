@@ -13,7 +13,7 @@ import type { CodeCheck } from '../../../node/environment.js';
 import { requestStackSlots } from '../../../node/request-screen.js';
 import { consentTo } from '../../../node/service-rollout.js';
 import { type ClusterDescription, clusterIn, type SystemDefinition } from '../../../refinement/definition.js';
-import { buildsVersion, recordingVersion } from '../../../refinement/service-control.js';
+import { buildsVersion, type PeerFinding, recordingVersion } from '../../../refinement/service-control.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
@@ -27,13 +27,15 @@ import { removeOtherBuilds } from '../build-files.js';
 import { copiedFile } from '../copied-file.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
 import { missingCode, type ServiceCode, serviceCodeOf } from '../service-code.js';
-import { BuildGuard, inputAdvice } from './build-guard.js';
+import { BuildGuard } from './build-guard.js';
+import { kindOf, type PendingInputs } from './changed-inputs.js';
 import { type CodeRecord, readCodeFile, writeCodeFile } from './code-file.js';
 import { answerQuery, CodeQuery, packed, type Topic } from './exchange.js';
 import type { GuardOptions } from './guard-options.js';
 import { requestLayout, withFirstVersion } from './layout.js';
 import { LoadedCode } from './loaded-code.js';
-import { isOtherMajor, runtimeAdvice } from './runtime.js';
+import { PeerSurvey } from './peer-survey.js';
+import { isOtherMajor, runtimeAdvice, runtimeParts, runtimeWarning } from './runtime.js';
 import { sampledCode, unsampled } from './sampled-code.js';
 
 interface GuardParts<T extends HostTypes> {
@@ -57,6 +59,9 @@ interface Description {
   readonly active?: ActiveCode | undefined;
   /** Whether its code runs by the rules of release 0.5.0, as on the nodes of that release, which leave this out. */
   readonly isFormer?: boolean;
+  /** Release 0.6.0 sends neither this nor the next field. */
+  readonly runtimeParts?: typeof runtimeParts;
+  readonly inputs?: PendingInputs | undefined;
 }
 
 /** Code to compare with. `origin` completes "the code that". */
@@ -69,6 +74,13 @@ const switchPollMs = 200;
 
 const override = 'To override this check, use --accept-changed-code';
 
+/** A peer's record, with the samples of the recording that it runs. */
+const activeRecord = ({ record, inputs }: Description): CodeRecord => {
+  const versions = Object.keys(record.fingerprints);
+  const pairs = inputs?.samples?.map((fingerprint, i) => [versions[i], fingerprint]);
+  return pairs === undefined ? record : { ...record, fingerprints: Object.fromEntries(pairs) };
+};
+
 export class CodeGuard<T extends HostTypes> implements CodeCheck {
   readonly #parts: GuardParts<T>;
   readonly #service: ServiceCode | undefined;
@@ -79,6 +91,12 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #inherited: CodeRecord | undefined;
   #peer: Reference | undefined;
   #query: CodeQuery<Description> | undefined;
+  readonly #survey: PeerSurvey<Description, PeerFinding>;
+  readonly #warnings = new Set<string>();
+  /** Whether the changed inputs give the results that a peer has, and the earlier ones did not. */
+  #isCorrection = false;
+  /** Unlike `#peer`, it is also set if the node's own record is enough to judge its code. */
+  #informant: Description | undefined;
   /** Set while the node waits for a switch to its build. Answers the members' announcements. */
   #consent: ((announcement: Uint8Array) => Uint8Array | undefined) | undefined;
   #header: JournalHeader | undefined;
@@ -89,6 +107,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
 
   constructor(parts: GuardParts<T>) {
     this.#parts = parts;
+    this.#survey = new PeerSurvey(parts.transport);
     const { userCode = {} } = parts.definition;
     this.#service = serviceCodeOf(userCode.machineOf?.(parts.constants));
     this.#code = new LoadedCode(userCode, parts.constants, unsampled);
@@ -114,11 +133,19 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
     // The cluster may have switched to a version, or to a build that is being rolled back, while this node was down.
     const mayBeBehind = !this.#stored || this.#code.hasNewVersion(this.#stored) || Boolean(deployment?.unloaded.size);
-    if ((mayRejoin || hasData) && mayBeBehind) await this.#askPeers();
+    const { runtime = process.versions.node } = this.#stored ?? {};
+    const hasChanged = Boolean(this.#builds?.changes.length) || runtime !== process.versions.node;
+    if ((mayRejoin || hasData) && (mayBeBehind || hasChanged)) await this.#askPeers();
+    this.#informant = this.#peer;
+    if (!mayBeBehind) {
+      this.#query?.stop();
+      this.#peer = undefined;
+    }
     if (this.#service === undefined) return E.right(undefined);
     const loaded = await this.#loadEarlierBuilds(this.#service, hasData);
     if (E.isLeft(loaded)) return loaded;
     if (!this.#stored) await this.#awaitSwitch(this.#service);
+    else if (this.#parts.options.acceptChangedCode !== true) await this.#keepInputs(this.#service);
     this.#service.deployment.peerSwitches = this.#peer?.active?.switches ?? 0;
     return E.right(undefined);
   }
@@ -158,8 +185,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
           ? requestLayout(service.definitionFor(active), undefined)
           : {};
     const isForced = this.#parts.options.acceptChangedCode === true;
-    if (active !== undefined) service?.deployment.start(active, isForced && !this.#runsSameText(active));
-    if (active !== undefined) service?.store?.admit(service.deployment.executing(active));
+    if (service !== undefined && active !== undefined) this.#start(service, active, isForced);
     const { definition, constants, userState } = this.#parts;
     const misfit = service && editObjection(definition.userCode?.machineOf?.(constants), userState());
     if (misfit !== undefined) return E.left(misfit);
@@ -167,8 +193,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     // A lone node has no peer to diverge from, and its data is intact if no step was replayed unchecked.
     const mayChange = isAlone && (hasStateDigests || lastStep < firstStep || this.#inherited !== undefined);
     const objection = (own && this.#objectionTo(own, mayChange)) ?? (this.#peer && this.#objectionToPeer(this.#peer));
-    const doubt =
-      active && !mayChange && !isForced && this.#builds?.objection(active, record?.deployment?.recent.at(-1));
+    const doubt = active && !mayChange && !isForced && this.#builds?.objection(active);
     // Samples only show that an edit would take effect at once. An open build's reason says why it would.
     const isOpen = active && service?.store?.open.has(service.deployment.executing(active));
     if (doubt && (isOpen || objection === undefined)) return E.left(`${doubt}. ${override}`);
@@ -185,7 +210,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   /** Adds what the samples show to the refusal of a WAL, which cannot name a request that no longer parses. */
   explain(why: string): string {
     const change = this.#stored && why.includes(editAdvice) ? this.#code.changeFrom(this.#stored, 0) : undefined;
-    const input = this.#builds?.changedInput;
+    const input = this.#builds?.changes[0];
     const found =
       (change === undefined ? '' : `Compared with the earlier code, ${change.words}. `) +
       (input === undefined ? '' : `Since the last start, ${input} has changed. `);
@@ -198,6 +223,11 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     this.#layout = packed(withFirstVersion(requests ?? {}, service?.firstVersion));
     if (this.#record !== undefined && service?.deployment.own !== undefined)
       this.#record = { ...this.#record, deployment: service.deployment.record, firstVersion: service.firstVersion };
+    // Of two nodes that start together, the later one gets an answer, and warns of another Node.js.
+    this.#survey.findings([...this.#peerIds.keys()], 'start', (peer, source) => {
+      if (peer?.record !== undefined) this.#warnAbout(peer, source);
+      return {};
+    });
     if (dataDir === undefined || this.#record === undefined) return E.right(undefined);
     // In this order, a crash leaves no record that names a missing build.
     const kept = this.#builds?.store() ?? E.right(undefined);
@@ -214,11 +244,17 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const consent = this.#consent?.(bytes);
     if (consent !== undefined) this.#parts.transport.sendAside(source, consent);
     const isQuery = answerQuery(this.#parts.transport, source, bytes, (topic) => this.#describe(topic));
-    return isQuery || this.#query?.receive(source, bytes) === true;
+    return isQuery || [this.#query, this.#survey].map((one) => one?.receive(source, bytes)).includes(true);
   }
 
   close(): void {
     this.#query?.stop();
+    this.#survey.stop();
+  }
+
+  get #peerIds(): ReadonlyMap<EndPoint, string> {
+    const { config, options } = this.#parts;
+    return new Map(config.nodes.flatMap(({ address, id }) => (address === options.me ? [] : [[address, id] as const])));
   }
 
   get #active(): ActiveCode | undefined {
@@ -275,6 +311,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     // Under a held version, release 0.5.0 must still be able to run the build.
     const own = holdVersion < recordingVersion ? (origin?.former?.id ?? id) : id;
     deployment.own = this.#builds === undefined ? unstoredBuild : own;
+    if (this.#builds !== undefined && acceptChangedCode !== true)
+      deployment.compare = (peers, round) => this.#compare(peers, round);
     deployment.isLenient = acceptChangedCode === true;
     deployment.isMajorityEnough = acceptChangedCode === true || switchWithMajority === true;
   }
@@ -296,6 +334,61 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return store.loadFormer();
   }
 
+  async #keepInputs({ configured }: ServiceCode): Promise<void> {
+    const [builds, record] = [this.#builds, this.#informant?.record];
+    await builds?.keepInputs();
+    if (!builds?.changes.length || record?.deployment?.recent.at(-1) !== configured.id) return;
+    const samples = Object.values(record.fingerprints);
+    this.#isCorrection = this.#code.disagreement(record) === undefined && (await builds.wasOtherThan(samples));
+  }
+
+  /** Settles which build executes requests from now on. */
+  #start({ deployment, store, configured }: ServiceCode, active: ActiveCode, isForced: boolean): void {
+    const { active: ofPeer, record } = this.#informant ?? {};
+    const ahead = ofPeer && (ofPeer.switches ?? 0) - (active.switches ?? 0);
+    const before = record?.deployment?.standIns[(ofPeer?.switches ?? 0) - 1] ?? configured.id;
+    // The node has missed a switch to its build. Unless that one changed inputs, the others still have the earlier ones.
+    if (ahead && ahead > 0 && ofPeer.build === configured.id && !this.#isCorrection)
+      if (before === configured.id || record?.deployment?.recent.includes(before)) deployment.executing(ofPeer);
+    // With the wrong inputs, this node would differ from the others until a switch that they have no reason to make.
+    const corrects = this.#isCorrection && (ahead === 0 || !active.switches) && deployment.runsEarlierInputs(active);
+    deployment.start(active, corrects || (isForced && !this.#runsSameText(active)));
+    store?.admit(deployment.executing(active));
+    deployment.changedInputs = this.#builds?.pendingInputs(active)?.changes ?? [];
+  }
+
+  #warnAbout({ record, runtimeParts: parts }: Description, peer: EndPoint): void {
+    const warning = runtimeWarning(this.#peerIds.get(peer) ?? peer, record, parts);
+    if (warning === undefined || this.#warnings.has(warning)) return;
+    this.#warnings.add(warning);
+    this.#parts.options.onCodeUnchecked?.(warning);
+  }
+
+  /** Compares this node's pending build with the same build on each peer. */
+  #compare(peers: readonly EndPoint[], round: string): ReadonlyMap<EndPoint, PeerFinding> {
+    const findings = this.#survey.findings(peers, round, (peer, source) => {
+      // A node that joins only after the switch has no description yet, and checks itself then.
+      if (peer?.record?.fingerprints === undefined) return {};
+      this.#warnAbout(peer, source);
+      const words = this.#code.disagreement(peer.record, this.#record);
+      // An older, unrelated change on the peer must not count as the one that is being deployed.
+      const latest = this.#builds?.changes.filter((one) => this.#service?.deployment.changedInputs.includes(one));
+      return {
+        difference: words === undefined || this.#mayBeSampler(peer.record) ? undefined : words,
+        lacksChange: latest?.some((input) => peer.inputs?.kinds.includes(kindOf(input)) === false),
+      };
+    });
+    const differences = [...findings.values()].flatMap(({ difference }) => difference ?? []);
+    const [service, active] = [this.#service, this.#active];
+    // A new cluster runs its first build without waiting for the switch.
+    const isRunning = active && active.build === undefined && service?.buildFor(active) === service?.configured;
+    if (isRunning && 2 * differences.length > peers.length + 1)
+      this.#parts.onLateObjection(
+        `its code gives other results than on most members: ${differences[0]}. Give it the same files, environment variables and Node.js`,
+      );
+    return findings;
+  }
+
   /** Whether the active build is the configured text, under the ID that an earlier release gave it. */
   #runsSameText(active: ActiveCode): boolean {
     return this.#service?.store?.formerIds.has(this.#service.deployment.executing(active)) === true;
@@ -306,7 +399,11 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     if (this.#layout === undefined) return packed(null);
     const now = { activeVersion: this.#activeVersion, active: this.#active, isFormer: this.#runsFormerRules };
     const key = JSON.stringify(now);
-    if (this.#description?.[0] !== key) this.#description = [key, packed({ record: this.#record, ...now })];
+    if (this.#description?.[0] !== key) {
+      const pending = now.active && this.#builds?.pendingInputs(now.active);
+      const inputs = pending && { kinds: pending.kinds, samples: pending.samples };
+      this.#description = [key, packed({ record: this.#record, ...now, runtimeParts, inputs })];
+    }
     return this.#description[1];
   }
 
@@ -315,6 +412,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const [service, last] = [this.#service, record.deployment?.recent.at(-1)];
     if (service === undefined || last === undefined || this.#parts.options.acceptChangedCode === true) return false;
     const { configured, stored, store } = service;
+    const own = this.#active;
+    const isOpen = own === undefined || store?.open.has(service.deployment.executing(own));
+    if (!isOpen && this.#builds?.defersInputs(own) && !isOtherMajor(record)) return true;
     const executing = record.deployment?.standIns[active?.switches ?? 0] ?? active?.build ?? last;
     const isConfigured = (id: number): boolean => id === configured.id || store?.formerIds.has(id) === true;
     const isKept = isConfigured(executing) || (stored.has(executing) && !store?.open.has(executing));
@@ -353,8 +453,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
       );
       return undefined;
     }
-    const input = this.#builds?.changedInput;
-    const advice = input === undefined ? change.advice : `Since the last start, ${input} has changed. ${inputAdvice}`;
+    const input = this.#builds?.changes[0];
+    const advice = (input === undefined ? '' : `Since the last start, ${input} has changed. `) + change.advice;
     if (acceptChangedCode !== true && (change.misleadsClients || !mayChange))
       return `its ${finding}. ${advice}. ${override}`;
     onCodeChanged?.(`The node's ${finding}.`);
@@ -382,7 +482,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     while (this.#peer?.active !== undefined && this.#isDeploying(this.#peer)) {
       const fingerprint = service.fingerprint(this.#peer.active);
       this.#consent = (bytes) => consentTo(bytes, own, latest.version, fingerprint);
-      this.close();
+      this.#query?.stop();
       await sleep(switchPollMs);
       await this.#askPeers();
     }
@@ -390,9 +490,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   }
 
   async #askPeers(): Promise<void> {
-    const { config, options, transport, onLateObjection } = this.#parts;
-    const peers = new Map(config.nodes.map(({ address, id }) => [address, id]));
-    peers.delete(options.me);
+    const { options, transport, onLateObjection } = this.#parts;
+    const peers = this.#peerIds;
     if (peers.size === 0) return;
     let isWaiting = true;
     let hasDeployingPeer = false;
@@ -402,8 +501,10 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
         if (answer?.record?.fingerprints !== undefined) {
           // Around a switch, another peer may already have this node's build.
           const isFinal = !isWaiting || !this.#lacksBuildOf(answer);
-          if (isFinal) this.close();
-          if (isFinal || !hasDeployingPeer) this.#peer = { ...answer, origin: `node ${peers.get(source)} runs` };
+          if (isFinal) this.#query?.stop();
+          this.#warnAbout(answer, source);
+          if (isFinal || !hasDeployingPeer)
+            this.#peer = { ...answer, record: activeRecord(answer), origin: `node ${peers.get(source)} runs` };
           hasDeployingPeer ||= this.#isDeploying(answer);
           if (isWaiting && this.#service) this.#service.deployment.firstVersion ??= answer.record.firstVersion;
           const objection = this.#record && this.#peer && this.#objectionToPeer(this.#peer);
@@ -415,6 +516,6 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     isWaiting = false;
     // With keys, the members answer a joining node only after `member add`.
     const mayJoin = options.autoJoin === true && storedIdentity(options.dataDir)?.birth == null;
-    if (options.join !== true && !mayJoin) this.close();
+    if (options.join !== true && !mayJoin) this.#query?.stop();
   }
 }

@@ -5,7 +5,7 @@ import type { CodeRecord } from './code-file.js';
 import { type Layout, messageLayout, misreadings, requestLayout } from './layout.js';
 import { runtimeAdvice } from './runtime.js';
 import type { SampledCode } from './sampled-code.js';
-import { differenceFrom, type Fingerprint, fingerprintOf } from './samples.js';
+import { beyond, differenceFrom, type Fingerprint, fingerprintOf, withoutReads } from './samples.js';
 import { type Subject, serviceIn } from './subjects.js';
 
 /** A way in which the loaded code differs from a record. */
@@ -65,6 +65,16 @@ export class LoadedCode<C> {
       return { misleadsClients: false, words: behavior, advice: runtimeAdvice(record) + declareVersionAdvice };
     const message = misread(record.messages, this.#messages);
     return message ? { misleadsClients: false, words: `in a message, ${message}`, advice: orderAdvice } : undefined;
+  }
+
+  /** How any version differs from a peer's samples of the same text, as a clause. `own` is this code's record. */
+  disagreement(peer: CodeRecord, own?: CodeRecord): string | undefined {
+    for (const subject of this.#subjects) {
+      const known = peer.fingerprints[subject.version];
+      const words = known && differenceFrom(withoutReads(subject), beyond(own?.fingerprints[subject.version], known));
+      if (words !== undefined) return words;
+    }
+    return undefined;
   }
 
   /**

@@ -3,6 +3,25 @@ import type { CodeRecord } from './code-file.js';
 
 const procedure = 'follow "Change Node.js" in docs/guides/upgrade.md';
 
+/** The parts of Node.js on which results depend. */
+export const runtimeParts: Readonly<Record<string, string | undefined>> = {
+  V8: process.versions.v8,
+  ICU: process.versions.icu,
+  'time zone data': process.versions.tz,
+};
+
+/** The warning about the peer `id`, if there is a reason. Release 0.6.0 reports only the version of Node.js. */
+export const runtimeWarning = (
+  id: string,
+  { runtime }: CodeRecord,
+  parts?: typeof runtimeParts,
+): string | undefined => {
+  const others = Object.entries(parts ?? {}).filter(([name, version]) => version !== runtimeParts[name]);
+  if (parts ? others.length === 0 : runtime === undefined || runtime === process.versions.node) return undefined;
+  const details = others.map(([name, version]) => `, ${name} ${version} instead of ${runtimeParts[name]}`).join('');
+  return `This node runs Node.js ${process.versions.node}, and node ${id} has Node.js ${runtime}${details}. They can compute different results, which stops a replica. To avoid that, ${procedure}.`;
+};
+
 /** Whether `record` was written under another major version of Node.js. */
 export const isOtherMajor = ({ runtime = process.versions.node }: CodeRecord): boolean =>
   Number.parseInt(runtime, 10) !== Number.parseInt(process.versions.node, 10);

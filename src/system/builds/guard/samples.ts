@@ -91,7 +91,7 @@ const reproduced = (subject: Subject, sequence: Sequence, isStrict: boolean): re
     () => {
       const run = subject.start(isStrict);
       for (const [line, digest] of sequence) {
-        if (send(run, line).digest !== digest) return;
+        if (send(run, line).digest !== digest && !(subject.ignoresReads && subject.isRead?.(line))) return;
         count++;
       }
     },
@@ -190,6 +190,16 @@ export const differenceFrom = (subject: Subject, known: Fingerprint): string | u
   return subject.isDeclared && !subject.names.includes(name)
     ? `the request "${name}" is missing`
     : `the request "${printable(name)}" has another result or effect (sample: ${shown(shortest)})`;
+};
+
+/** For comparisons between nodes. A read runs on one replica, and may name it. */
+export const withoutReads = (subject: Subject): Subject => ({ ...subject, ignoresReads: true });
+
+/** `other` without the sequences that `own` has too. Equal code has few or none left, so a running node can try them. */
+export const beyond = (own: Fingerprint | undefined, other: Fingerprint): Fingerprint => {
+  const known = new Set(own?.sets.flatMap(({ sequences }) => sequences.map((one) => JSON.stringify(one))));
+  const isNew = (sequence: Sequence): boolean => !known.has(JSON.stringify(sequence));
+  return { ...other, sets: other.sets.map((set) => ({ ...set, sequences: set.sequences.filter(isNew) })) };
 };
 
 /** Like `differenceFrom`, for all versions of a service, oldest first. */

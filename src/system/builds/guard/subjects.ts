@@ -37,6 +37,10 @@ export interface Subject {
   readonly isDeclared: boolean;
   /** Set if its code needs other global variables than the process's. */
   readonly around?: Around;
+  /** Whether a sample leaves the state alone. */
+  isRead?(line: string): boolean;
+  /** Whether such samples may have other results than the known ones. */
+  readonly ignoresReads?: boolean;
   nameOf(line: string): string;
   /** Returns the generator of one sequence. It gets the previous reply, to reuse the IDs in it. */
   generator(random: Random): (name: string, lastReply: unknown) => string;
@@ -44,7 +48,7 @@ export interface Subject {
   start(isStrict: boolean): Run;
 }
 
-type Requests = Pick<Subject, 'names' | 'isDeclared' | 'nameOf' | 'generator'>;
+type Requests = Pick<Subject, 'names' | 'isDeclared' | 'isRead' | 'nameOf' | 'generator'>;
 
 /** The log's time between two samples. */
 const intervalMs = 1500;
@@ -59,6 +63,7 @@ const varied = (random: Random, shape: Shape, value: unknown): unknown => {
 const generated = (service: Definition): Requests => ({
   names: [...service.requests.keys()],
   isDeclared: true,
+  isRead: (line) => service.requests.get(tagOf(line))?.isRead === true,
   nameOf: tagOf,
   generator: (random) => {
     const source = new ArgumentSource(service, random, true);

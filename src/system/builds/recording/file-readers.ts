@@ -81,7 +81,7 @@ class Readers {
         .readdirSync(path, { withFileTypes: true })
         .map((one) => one.name + (one.isFile() ? '' : one.isDirectory() ? '/' : '@'));
     const derived = (): Outcome | undefined => this.#derived('scandir', path, this.#inputs.index.listingOf(path));
-    return (this.#inputs.value(`scandir ${path}`, read, derived) as readonly string[]).map((entry) => {
+    return (this.#inputs.ofFile('scandir', path, read, derived) as readonly string[]).map((entry) => {
       const name = entry.replace(/[/@]$/, '');
       if (!withFileTypes) return name;
       if (entry.endsWith('@')) this.#inputs.miss(`asks for the type of ${path}/${name}`);
@@ -111,8 +111,9 @@ class Readers {
 
   #ask(call: string, file: unknown, read: (path: string) => unknown): unknown {
     const path = this.#pathOf(file);
-    return this.#inputs.value(
-      `${call} ${path}`,
+    return this.#inputs.ofFile(
+      call,
+      path,
       () => read(path),
       () => this.#derived(call, path, undefined),
     );

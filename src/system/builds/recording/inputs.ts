@@ -91,13 +91,15 @@ export class Inputs {
     return cloned(value);
   }
 
-  /** Like `value`, for the contents or the existence of a file. A change of it is reported at the next start. */
+  /** Like `value`, for the contents or the existence of a file or a directory. The next start looks for changes. */
   ofFile(call: string, path: string, read: () => unknown, derived: () => Outcome | undefined): unknown {
     const { recordsIn = sep } = this.#parts;
     // The next release may be in another directory.
     const name = path.startsWith(recordsIn + sep) ? relative(recordsIn, path) : path;
     const outcome = outcomeOf(() => this.value(`${call} ${path}`, read, derived));
-    this.#see(call === 'open' ? `the file ${name}` : `the presence of ${name}`, outcome.value);
+    if (call === 'open') this.#see(`the file ${name}`, outcome.value);
+    else if (call === 'scandir') this.#see(`the directory ${name}`, outcome.value);
+    else this.#see(`the presence of ${name}`, outcome.error === undefined && outcome.value !== false);
     return this.value(`${call} ${path}`, read, derived);
   }
 

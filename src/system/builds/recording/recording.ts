@@ -2,6 +2,7 @@
  * What a build has read from outside itself on one node. It may differ between nodes, so the build's ID leaves it out.
  */
 import { hash, randomUUID } from 'node:crypto';
+import { basename, dirname, relative, sep } from 'node:path';
 import type { Surroundings } from '../../modules/shared-objects.js';
 import type { Fingerprint } from '../guard/samples.js';
 import type { KeptFiles } from '../kept-files.js';
@@ -88,16 +89,29 @@ export const changedUnkept = ({ env, envDigests, salt }: Recording, now: Surroun
     (name) => !isVolatile(name) && !Object.hasOwn(env, name) && shortDigest(salt + now.env[name]) !== envDigests[name],
   );
 
-/** The variables and files that the same code has read with different results in two recordings. */
-export const changedInputs = (before: Recording, now: Recording): readonly string[] =>
-  Object.keys(now.seen).filter((name) => name in before.seen && before.seen[name] !== now.seen[name]);
+/** The names and the contents of the files that the source names. `root` is the application's directory. */
+const namedIn = ({ named }: Recording, root: string) => {
+  const nameOf = (path: string): string => ((path + sep).startsWith(root + sep) ? relative(root, path) || '.' : path);
+  return {
+    texts: new Map(Object.entries(named.texts).map(([file, text]) => [nameOf(file), text])),
+    listings: new Map(Object.entries(named.listings).map(([directory, names]) => [nameOf(directory), names])),
+  };
+};
 
-/** The variables and files that the source names, and that differ between two recordings of the same code. */
-export const changedNames = (before: Recording, now: Recording): readonly string[] => [
-  ...Object.keys({ ...before.env, ...now.env })
+/**
+ * The variables and files that differ between two recordings of the same code. `roots` are the application's
+ * directories, because each release may have its own.
+ */
+export const changedInputs = (before: Recording, now: Recording, roots: readonly [string, string]): string[] => {
+  const [was, is] = [namedIn(before, roots[0]), namedIn(now, roots[1])];
+  const changedFrom = (one: typeof was, other: typeof was): readonly string[] =>
+    [...one.texts].flatMap(([file, text]) => {
+      const isAbsent = other.listings.get(dirname(file))?.includes(basename(file)) === false;
+      return isAbsent || (other.texts.get(file) ?? text) !== text ? `the file ${file}` : [];
+    });
+  const read = Object.keys(now.seen).filter((name) => name in before.seen && before.seen[name] !== now.seen[name]);
+  const variables = Object.keys({ ...before.env, ...now.env })
     .filter((name) => !isVolatile(name) && before.env[name] !== now.env[name])
-    .map(variableWords),
-  ...Object.entries(now.named.texts)
-    .filter(([file, text]) => (before.named.texts[file] ?? text) !== text)
-    .map(([file]) => `the file ${file}`),
-];
+    .map(variableWords);
+  return [...new Set([...read, ...variables, ...changedFrom(was, is), ...changedFrom(is, was)])];
+};
