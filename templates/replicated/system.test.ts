@@ -9,7 +9,7 @@ it('refuses to withdraw from an empty account', () => {
 });
 
 it('credits a deposit', () => {
-  const [balances] = api.apply(api.init, { tag: 'deposit', account: 'ann', amount: 5 });
+  const [{ balances }] = api.apply(api.init, { tag: 'deposit', account: 'ann', amount: 5 });
   expect(balances).toEqual(PersistentMap.of([['ann', 5]]));
 });
 

@@ -22,10 +22,10 @@ export const expectSuccess = async (outside: Outside, line: string, folder?: str
   expect(code, `${line}\n${said}`).toBe(0);
 };
 
-/** Creates a project with the Ironkeel of `installed`. Both have the same dependencies, and share their packages. */
+/** Creates a project with the Ironkeel of `installed`. Both have the same dependencies but for a bundler, and share them. */
 export const createBeside = async (outside: Outside, installed: string, template: Template): Promise<void> => {
   await expectSuccess(outside, `${installed}/node_modules/.bin/ironkeel new ${template} --template ${template}`);
-  expect(dependenciesOf(outside, template)).toEqual(dependenciesOf(outside, installed));
+  expect({ ...dependenciesOf(outside, template), rolldown: undefined }).toEqual(dependenciesOf(outside, installed));
   symlinkSync(join(outside.folder, installed, 'node_modules'), join(outside.folder, template, 'node_modules'));
 };
 

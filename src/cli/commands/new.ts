@@ -43,18 +43,28 @@ const nameInProject: Readonly<Record<string, string>> = { gitignore: '.gitignore
 /** Whether `name` is valid both as an npm package name and as a cluster name. */
 const isName = (name: string): boolean => /^[a-z0-9][a-z0-9._-]{0,63}$/.test(name);
 
-const manifest = (name: string, ironkeel: string, system: string): string => {
+const bundle = 'rolldown system.ts --file dist/service.mjs --platform node --external ironkeel';
+
+const manifest = (name: string, ironkeel: string, template: Template): string => {
+  const { system } = templates[template];
+  const isBundled = template === 'replicated';
   const own = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as {
     readonly devDependencies: Readonly<Record<string, string>>;
     readonly overrides: Readonly<Record<string, string>>;
   };
-  const tools = ['@types/node', 'typescript', 'vitest'].map((tool) => [tool, own.devDependencies[tool]]);
+  const names = ['@types/node', ...(isBundled ? ['rolldown'] : []), 'typescript', 'vitest'];
+  const tools = names.map((tool) => [tool, own.devDependencies[tool]]);
   const manifestOf = {
     name,
     version: '0.1.0',
     private: true,
     type: 'module',
-    scripts: { test: 'tsc && vitest run', check: `ironkeel check ${system}`, simulate: `ironkeel simulate ${system}` },
+    scripts: {
+      test: 'tsc && vitest run',
+      check: `ironkeel check ${system}`,
+      simulate: `ironkeel simulate ${system}`,
+      ...(isBundled && { bundle }),
+    },
     dependencies: { ironkeel },
     devDependencies: Object.fromEntries(tools) as object,
     overrides: own.overrides,
@@ -77,7 +87,7 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
   const files = filesOf(template);
   for (const [file, source] of files)
     writeFileSync(join(folder, nameInProject[file] ?? file), readFileSync(source, 'utf8').replaceAll('NAME', name));
-  writeFileSync(join(folder, 'package.json'), manifest(name, dependency, templates[template].system));
+  writeFileSync(join(folder, 'package.json'), manifest(name, dependency, template));
   const json = flags.json === true;
   if (!json)
     process.stdout.write(
