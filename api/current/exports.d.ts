@@ -5865,6 +5865,10 @@ interface Peer$wormpaxos {
   readonly heardAtMs: number;
   readonly suspected: boolean;
 }
+interface PeerFinding {
+  readonly difference?: string | undefined;
+  readonly lacksChange?: boolean | undefined;
+}
 type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links" | "durability">;
 type PeerMessage = {
   readonly tag: "preVote";
@@ -7824,6 +7828,8 @@ interface ServiceBuilds {
   readonly isLogged: boolean;
   readonly isAwaited: boolean;
   readonly isMajorityEnough: boolean;
+  readonly changedInputs?: readonly string[] | undefined;
+  readonly compare?: ((peers: readonly EndPoint[], round: string) => ReadonlyMap<EndPoint, PeerFinding>) | undefined;
   hasSeveral(): boolean;
 }
 type ServiceCalls = Readonly<Record<string, {
@@ -8090,6 +8096,8 @@ interface ServiceStatus {
   readonly supported: number;
   readonly build?: string | undefined;
   readonly pendingBuild?: string | undefined;
+  readonly changedInputs?: readonly string[] | undefined;
+  readonly differsFrom?: readonly EndPoint[];
   readonly waitingFor: readonly EndPoint[];
   readonly obstacle?: string | undefined;
 }

@@ -22,7 +22,7 @@ export const expectSuccess = async (outside: Outside, line: string, folder?: str
   expect(code, `${line}\n${said}`).toBe(0);
 };
 
-/** Creates a project with the Ironkeel of `installed`. Both have the same dependencies but for a bundler, and share them. */
+/** Creates a project with the Ironkeel of `installed`. Both share their packages, which lack only a bundler. */
 export const createBeside = async (outside: Outside, installed: string, template: Template): Promise<void> => {
   await expectSuccess(outside, `${installed}/node_modules/.bin/ironkeel new ${template} --template ${template}`);
   expect({ ...dependenciesOf(outside, template), rolldown: undefined }).toEqual(dependenciesOf(outside, installed));

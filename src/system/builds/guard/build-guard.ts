@@ -15,6 +15,7 @@ import {
 } from '../build-files.js';
 import { loadCopy } from '../copy/stored-copy.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
+import type { Fingerprint } from '../fingerprint.js';
 import { type Recorded, recordBuild } from '../recording/recorder.js';
 import type { BuildOrigin, ServiceCode } from '../service-code.js';
 import { editedModule, moduleDigests, textDigest } from '../tokens.js';
@@ -23,7 +24,7 @@ import type { CodeRecord } from './code-file.js';
 import type { LoadedCode } from './loaded-code.js';
 import { nativeDifference } from './native-copy.js';
 import { type SampledCode, subjectsIn } from './sampled-code.js';
-import { differenceAmong, type Fingerprint, withoutReads } from './samples.js';
+import { differenceAmong, withoutReads } from './samples.js';
 import { noteOutsideUse } from './sealed-copy.js';
 
 /** For a node with a data directory. */

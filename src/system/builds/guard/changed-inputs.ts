@@ -8,9 +8,9 @@ import { E } from '../../../spec/prelude.js';
 import { type Build, buildId } from '../build.js';
 import { writeBuild } from '../build-files.js';
 import { rootOf } from '../file-keeper.js';
+import type { Fingerprint } from '../fingerprint.js';
 import { changedInputs, variableWords } from '../recording/recording.js';
 import type { ServiceCode } from '../service-code.js';
-import type { Fingerprint } from './samples.js';
 
 /** What peers learn of a pending change. It holds no value, and no digest of one. */
 export interface PendingInputs {

@@ -8,8 +8,8 @@ import { systemDisk } from '../../../host/disk.js';
 import { E } from '../../../spec/prelude.js';
 import { otherVersion } from '../../../storage/identity.js';
 import type { DeploymentRecord } from '../deployment.js';
+import type { Fingerprint } from '../fingerprint.js';
 import type { Layout } from './layout.js';
-import type { Fingerprint } from './samples.js';
 
 /** The kind of copy on which samples ran. */
 export type Sampler = 'sealed' | 'recorded';

@@ -347,7 +347,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const { active: ofPeer, record } = this.#informant ?? {};
     const ahead = ofPeer && (ofPeer.switches ?? 0) - (active.switches ?? 0);
     const before = record?.deployment?.standIns[(ofPeer?.switches ?? 0) - 1] ?? configured.id;
-    // The node has missed a switch to its build. Unless that one changed inputs, the others still have the earlier ones.
+    // The node has missed a switch to its build. Unless that one changed inputs, the others have the earlier ones.
     if (ahead && ahead > 0 && ofPeer.build === configured.id && !this.#isCorrection)
       if (before === configured.id || record?.deployment?.recent.includes(before)) deployment.executing(ofPeer);
     // With the wrong inputs, this node would differ from the others until a switch that they have no reason to make.

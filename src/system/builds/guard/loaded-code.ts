@@ -1,11 +1,12 @@
 /** Compares the code that a node has loaded with records of other code. */
 
 import { declareVersionAdvice, type UserCode } from '../../../refinement/user-code.js';
+import type { Fingerprint } from '../fingerprint.js';
 import type { CodeRecord } from './code-file.js';
 import { type Layout, messageLayout, misreadings, requestLayout } from './layout.js';
 import { runtimeAdvice } from './runtime.js';
 import type { SampledCode } from './sampled-code.js';
-import { beyond, differenceFrom, type Fingerprint, fingerprintOf, withoutReads } from './samples.js';
+import { beyond, differenceFrom, fingerprintOf, withoutReads } from './samples.js';
 import { type Subject, serviceIn } from './subjects.js';
 
 /** A way in which the loaded code differs from a record. */

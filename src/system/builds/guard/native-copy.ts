@@ -16,9 +16,10 @@ import { Enclosure, holding } from '../copy/enclosure.js';
 import { importAfter } from '../copy/es-modules.js';
 import { callsBack, isEffect } from '../copy/node-modules.js';
 import { type Callable, idleTimer, timerNames } from '../copy/overlay.js';
+import type { Fingerprint } from '../fingerprint.js';
 import type { BuildOrigin } from '../service-code.js';
 import { codeOfApplication } from './sampled-code.js';
-import { differenceAmong, type Fingerprint } from './samples.js';
+import { differenceAmong } from './samples.js';
 import { noteOutsideUse } from './sealed-copy.js';
 import { subjectsOf } from './subjects.js';
 

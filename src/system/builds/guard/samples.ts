@@ -11,23 +11,9 @@ import { E } from '../../../spec/prelude.js';
 import { changeDigest } from '../../../storage/change-digest.js';
 import { printable } from '../../../text/printable.js';
 import type { Around } from '../../modules/late-require.js';
+import type { Fingerprint, SampleSet, Sequence } from '../fingerprint.js';
 import { takeOutsideUse } from './sealed-copy.js';
 import { migration, type Run, type Subject } from './subjects.js';
-
-type Sequence = readonly (readonly [line: string, digest: number])[];
-
-/** The samples that were taken when the code had the requests `names`. */
-interface SampleSet {
-  readonly names: readonly string[];
-  readonly sequences: readonly Sequence[];
-}
-
-/** The fingerprint of one version. Each deployment that added requests has added a set. */
-export interface Fingerprint {
-  /** `null` if the initial state is not reproducible. */
-  readonly initial: number | null;
-  readonly sets: readonly SampleSet[];
-}
 
 const samplesMax = 600;
 const sequencesMax = 200;
@@ -195,7 +181,7 @@ export const differenceFrom = (subject: Subject, known: Fingerprint): string | u
 /** For comparisons between nodes. A read runs on one replica, and may name it. */
 export const withoutReads = (subject: Subject): Subject => ({ ...subject, ignoresReads: true });
 
-/** `other` without the sequences that `own` has too. Equal code has few or none left, so a running node can try them. */
+/** `other` without the sequences that `own` has too. Equal code has few left, so a running node can try them. */
 export const beyond = (own: Fingerprint | undefined, other: Fingerprint): Fingerprint => {
   const known = new Set(own?.sets.flatMap(({ sequences }) => sequences.map((one) => JSON.stringify(one))));
   const isNew = (sequence: Sequence): boolean => !known.has(JSON.stringify(sequence));

@@ -4,7 +4,7 @@
 import { hash, randomUUID } from 'node:crypto';
 import { basename, dirname, relative, sep } from 'node:path';
 import type { Surroundings } from '../../modules/shared-objects.js';
-import type { Fingerprint } from '../guard/samples.js';
+import type { Fingerprint } from '../fingerprint.js';
 import type { KeptFiles } from '../kept-files.js';
 
 /** The result of a call, or its error. */
