@@ -1,7 +1,7 @@
 /** A changed file or variable takes effect at one log entry, and only if the members' samples agree. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
 
@@ -63,6 +63,7 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
     await cluster.restart('b', module, { BONUS: '31415' });
     await cluster.settled();
     expect(await cluster.add(rare)).toBe(31415);
+    if (!isCampaign) return cluster.stop('ab');
     // The WAL has entries of both recordings. Going back is a change like any other, and so is withdrawing it.
     await cluster.restart('a', module, { BONUS: '7' });
     expect(await cluster.add(rare)).toBe(31415);
