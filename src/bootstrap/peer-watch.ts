@@ -2,9 +2,11 @@
  * Polls the other members, as `status` does, to show operators which are reachable. The system's protocol does not use
  * the answers. They also reveal if this node's data directory belongs to another cluster.
  */
+import type { Incarnations } from '../refinement/health.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ControlTransport } from './control-channel.js';
+import { encodeIncarnations, incarnationsIn, incarnationsQuestion } from './incarnations-message.js';
 import { bootstrapCodec, type Message } from './messages.js';
 
 /** The last known status of a member. */
@@ -16,6 +18,8 @@ export interface Peer {
   readonly isUnderstudy: boolean;
   /** Set if it answers, but still waits to join or rejoin the cluster. */
   readonly isWaiting?: true;
+  /** Absent unless it reported them to a recent poll. */
+  readonly incarnations?: Incarnations;
 }
 
 interface LastContact {
@@ -27,6 +31,8 @@ interface LastContact {
   isWaiting?: boolean;
   /** The cluster ID that it last reported, if that differs from this node's. */
   otherBirth: number | undefined;
+  /** They expire, because the next process at this address may run a release that reports none. */
+  reported?: { readonly incarnations: Incarnations; readonly question: number };
 }
 
 /** A member counts as unreachable once it has missed more than this many polls. */
@@ -34,6 +40,8 @@ const missedMax = 3;
 
 /** Polls the other members over the node's control channel. */
 export class PeerWatch {
+  /** What this node answers to `askIncarnations`. */
+  incarnations: () => Incarnations | undefined = () => undefined;
   readonly #transport: Pick<ControlTransport, 'sendAside'>;
   readonly #heard = new Map<EndPoint, LastContact>();
   #question: number;
@@ -81,10 +89,17 @@ export class PeerWatch {
     }
   }
 
+  /** Call it before `ask`, so that a new incarnation is known as such by the time that it counts as running. */
+  askIncarnations(peers: readonly EndPoint[]): void {
+    if (this.incarnations() === undefined) return;
+    const message = bootstrapCodec.encode({ tag: 'inquire', question: incarnationsQuestion });
+    for (const peer of peers) this.#transport.sendAside(peer, message);
+  }
+
   /** The peers of the last poll. A new peer is left out until it answers or counts as unreachable. */
   get peers(): readonly Peer[] {
     const known: Peer[] = [];
-    for (const [address, { missed, answered, isUnderstudy, isWaiting, otherBirth }] of this.#heard) {
+    for (const [address, { missed, answered, isUnderstudy, isWaiting, otherBirth, reported }] of this.#heard) {
       const isLost = missed > missedMax || otherBirth !== undefined;
       if (answered || isLost)
         known.push({
@@ -92,17 +107,27 @@ export class PeerWatch {
           answers: !isLost,
           isUnderstudy: !isLost && isUnderstudy,
           ...(isWaiting && { isWaiting }),
+          ...(reported && this.#question - reported.question <= missedMax && { incarnations: reported.incarnations }),
         });
     }
     return known;
   }
 
-  /** Handles a control channel message. Returns `false` if it is not an answer to this watch. */
+  /** Handles a control channel message. Returns `false` if it is not meant for this watch. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const heard = this.#heard.get(source);
-    if (heard === undefined) return false;
     const message = bootstrapCodec.decode(bytes);
-    if (E.isLeft(message) || message.right.tag !== 'condition' || !this.#isOurs(message.right)) return false;
+    if (E.isLeft(message)) {
+      const incarnations = incarnationsIn(bytes);
+      if (incarnations && heard) heard.reported = { incarnations, question: this.#question };
+      return incarnations !== undefined;
+    }
+    if ('question' in message.right && message.right.question === incarnationsQuestion) {
+      const own = message.right.tag === 'inquire' ? this.incarnations() : undefined;
+      if (own !== undefined) this.#transport.sendAside(source, encodeIncarnations(own));
+      return true;
+    }
+    if (heard === undefined || message.right.tag !== 'condition' || !this.#isOurs(message.right)) return false;
     heard.missed = 0;
     heard.answered = true;
     heard.isUnderstudy = message.right.understudy !== null;

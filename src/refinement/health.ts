@@ -4,6 +4,14 @@ import type { EndPoint } from '../spec/endpoint.js';
 /** A metric's value and its one-line description. */
 export type Figure = readonly [value: number, meaning: string];
 
+/** Which incarnation a node is, and which ones it knows as voters. An initial member's first incarnation has the ID 0. */
+export interface Incarnations {
+  readonly life: number;
+  /** Grows whenever `voters` changes. */
+  readonly configuration: number;
+  readonly voters: readonly { readonly address: EndPoint; readonly life: number }[];
+}
+
 /** The system-specific health of a node. A system omits the fields that it cannot provide. */
 export interface NodeHealth {
   /** The members of the cluster as this node knows them, including itself. */
@@ -22,6 +30,8 @@ export interface NodeHealth {
   readonly removedGroupNodes?: readonly EndPoint[];
   /** The number of members that must be running to serve clients. Absent if each node serves independently. */
   readonly quorum?: number;
+  /** For a system that readmits nodes which lost their state. Only the voters' incarnations count toward `quorum`. */
+  readonly incarnations?: Incarnations;
   /** The node's current view, and that view's leader. */
   readonly leader?: { readonly view: string; readonly address: EndPoint | undefined };
   /**

@@ -58,9 +58,10 @@ export const raftSystem = systemOf<ReplicaTypes>({
   schema: raftSchema,
   parameters: parameterTable,
   stepInvariants: raftStepInvariants,
-  health: ({ constants, raft: server, executor: { machine }, requests, reads }) =>
+  health: ({ constants, life, raft: server, executor: { machine }, requests, reads }) =>
     replicaHealth(server, server.commit, {
       membership: machine.membership,
+      life,
       uses: machine.sessions.uses,
       sessions: machine.sessions.live.size,
       application: constants.configuration.app,

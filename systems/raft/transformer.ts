@@ -18,7 +18,7 @@ import { machineExplorations } from './checks/models.js';
 import { type MachineServer, machineProtocol } from './protocol/machine.js';
 import { configOf, hasVoter } from './protocol/quorum.js';
 import { appliedCodec } from './refinement/applied-codec.js';
-import { coreHealth } from './refinement/health.js';
+import { coreHealth, incarnationsUnder } from './refinement/health.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { machineCluster } from './refinement/machine-cluster.js';
 import { runningService } from './refinement/machine-service.js';
@@ -135,6 +135,7 @@ export const raft = <A>(
     cluster,
     health: (s) => ({
       ...coreHealth(s.raft, configOf(s.raft)),
+      ...incarnationsUnder(configOf(s.raft), s.life),
       requests: s.machine.count,
       ...(s.machine.usage && { memory: s.machine.usage }),
     }),

@@ -54,6 +54,7 @@ export const health = ({ control, executor, transfer, members, queue, slots, rea
     application: executor.application,
     app: executor.app,
     membership: members.current,
+    life: members.life,
     owed: queue.length + slots.size,
     opsComplete: executor.opsComplete,
     logStart: executor.logStart,

@@ -13,6 +13,7 @@ import { keyFlag, loadAsClient } from '../client-flags.js';
 import { groupTable } from './status/group-table.js';
 import { monitorLines } from './status/monitor-lines.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
+import { quorumAdvice } from './status/quorum-advice.js';
 import { divergenceWords, serviceWords } from './status/service-words.js';
 
 /** The default of `--timeout`. */
@@ -48,11 +49,14 @@ const understudyWords = ({ view, understudy: u }: Row): string =>
 
 /**
  * Requires replies from a majority, because a minority may be partitioned and stale. Nodes that must rejoin do not
- * count, because they cannot vote.
+ * count, because they cannot vote. An outdated node may not know that, so `isOutdated` has the others' word for it.
  */
-const statusByMajority = (nodes: ClusterStatus['nodes']): Required<Pick<ClusterStatus, 'exitCode' | 'problems'>> => {
+const statusByMajority = (
+  nodes: ClusterStatus['nodes'],
+  isOutdated: (index: number) => boolean,
+): Required<Pick<ClusterStatus, 'exitCode' | 'problems'>> => {
   const answered = nodes.filter((fields) => fields !== undefined).length;
-  const outside = nodes.filter((fields) => fields?.belongs === false).length;
+  const outside = nodes.filter((fields, i) => fields && (fields.belongs === false || isOutdated(i))).length;
   // The membership may have changed, so take the cluster size from the newest configuration.
   const told = nodes.filter((fields) => fields !== undefined);
   const [last] = told.sort((a, b) => (b.configuration ?? 0) - (a.configuration ?? 0));
@@ -71,10 +75,18 @@ const statusByMajority = (nodes: ClusterStatus['nodes']): Required<Pick<ClusterS
 const askCluster = async (loaded: LoadedCluster, timeoutMs: number): Promise<ClusterStatus> => {
   const { status } = await toolsOf(loaded.system);
   const context = contextOf(loaded);
-  const found: ClusterStatus =
-    status === undefined ? { nodes: await context.askNodes(timeoutMs) } : await status(context, timeoutMs);
-  if (found.exitCode !== undefined || loaded.system.groups === true) return found;
-  const { exitCode, problems } = statusByMajority(found.nodes);
+  return status === undefined ? { nodes: await context.askNodes(timeoutMs) } : status(context, timeoutMs);
+};
+
+const withMajority = (
+  { config, system }: LoadedCluster,
+  found: ClusterStatus,
+  { nodes }: ClusterView,
+): ClusterStatus => {
+  if (found.exitCode !== undefined || system.groups === true) return found;
+  const isOutdated = (index: number): boolean =>
+    nodes.some(({ address, state }) => state === 'outdated' && address === config.nodes[index]?.address);
+  const { exitCode, problems } = statusByMajority(found.nodes, isOutdated);
   return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 
@@ -134,7 +146,11 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     monitor.poll(flags.timeout),
   ]);
   const clusterIds = E.isLeft(conditions) ? [] : conditions.right.map((condition) => condition?.birth ?? 0);
-  const checked = withClusterIds(loaded, withGroups(loaded, status, cluster), clusterIds);
+  const checked = withClusterIds(
+    loaded,
+    withGroups(loaded, withMajority(loaded, status, cluster), cluster),
+    clusterIds,
+  );
   const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = checked;
   const placeOf = ({ address }: NodeView): number => config.nodes.findIndex((node) => node.address === address);
   const rows = cluster.nodes.map((seen): Row => {
@@ -158,7 +174,8 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
       divergenceWords(loaded, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
-  for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);
+  for (const problem of [...problems, ...quorumAdvice(cluster, exitCode === exitCodes.inconclusive)])
+    process.stderr.write(`ironkeel: ${problem}.\n`);
   if (problems.length > 0 && rows.every(({ waitsFor }) => waitsFor !== undefined))
     process.stderr.write('ironkeel: every node runs, but none has joined a cluster yet; their logs say why.\n');
   const listed = rows.filter(({ view }) => placeOf(view) >= 0);

@@ -1,4 +1,5 @@
 /** Tells a program whether its node leads. */
+import { quorumOf } from '../../bootstrap/quorum.js';
 import type { LocalService } from '../../client/local-service.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -29,11 +30,9 @@ export class Leadership {
   /** `refusesEmptyRequests`: an empty request is known to change nothing in the cluster's application. */
   start(node: ServedNode, me: EndPoint, refusesEmptyRequests: boolean): void {
     this.#timer = setInterval(() => {
-      const { health: { leader, members = [], quorum = 0 } = {}, peers } = node.observed();
-      const reachable = peers.filter(
-        ({ address, answers, isWaiting }) => answers && !isWaiting && members.includes(address),
-      );
-      const hasQuorum = reachable.length + 1 >= quorum;
+      const { health, peers } = node.observed();
+      const leader = health?.leader;
+      const hasQuorum = quorumOf(me, health, peers).isReached;
       this.#set(hasQuorum && leader?.address === me);
       const isLeaderDown = peers.some(({ address, answers }) => address === leader?.address && !answers);
       if (isLeaderDown && hasQuorum && refusesEmptyRequests && this.#listeners.size > 0)

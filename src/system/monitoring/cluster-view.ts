@@ -18,12 +18,16 @@ export interface Amount {
   readonly unit: string;
 }
 
-/** `not a member`: a silent node with `joined: true`, which was either never added or removed. */
+/**
+ * `not a member`: a silent node with `joined: true`, which was either never added or removed. `outdated`: the node runs
+ * on the data directory of an incarnation that the cluster has replaced.
+ */
 export type NodeState =
   | 'up'
   | 'starting'
   | 'joining'
   | 'catching up'
+  | 'outdated'
   | 'stopping'
   | 'down'
   | 'removed'

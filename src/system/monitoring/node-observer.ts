@@ -2,6 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { drawNumber } from '../../bootstrap/draw.js';
+import { nonVoterWords, quorumOf } from '../../bootstrap/quorum.js';
 import { isSystemError } from '../../host/disk.js';
 import { Durations } from '../../host/durations.js';
 import { newNodeTimes } from '../../node/node-times.js';
@@ -104,7 +105,7 @@ export class NodeObserver {
   enter(node: ServedNode): void {
     this.#node = node;
     this.#phase = 'serving';
-    this.#watch = new NodeWatch(node, this.#parts.events.log, (address) => this.nameOf(address));
+    this.#watch = new NodeWatch(node, this.#parts.events.log, (address) => this.nameOf(address), this.#parts.me);
   }
 
   /** Marks the node as stopping, and stops polling it. */
@@ -131,13 +132,9 @@ export class NodeObserver {
     if (this.#node === undefined) return this.#parts.waitingFor();
     const { health, peers } = this.#node.observed();
     const { members = [], quorum = 0, behind, applied } = health ?? {};
-    const running = members.filter(
-      (member) =>
-        member === this.#parts.me ||
-        peers.some(({ address, answers, isWaiting }) => answers && !isWaiting && address === member),
-    );
-    if (running.length < quorum)
-      return `no quorum: ${running.length} of ${members.length} members are reachable, and ${quorum} are needed`;
+    const found = quorumOf(this.#parts.me, health, peers);
+    if (!found.isReached)
+      return `no quorum: ${found.voters.length} of ${members.length} members are reachable, and ${quorum} are needed${nonVoterWords(found, (address) => this.nameOf(address))}`;
     if (this.#watch?.hasLostLeader) return 'no leader: the node reaches a quorum, but not a leader';
     if (behind === undefined) return undefined;
     return `the node is catching up: it is ${behind} ${applied?.unit ?? 'batches'} behind`;

@@ -1,5 +1,6 @@
 /** Combines the answers of one poll into a view of each node. Pure. */
 
+import { nonVotersIn } from '../../bootstrap/quorum.js';
 import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ReportedState } from '../admin/reports/report.js';
@@ -74,8 +75,11 @@ export const leaderIn = ({ answers, roster }: Poll): EndPoint | undefined => {
   return leader !== undefined && followers(leader) + unknown >= (roster.quorum ?? 1) ? leader : undefined;
 };
 
-const stateOf = (node: ListedNode, { phase, health }: ReportedState, roster: Roster): NodeState => {
+const stateOf = (node: ListedNode, { phase, health }: ReportedState, roster: Roster, isVoter: boolean): NodeState => {
   const outside = outsideState(node, roster);
+  // A new incarnation has an ID above 0, and serves only after it has become the voter.
+  const wasVoter = phase === 'serving' || (phase === 'joining' && health?.incarnations?.life === 0);
+  if (!isVoter && wasVoter && outside === undefined) return 'outdated';
   if (phase === 'joining' || roster.joining?.includes(node.address) === true) return 'joining';
   if (phase === 'starting') return outside === 'not a member' ? 'joining' : (outside ?? 'starting');
   // A node that serves was a member once.
@@ -138,6 +142,9 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
   const { nodes, answers, roster, before } = poll;
   const leader = leaderIn(poll);
   const idOf = (address: string): string => nodes.find((node) => node.address === address)?.id ?? address;
+  // A node that is still starting may not have read its incarnation ID yet.
+  const started = [...statesIn(answers)].filter(([, { phase }]) => phase !== 'starting');
+  const nonVoters = nonVotersIn(started.map(([address, { health }]) => [address, health?.incarnations]));
   return nodes.map((node) => {
     const { id, address } = node;
     const answer = answers.get(address);
@@ -155,7 +162,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
     }
     const { state: reported } = answer.report;
     const { health } = reported;
-    const state = stateOf(node, reported, roster);
+    const state = stateOf(node, reported, roster, !nonVoters.includes(address));
     const hasRole = state === 'up' || state === 'catching up' || state === 'stopping';
     return withoutUndefined({
       id,

@@ -1,6 +1,7 @@
 /** Logs the changes that matter to a node's operator, such as those of the leader, peers, catch-up and sessions. */
 
 import type { Peer } from '../../bootstrap/peer-watch.js';
+import { nonVoterWords, type Quorum, quorumOf } from '../../bootstrap/quorum.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -26,6 +27,7 @@ const looksUntilLeaderLost = 5 * looksPerQuestion;
 /** Polls a node and logs the changes. */
 export class NodeWatch {
   readonly #node: ServedNode;
+  readonly #me: EndPoint;
   readonly #log: Log;
   readonly #nameOf: (address: EndPoint) => string;
   readonly #timer: NodeJS.Timeout;
@@ -42,8 +44,9 @@ export class NodeWatch {
   #answering: ReadonlyMap<EndPoint, boolean> = new Map();
 
   /** Starts to watch a node that has joined its cluster. `nameOf` gives the ID of the node at an address. */
-  constructor(node: ServedNode, log: Log, nameOf: (address: EndPoint) => string) {
+  constructor(node: ServedNode, log: Log, nameOf: (address: EndPoint) => string, me: EndPoint) {
     this.#node = node;
+    this.#me = me;
     this.#log = log;
     this.#nameOf = nameOf;
     this.#compareTransfers = watchTransfers(log, nameOf);
@@ -65,7 +68,7 @@ export class NodeWatch {
     if (service !== undefined) this.#compareService(service);
     if (health !== undefined) this.#compareTransfers(health);
     this.#comparePeers(peers);
-    if (health !== undefined) this.#compareQuorum(health, peers);
+    if (health !== undefined) this.#compareQuorum(quorumOf(this.#me, health, peers));
     if (health?.needsLeader) this.#compareLeader(health, peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);
     this.#last = health ?? this.#last;
@@ -95,13 +98,12 @@ export class NodeWatch {
     if (active > (before?.active ?? 1)) this.#log('info', 'versionActive', { version: active });
   }
 
-  #compareQuorum({ members = [], quorum = 0 }: NodeHealth, peers: readonly Peer[]): void {
-    const absent = peers.filter(
-      ({ address, answers, isWaiting }) => (!answers || isWaiting) && members.includes(address),
-    );
-    if (members.length - absent.length < quorum) {
-      if (++this.#looksWithoutQuorum === looksUntilCutOff)
-        this.#log('warn', 'quorumLost', { message: 'too few members are reachable for a quorum' });
+  #compareQuorum(quorum: Quorum): void {
+    if (quorum.isLost) {
+      if (++this.#looksWithoutQuorum === looksUntilCutOff) {
+        const message = `too few members are reachable for a quorum${nonVoterWords(quorum, this.#nameOf)}`;
+        this.#log('warn', 'quorumLost', { message });
+      }
       return;
     }
     if (this.#looksWithoutQuorum >= looksUntilCutOff)

@@ -11,6 +11,7 @@ export const replicaHealth = (s: Replica): NodeHealth => {
   const queued = proposer.queue.next - proposer.queue.first + reads.queue.next - reads.queue.first;
   return healthFrom({
     membership: membershipOf(s),
+    life: s.life,
     view: s.election.view,
     leadsInTurn: true,
     owed: isLeading(s) ? queued + Math.max(0, proposer.nextOpn - executor.opsComplete) : 0,

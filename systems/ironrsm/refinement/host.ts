@@ -29,6 +29,7 @@ export const health = ({
 }: ReplicaHost) =>
   healthFrom({
     membership: known.current,
+    life: known.life,
     view: election.view,
     leadsInTurn: true,
     owed: proposer.isMine()

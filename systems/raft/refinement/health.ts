@@ -46,6 +46,15 @@ const lagOf = ({ lead, inbound, log, applied }: ServerView, leaderCommit: number
   return lead === null && behind > 0 ? { behind } : {};
 };
 
+/** The incarnations that the server `life` knows under `config`. */
+export const incarnationsUnder = ({ index, members }: Config, life: number): Pick<NodeHealth, 'incarnations'> => ({
+  incarnations: {
+    life,
+    configuration: index,
+    voters: members.voters.map((voter) => ({ address: voter.address, life: voter.life })),
+  },
+});
+
 /** The health of a server under `config`. `leaderCommit` is the leader's commit index, if it is known. */
 export const coreHealth = (server: ServerView, { members }: Config, leaderCommit = 0): NodeHealth => ({
   members: members.voters.map(({ address }) => address),

@@ -7,7 +7,7 @@ import type { Image } from '../shared/core.js';
 import type { AppliedCodec, Executable, MachineConstants } from '../shared/machine.js';
 import { isSplit } from '../shared/split-image.js';
 import { coreComponents, restoreCore } from './components.js';
-import { coreHealth } from './health.js';
+import { coreHealth, incarnationsUnder } from './health.js';
 import { runningService } from './machine-service.js';
 
 type Server = MachineServer<unknown>;
@@ -70,6 +70,7 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
   },
   health: ({ consensus: { server, transfers }, count, usage }: MachineHost) => ({
     ...coreHealth(server, server.log.config, server.reportedCommit),
+    ...incarnationsUnder(server.log.config, server.life),
     isStarting: server.lead === null && server.reportedCommit < 0,
     requests: count,
     ...(transfers.length > 0 && { transfers }),

@@ -78,6 +78,7 @@ export const health = ({
   ...(transfers.length > 0 && { transfers }),
   ...replicaHealth(server, server.lead === null ? server.reportedCommit : 0, {
     membership: executor.members.current,
+    life: server.life,
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
     sessionsMissed: executor.endedAsked,

@@ -27,6 +27,7 @@ const told = (...states: readonly { readonly health?: Partial<NodeHealth>; reado
     node,
     (_level, event, fields) => lines.push([event, { ...fields, message: undefined }]),
     (address) => names.get(address as never) ?? '',
+    a,
   );
   for (let look = 1; look < states.length; look++) watch.look();
   watch.end();

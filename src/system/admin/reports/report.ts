@@ -17,6 +17,11 @@ const health = t.partial({
   removed: optional(addresses),
   configuration: optional(t.number),
   quorum: optional(t.number),
+  incarnations: t.type({
+    life: t.number,
+    configuration: t.number,
+    voters: t.readonlyArray(t.type({ address: t.string, life: t.number })),
+  }),
   groups: t.partial({ members: optional(addresses), removed: optional(addresses), configuration: optional(t.number) }),
   leader: t.type({ view: t.string, address: optional(t.string) }),
   role: t.string,

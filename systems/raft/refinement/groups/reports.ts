@@ -4,7 +4,7 @@ import type { KnownMembers, NodeHealth } from '../../../../src/refinement/index.
 import type { Group, GroupConstants } from '../../shared/groups/constants.js';
 import { type Directory, routesOf } from '../../shared/groups/directory.js';
 import type { Config, Peer } from '../../shared/messages.js';
-import { coreHealth, owedBy, type ServerView } from '../health.js';
+import { coreHealth, incarnationsUnder, owedBy, type ServerView } from '../health.js';
 
 /** A member, as host and protocol both describe it. */
 export interface MemberView {
@@ -88,6 +88,7 @@ export const memberHealth = (
   const health = coreHealth(server, applied, leaderCommit);
   return {
     ...health,
+    ...incarnationsUnder(applied, view.life),
     joining: applied.members.learners.map(({ address }) => address),
     clusterNodes: clusterNodesIn(view, inner),
     removed: applied.members.former,
