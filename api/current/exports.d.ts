@@ -1047,7 +1047,6 @@ interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWord
   };
 }
 declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settlement, ClientCore> {
-  #private;
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions);
   static open(given: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, ClientPort>>;
   another(choices?: SessionChoices): ClientPort;
@@ -1071,6 +1070,10 @@ interface ClientProgram<M> {
   readonly bind?: EndPoint;
   readonly beside?: EndPoint | undefined;
   readonly source?: EndPoint | undefined;
+  readonly restingUsers?: {
+    askAgain(): void;
+    readonly rests: boolean;
+  } | undefined;
   start(io: ClientIo<M>): void;
   receive(packet: Packet<M>): void;
 }
@@ -1304,6 +1307,7 @@ interface CommandFailure {
   readonly tag: "Failed";
   readonly error: CommandError;
   readonly outOfMemory?: true;
+  readonly isMoving?: true;
   readonly message: string;
 }
 type CommandFailure$ironkeel = "too large" | "overloaded" | "unavailable";
@@ -2814,6 +2818,7 @@ interface Healed<S> {
 }
 interface HealthParts {
   readonly membership: Membership;
+  readonly life?: number;
   readonly view: Ballot;
   readonly leadsInTurn?: boolean;
   readonly owed: number;
@@ -3210,6 +3215,14 @@ declare class Inbox<M> {
   append(arrived: Datum<M>): boolean;
   putBack(datum: Datum<M>): void;
   shift(): Datum<M> | undefined;
+}
+interface Incarnations {
+  readonly life: number;
+  readonly configuration: number;
+  readonly voters: readonly {
+    readonly address: EndPoint;
+    readonly life: number;
+  }[];
 }
 interface InductionParts<S, A extends ActionValue> {
   readonly model: StateModel<S, A>;
@@ -5041,6 +5054,7 @@ interface NewNode {
   readonly source?: SnapshotSource | undefined;
   readonly memoryBytesMax?: number | undefined;
   readonly placement?: Placement | undefined;
+  readonly wholeTags?: boolean | undefined;
   readonly bumpRevision?: number | undefined;
 }
 type Next<S, M> = Successor<S, M> | undefined;
@@ -5179,6 +5193,7 @@ interface NodeHealth {
   readonly clusterNodes?: readonly EndPoint[];
   readonly removedGroupNodes?: readonly EndPoint[];
   readonly quorum?: number;
+  readonly incarnations?: Incarnations;
   readonly leader?: {
     readonly view: string;
     readonly address: EndPoint | undefined;
@@ -5821,6 +5836,7 @@ interface Peer {
   readonly answers: boolean;
   readonly isUnderstudy: boolean;
   readonly isWaiting?: true;
+  readonly incarnations?: Incarnations;
 }
 interface Peer$ironkv {
   readonly received: number;
@@ -6108,13 +6124,16 @@ interface Place$lock {
 interface PlacedData {
   readonly exported: unknown;
   readonly placement: Placement;
+  readonly isVariedForTags?: true;
   readonly fingerprint?: string;
   readonly loads: readonly number[];
   readonly limitBytes: number;
+  readonly tagProblem?: string;
 }
 type Placement = "keep" | "spread" | "first";
 interface PlacementRequest {
   readonly placements: readonly Placement[];
+  readonly wholeTags?: "preferred" | "required" | undefined;
   readonly memoryBytesMax: number | undefined;
   readonly limitFor: (oldQuotaBytes: number) => number;
 }
@@ -7147,6 +7166,7 @@ interface Resting {
 }
 type RestoreReport = Pick<Beginning<unknown>, "lacks" | "staleRanges"> & {
   readonly placement?: Placement;
+  readonly isVariedForTags?: true;
   readonly warning?: string;
 };
 type Result = Value | {
@@ -8532,6 +8552,7 @@ declare class SimulatedUsers<M, A, O, C extends UsedClient<M, A>> implements Cli
   start(io: ClientIo<M>): void;
   receive(packet: Packet<M>): void;
   comeToRest(): void;
+  get restingUsers(): ClientProgram<M>["restingUsers"];
   get rests(): boolean;
   toString(): string;
 }
@@ -8921,7 +8942,7 @@ interface StoreFailure {
 }
 interface StoreSession {
   request(command: Command, settled: (settlement: StoreSettlement) => void): void;
-  all(commands: readonly Command[], expected: readonly Condition[], settled: (settlements: StoreSettlements) => void): void;
+  all(commands: readonly Command[], expected: readonly Condition[], settled: (settlements: StoreSettlements) => void, isOptional?: boolean): void;
   versions?(keys: readonly Uint8Array[], settled: (versions: StoreVersions) => void): void;
   keys(cursor: string, count: number): Promise<KeysFound | string>;
   randomKey(): Promise<Uint8Array | string | null>;

@@ -34,8 +34,8 @@ export const keyTooLong = ({ keyBytesMax }: Limits): Reply =>
 export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
   errorReply(`ERR VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`);
 
-/** Whether an error message has Redis's code for an unavailable shard, which says that nothing was executed. */
-export const isOutage = (message: string): boolean => message.startsWith('CLUSTERDOWN ');
+/** Whether an error message has Redis's code for an unavailable or moving shard. Nothing was executed then. */
+export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message);
 
 /** The error for a request that the store refused or did not answer. */
 export const storeError = ({ error }: StoreFailure): Reply =>

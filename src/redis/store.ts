@@ -62,12 +62,14 @@ export interface StoreSession {
   request(command: Command, settled: (settlement: StoreSettlement) => void): void;
   /**
    * Executes `commands` atomically and in order if all conditions hold, and otherwise nothing. A store that cannot do
-   * so for these keys fails without executing anything. Settles as `request` does.
+   * so for these keys fails without executing anything. Settles as `request` does. `isOptional`: the caller can also
+   * execute the commands one by one, so the store must not wait for keys that are being moved.
    */
   all(
     commands: readonly Command[],
     expected: readonly Condition[],
     settled: (settlements: StoreSettlements) => void,
+    isOptional?: boolean,
   ): void;
   /**
    * The current version of each key, present or absent. A key never has that version again after any change to it.

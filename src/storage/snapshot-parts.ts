@@ -111,6 +111,8 @@ export type Placement = 'keep' | 'spread' | 'first';
 export interface PlacementRequest {
   /** At least one, in the order of preference. */
   readonly placements: readonly Placement[];
+  /** Whether to vary them so that each `{tag}` gets one owner. `preferred`: unless no such variant fits. */
+  readonly wholeTags?: 'preferred' | 'required' | undefined;
   /** The new hosts' quota, if the operator gave it. */
   readonly memoryBytesMax: number | undefined;
   /** The byte limit of a new host, given an old host's quota. */
@@ -122,11 +124,15 @@ export interface PlacedData {
   /** The data to pass to `imported`. */
   readonly exported: unknown;
   readonly placement: Placement;
+  /** Set if `wholeTags` has changed the placement's result. */
+  readonly isVariedForTags?: true;
   /** Identifies the placement, which must match on all nodes. Absent if the first host owns everything. */
   readonly fingerprint?: string;
   /** The bytes that each host gets, and the result of `limitFor`. */
   readonly loads: readonly number[];
   readonly limitBytes: number;
+  /** The tags that get several owners, or that no host has room for, in one sentence. */
+  readonly tagProblem?: string;
 }
 
 /** Splits `restored` into an export and an import, which different systems can run. */

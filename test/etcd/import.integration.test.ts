@@ -1,5 +1,5 @@
 /** `snapshot restore` on the file of a real etcd, and on files that it must refuse. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../src/platform/random.js';
@@ -84,6 +84,45 @@ test.skipIf(!isInstalled('etcd') || !isInstalled('etcdctl')).each(sized(['ironrs
     expect(Object.keys(await b.call('KV/Range', { key: 'held' }))).toEqual(['header']);
   },
   180_000,
+);
+
+test.skipIf(!isInstalled('etcd'))(
+  "a copy of etcd's own database is imported only with --skip-hash-check, and only if it is whole",
+  async () => {
+    const bench = newBench();
+    const etcd = await connect(await startEtcd(join(bench.folder, 'etcd')));
+    const config = await bench.cluster(1, 'system: raft\napplication: etcd\n');
+    const file = join(bench.folder, 'db');
+    const checked = async (): Promise<string> => {
+      writeFileSync(file, readFileSync(join(bench.folder, 'etcd/member/snap/db')));
+      return (await bench.run('snapshot', 'check', '--skip-hash-check', file)).stdout;
+    };
+    // Transactions write the two meta pages in turn.
+    for (const revision of [2, 3, 4]) {
+      await etcd.call('KV/Put', { key: `k${revision}`, value: 'v'.repeat(5000) });
+      await expect.poll(checked, patiently).toContain(`revision ${revision},`);
+    }
+    const whole = readFileSync(file);
+    const pageBytes = whole.readUInt32LE(24);
+    for (const [bytes, flags, message] of [
+      [whole, [], 'pass --skip-hash-check'],
+      [whole.subarray(0, 3 * pageBytes), ['--skip-hash-check'], 'but should have'],
+      [Buffer.from(whole).fill(0xff, pageBytes + 32, pageBytes + 40), ['--skip-hash-check'], 'a meta page'],
+      [Buffer.from(whole).fill(0xff, 2 * pageBytes), ['--skip-hash-check'], 'is a damaged'],
+    ] as const) {
+      writeFileSync(file, bytes);
+      const refusal = { code: 2, stderr: expect.stringContaining(message) };
+      expect(await restore(bench, config, 'a', file, ...flags)).toMatchObject(refusal);
+      expect(existsSync(join(bench.folder, 'a'))).toBe(false);
+    }
+    writeFileSync(file, whole);
+    expect(await restore(bench, config, 'a', file, '--skip-hash-check')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('Imported 3 keys and 0 leases at revision 4'),
+      stderr: expect.stringContaining("only etcd's WAL had"),
+    });
+  },
+  120_000,
 );
 
 test('a refused import exits with 2, says why, and creates no directory', async () => {

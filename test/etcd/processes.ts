@@ -63,11 +63,11 @@ export const tcpPorts = async (count: number): Promise<readonly number[]> => {
 };
 
 /** Starts a private etcd for one test, and returns its port. */
-export const startEtcd = async (): Promise<number> => {
+export const startEtcd = async (dataDir = scratch()): Promise<number> => {
   const [port = 0, peerPort] = await tcpPorts(2);
   const [url, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   const flags = {
-    'data-dir': scratch(),
+    'data-dir': dataDir,
     'listen-client-urls': url,
     'advertise-client-urls': url,
     'listen-peer-urls': peer,

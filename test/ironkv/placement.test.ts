@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { defaultPlacements, placementTerm } from '../../src/system/backup/placements.js';
 import { layoutOf } from '../../systems/ironkv/refinement/placement.js';
 import { kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
 
@@ -35,4 +36,32 @@ it.each([
     limitFor: () => memoryBytesMax ?? 1e9,
   });
   expect(map.map(({ lo, host }) => lo + host).join(' ')).toBe(expected);
+});
+
+/** Six keys of about 1,000 bytes. The backup met a move inside the tag `{b}`. */
+const tagged = OrderedMap.of<Uint8Array>(
+  ['{a}1', '{a}2', '{b}1', '{b}2', '{b}3', '{c}1'].map((key) => [key, new Uint8Array(730)] as const),
+);
+
+it.each([
+  ['gives a moving tag to its sender', 'keep-tags', '{b}2', 9000, 'keep-tags', '1 {b}0', undefined],
+  ['spreads whole tags if the sender is too small', 'keep-tags', '{a}2', 4500, 'spread-tags', '0 {b}1', undefined],
+  ['keeps the old name if no tag is cut', 'keep-tags', '{b}', 9000, 'keep', '1 {b}0', undefined],
+  ['of an older backup keeps its map, and names the tag', 'keep', '{b}2', 9000, 'keep', '1 {b}20', /several.*"{b}"/],
+  ['names a tag that fits no host', 'keep-tags', '{b}2', 2500, 'spread', '0 {b}21', /too large.*"{b}"/],
+])('a restore %s', (_, value, cut, memoryBytesMax, placement, expected, problem) => {
+  const configuration = kvConfiguration([endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')], [], {});
+  if (E.isLeft(configuration)) throw new Error(configuration.left.join());
+  const moving = [
+    { lo: '', host: 1 },
+    { lo: cut, host: 0 },
+  ];
+  const layout = layoutOf({ table: tagged, owners: moving, quotaBytes: undefined }, configuration.right, {
+    ...defaultPlacements([{ facts: { terms: [{ ...placementTerm, value }] } }]),
+    memoryBytesMax,
+    limitFor: () => memoryBytesMax,
+  });
+  const name = layout.placement + (layout.isVariedForTags ? '-tags' : '');
+  expect([name, layout.map.map(({ lo, host }) => lo + host).join(' ')]).toEqual([placement, expected]);
+  expect(layout.tagProblem).toEqual(problem && expect.stringMatching(problem));
 });

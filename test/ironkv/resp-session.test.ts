@@ -40,7 +40,7 @@ test('a transaction that reads only the value is not retried', async () => {
 
 describe('a transaction whose keys are on two hosts', () => {
   /** Sends a transaction and then a SET. The first `refusals` commits get KEYS_APART. */
-  const start = (keys: readonly string[], refusals: number) => {
+  const start = (keys: readonly string[], refusals: number, isMoving = true, isOptional = false) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const sent: string[] = [];
@@ -51,10 +51,15 @@ describe('a transaction whose keys are on two hosts', () => {
     };
     const runs = new Runs({ request, close: () => undefined }, { owns: () => false, valueAt: () => undefined });
     const parts = { cursors: new Cursors(), valueBytesMax, countKeys: async () => 0, savesRounds: true };
-    const session = new KvRespSession(runs, parts);
+    const session = new KvRespSession(runs, { ...parts, tags: { probe: async () => isMoving, timeoutMs: 1000 } });
     const sets = keys.map((text) => ({ tag: 'set', key: Buffer.from(text), value: after, when: 'always' }) as const);
     const results: string[] = [];
-    session.all(sets, [], (ended) => results.push(ended.tag === 'failed' ? ended.error.message : ended.tag));
+    session.all(
+      sets,
+      [],
+      (ended) => results.push(ended.tag === 'failed' ? ended.error.message : ended.tag),
+      isOptional,
+    );
     session.request(sets[0], () => undefined);
     return { session, sent, results };
   };
@@ -67,14 +72,21 @@ describe('a transaction whose keys are on two hosts', () => {
   });
 
   test.for([
-    [tagged, 7],
-    [['cart:{1}:items', 'cart:{2}:items'], 1],
-    [['cart:1:items', 'cart:1:total'], 1],
-  ] as const)('fails if they stay there: %j', async ([keys, attempts]) => {
-    const { sent, results } = start(keys, Infinity);
+    [tagged, false, false],
+    [tagged, true, true],
+    [['cart:{1}:items', 'cart:{2}:items'], true, false],
+    [['cart:1:items', 'cart:1:total'], true, false],
+  ] as const)('fails at once if it cannot wait for a move: %j', async ([keys, isMoving, isOptional]) => {
+    const { sent, results } = start(keys, Infinity, isMoving, isOptional);
     await vi.runAllTimersAsync();
-    expect(sent).toEqual([...Array(attempts).fill('together'), 'set']);
+    expect(sent).toEqual(['together', 'set']);
     expect(results).toEqual([expect.stringMatching(/^KEYS_APART/)]);
+  });
+
+  test('gets TRYAGAIN if the move outlasts its timeout', async () => {
+    const { results } = start(tagged, Infinity);
+    await vi.runAllTimersAsync();
+    expect(results).toEqual([expect.stringMatching(/^TRYAGAIN /)]);
   });
 
   test('is not repeated after its connection has closed', async () => {

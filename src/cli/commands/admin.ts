@@ -4,8 +4,8 @@ import { E } from '../../spec/prelude.js';
 import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
 import type { ClusterConfig } from '../../system/config/cluster-file.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
-import { assertClientKey } from '../refused-key.js';
 
 /** The flags of every admin subcommand. */
 export interface AdminFlags extends ClientClusterFlags {

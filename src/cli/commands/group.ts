@@ -12,7 +12,8 @@ import { formGroup } from '../../system/admin/groups/new-group.js';
 import type { MemberChange } from '../../system/admin/membership-admin.js';
 import { groupOfTwoWarning } from '../../system/config/groups.js';
 import { conclude, UsageError } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../refused-key.js';
+import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
+import type { ShardsView } from '../../system/define/tools/shards-view.js';
 import {
   type AdminFlags,
   answerTimeoutMs,
@@ -40,14 +41,32 @@ const show = async (cluster: GroupedCluster, flags: AdminFlags, rest?: string): 
   conclude({ command: 'group', exitCode, json, fields: { groups: view.groups } });
 };
 
-/** The replicated system's own membership, whose members are groups. */
-const askHosts = async ({ config, system }: GroupedCluster, flags: AdminFlags): Promise<Membership> => {
+/** `undefined` for a system that reports no ranges. */
+const shardsOf = async (cluster: GroupedCluster): Promise<ShardsView | undefined> => {
+  const reader = await (await toolsOf(cluster.system)).shards?.(contextOf(cluster));
+  return reader?.read(leaderTimeoutMs).finally(() => reader.close());
+};
+
+/** Why a group without a quorum cannot be removed, and how to do without it. */
+const deadGroupWords = async (cluster: GroupedCluster, name: string): Promise<string> => {
+  const shards = await shardsOf(cluster);
+  const isEmpty = shards?.ranges.every(({ owner }) => owner !== null) && shards.moves.every(({ to }) => to !== name);
+  const why = isEmpty
+    ? 'The other groups own every key, but only the group itself can hand over its client sessions'
+    : 'It may own keys, which no other group has';
+  return `group ${name} has no quorum. ${why}. Start a majority of its nodes. If they are gone for good, run ironkeel snapshot save --lose ${name}, and restore that backup with --lose ${name} as a new cluster, which loses ${isEmpty ? 'no key' : 'those keys'}`;
+};
+
+/** The replicated system's own membership, whose members are groups. `leaver` is the group that is to be removed. */
+const askHosts = async (cluster: GroupedCluster, flags: AdminFlags, leaver?: string): Promise<Membership> => {
+  const { config, system } = cluster;
   const office = await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} cannot add or remove groups.`);
   const noQuorum = (): UsageError => refused('no group has a quorum, so start its nodes first');
   const hosts = await readMembership({ config, office }, flags, noQuorum, leaderTimeoutMs);
   await assertAdministratorKey(config, flags);
   const silent = hosts.told.members.filter((host) => !hosts.told.answered.includes(host)).map(groupNameOf);
+  if (leaver !== undefined && silent.join() === leaver) throw refused(await deadGroupWords(cluster, leaver));
   if (silent.length > 0)
     throw refused(
       `every group must take part in this change, but ${silent.join(', ')} has no quorum; start its nodes first`,
@@ -91,15 +110,14 @@ const add = async (name: string, flags: AdminFlags): Promise<void> => {
 
 /** The keys that `group` owns; 0 for a system that reports no ranges. */
 const keysOwnedBy = async (cluster: GroupedCluster, group: string): Promise<number> => {
-  const reader = await (await toolsOf(cluster.system)).shards?.(contextOf(cluster));
-  const shards = await reader?.read(leaderTimeoutMs).finally(() => reader.close());
+  const shards = await shardsOf(cluster);
   return (shards?.ranges ?? []).reduce((sum, { owner, keys }) => sum + (owner === group ? keys : 0), 0);
 };
 
 const remove = async (name: string, flags: AdminFlags & { readonly moveKeys?: boolean }): Promise<void> => {
   const cluster = await loadGrouped(flags);
   const { address } = groupIn(cluster, flags, name);
-  const hosts = await askHosts(cluster, flags);
+  const hosts = await askHosts(cluster, flags, name);
   const { members } = hosts.told;
   if (!members.includes(address))
     throw refused(`group ${name} is not in the cluster, whose groups are ${members.map(groupNameOf).join(', ')}`);

@@ -11,9 +11,9 @@ import { type MemberChange, type Objection, objectionTo } from '../../system/adm
 import { addressConflict } from '../../system/config/conflicts.js';
 import { groupOfTwoWarning } from '../../system/config/groups.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { assertAdministratorKey, assertClientKey } from '../../system/define/tools/refused-key.js';
 import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
-import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
 import {
   type AdminFlags,
   answerTimeoutMs,

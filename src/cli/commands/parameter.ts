@@ -4,9 +4,9 @@ import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { parameterMistakes } from '../../spec/constants.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
 import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
-import { assertAdministratorKey } from '../refused-key.js';
 import {
   type AdminFlags,
   type Membership,

@@ -10,16 +10,20 @@ interface ImportFlags {
   readonly lose: readonly string[];
   readonly maxMemory?: number;
   readonly bumpRevision?: number;
+  readonly skipHashCheck?: boolean;
 }
 
 const etcdSnapshotsAmong = async (paths: readonly string[]): Promise<readonly string[]> =>
   paths.filter((await import('../../etcd/import/file.js')).isEtcdSnapshot);
 
 /** The summary of each of etcd's snapshots among `paths`, or its error. */
-export const checkEtcdSnapshots = async (paths: readonly string[]): Promise<Map<string, E.Either<string, string>>> => {
+export const checkEtcdSnapshots = async (
+  paths: readonly string[],
+  allowsUnhashed: boolean,
+): Promise<Map<string, E.Either<string, string>>> => {
   const checked = new Map<string, E.Either<string, string>>();
   for (const path of await etcdSnapshotsAmong(paths))
-    checked.set(path, (await import('../../etcd/import/snapshot.js')).checkEtcdSnapshot(path));
+    checked.set(path, (await import('../../etcd/import/snapshot.js')).checkEtcdSnapshot(path, allowsUnhashed));
   return checked;
 };
 
@@ -30,6 +34,8 @@ export const readImport = async (
   flags: ImportFlags,
 ): Promise<E.Either<string, EtcdImport | undefined>> => {
   const [path] = await etcdSnapshotsAmong(paths);
+  if (path === undefined && flags.skipHashCheck === true)
+    return E.left(`--skip-hash-check applies only to etcd's member/snap/db, and ${paths[0]} does not start like one`);
   if (path === undefined) return E.right(undefined);
   if (paths.length > 1 || flags.lose.length > 0)
     return E.left(`${path} is a snapshot of etcd, which holds the whole store. Pass it alone, and without --lose`);
@@ -40,6 +46,7 @@ export const readImport = async (
   return readEtcdSnapshot(path, {
     limitBytes: restoreLimit(flags.maxMemory, 0, 'etcd'),
     keepsHistory: !flags.bumpRevision,
+    allowsUnhashed: flags.skipHashCheck === true,
   });
 };
 

@@ -9,8 +9,8 @@ import type { Placement } from '../../storage/snapshot-parts.js';
 import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/backup/snapshots.js';
 import type { System } from '../../system/define/define-system.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
-import { assertClientKey } from '../refused-key.js';
 import { maxMemoryOption } from './serve/max-memory.js';
 import { checkEtcdSnapshots, printImport, readImport } from './snapshot-import.js';
 
@@ -31,8 +31,9 @@ interface RestoreFlags extends Flags {
   readonly config: string;
   readonly node: string;
   readonly maxMemory?: number;
-  readonly placement?: Placement;
+  readonly placement?: Placement | 'keep-tags' | 'spread-tags';
   readonly bumpRevision?: number;
+  readonly skipHashCheck?: boolean;
   readonly dataDir?: string;
   readonly lose: readonly string[];
   readonly system?: string;
@@ -75,6 +76,7 @@ const removedNodes = async (loaded: LoadedCluster): Promise<readonly string[]> =
 const saveCluster = async (path: string, flags: SaveFlags & { readonly config: string }): Promise<void> => {
   const loaded = await loadAsClient(flags);
   const { config, system } = loaded;
+  await assertClientKey(config, flags);
   const made = await (await snapshotsOf(system)).backUp?.({ config, path, timeoutMs: flags.timeout, lost: flags.lose });
   if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
   const json = flags.json === true;
@@ -82,7 +84,6 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
   if (E.isLeft(made)) {
     const { why, isSilent } = made.left;
     if (isSilent !== true) throw new UsageError(`Nothing was saved: ${why}.`);
-    await assertClientKey(config, flags);
     process.stderr.write(`ironkeel: Nothing was saved: ${why}. Check that the nodes run release 0.3.0 or later.\n`);
     conclude({ command: 'snapshot save', exitCode: exitCodes.inconclusive, json, fields: { cluster, why } });
     return;
@@ -145,10 +146,10 @@ const exitingOnSignals = (work: () => Promise<void>): Promise<void> => {
   return work().finally(() => process.off('SIGTERM', exit).off('SIGHUP', exit));
 };
 
-const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
+const check = async (paths: readonly string[], flags: Flags & Pick<RestoreFlags, 'skipHashCheck'>): Promise<void> => {
   const { readSnapshotsAt, withDataFiles } = await door();
   const json = flags.json === true;
-  const ofEtcd = await checkEtcdSnapshots(paths);
+  const ofEtcd = await checkEtcdSnapshots(paths, flags.skipHashCheck === true);
   const etcdFiles = [...ofEtcd].flatMap(([file, holds]) => (E.isRight(holds) ? [{ file, holds: holds.right }] : []));
   if (!json)
     for (const { file, holds } of etcdFiles) process.stdout.write(`${file} is intact: a snapshot of etcd, ${holds}.\n`);
@@ -215,7 +216,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
       lost: flags.lose,
       source,
       memoryBytesMax: flags.maxMemory,
-      placement: flags.placement,
+      placement: flags.placement?.replace('-tags', '') as Placement | undefined,
+      wholeTags: flags.placement?.endsWith('-tags'),
       bumpRevision: flags.bumpRevision,
     }),
   );
@@ -225,11 +227,12 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
     process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
   if (imported) printImport(imported.report, json);
   if (!json) printReport('The restored state', report);
-  const { lacks, staleRanges, placement, warning } = report;
+  const { lacks, staleRanges, warning } = report;
+  const placement = report.placement && `${report.placement}${report.isVariedForTags ? '-tags' : ''}`;
   if (warning !== undefined) process.stderr.write(`ironkeel: warning: ${warning}.\n`);
-  if (!json && placement === 'spread')
+  if (!json && report.placement === 'spread')
     process.stdout.write(
-      'The ranges were divided by size (--placement spread), so keys that shared a host may now be apart.\n',
+      `The ranges were divided by size (--placement ${placement}), so keys that shared a host may now be apart.\n`,
     );
   if (config.application === 'etcd' && flags.bumpRevision === undefined)
     process.stderr.write(`ironkeel: warning: ${imported ? importWarning : bumpWarning}.\n`);
@@ -246,6 +249,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
 };
 
 const listOf = (text: string): readonly string[] => text.split(',');
+
+const skipHashFlag = ['--skip-hash-check', "accept a copy of etcd's member/snap/db, which has no checksum"] as const;
 
 const jsonHelp = 'print one JSON object as the last line';
 
@@ -270,6 +275,7 @@ export const registerSnapshot = (program: Command): void => {
     .command('check')
     .description('Verify snapshot files, and describe their contents. Exits with 2 if one is damaged.')
     .argument('<file...>', 'backup directories or snapshot files')
+    .option(...skipHashFlag)
     .option('--json', jsonHelp)
     .action(check);
   snapshot
@@ -298,12 +304,13 @@ export const registerSnapshot = (program: Command): void => {
       "raise etcd's revision by this much and compact the history, so that watchers resynchronize",
       wholeFlag('--bump-revision', 0, bumpMax),
     )
+    .option(...skipHashFlag)
     .addOption(maxMemoryOption())
     .addOption(
       new Option(
         '--placement <how>',
-        "IronKV's keys stay where they were, are spread by size, or go to the first host",
-      ).choices(['keep', 'spread', 'first']),
+        "IronKV's keys stay where they were, are spread by size, or go to the first host; with -tags, each {tag} gets one owner",
+      ).choices(['keep', 'spread', 'first', 'keep-tags', 'spread-tags']),
     )
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)

@@ -1,6 +1,7 @@
 /**
  * Reads the file of `etcdctl snapshot save`: a little-endian bbolt database, followed by its SHA-256. It holds one leaf
  * at a time. Every offset is checked, because etcd also puts a valid hash on a database that its own disk has damaged.
+ * The file `member/snap/db` of etcd's data directory is the same database without the hash.
  */
 import { createHash } from 'node:crypto';
 import { damaged, ImportRefusal } from './refusal.js';
@@ -25,7 +26,16 @@ const hashBytes = 32;
 const headerBytes = 16;
 
 const pageFields = { flags: 8, count: 10, overflow: 12 } as const;
-const metaFields = { magic: 16, version: 20, pageBytes: 24, root: 32, pages: 56, end: 80 } as const;
+const metaFields = {
+  magic: 16,
+  version: 20,
+  pageBytes: 24,
+  root: 32,
+  pages: 56,
+  transaction: 64,
+  checksum: 72,
+  end: 80,
+} as const;
 const pageKinds = { branch: 1, leaf: 2 } as const;
 
 /** A leaf spans several pages only for a few large values. */
@@ -61,43 +71,68 @@ const entriesOf = (leaf: Buffer): Entry[] => {
   });
 };
 
-const verifiedHash = (source: ByteSource): string => {
+const hashOf = (source: ByteSource, end: number): Buffer => {
   const chunkBytes = 2 ** 20;
-  const end = source.size - hashBytes;
   const hash = createHash('sha256');
   for (let at = 0; at < end; at += chunkBytes) hash.update(source.read(at, Math.min(chunkBytes, end - at)));
-  const digest = hash.digest();
-  if (!digest.equals(source.read(end, hashBytes))) throw damaged('its SHA-256 does not match');
-  return digest.toString('hex');
+  return hash.digest();
+};
+
+/** The FNV-1a hash with which bbolt protects a meta page. */
+const checksumOf = (meta: Buffer): bigint =>
+  meta
+    .subarray(metaFields.magic, metaFields.checksum)
+    .reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
+
+/**
+ * The meta page of the last transaction; transactions write the two in turn. Unlike bbolt, this does not fall back on
+ * the other page if one is damaged, because that would silently drop a transaction.
+ */
+const newestMeta = (source: ByteSource, pageBytes: number): Buffer => {
+  const [first, second] = [0, pageBytes].map((at) => {
+    const meta = source.read(at, metaFields.end);
+    if (meta.length < metaFields.end || meta.readBigUInt64LE(metaFields.checksum) !== checksumOf(meta))
+      throw damaged('the checksum of a meta page does not match');
+    return meta;
+  }) as [Buffer, Buffer];
+  return u64(second, metaFields.transaction) > u64(first, metaFields.transaction) ? second : first;
 };
 
 /** A verified snapshot. The constructor and all methods throw an `ImportRefusal`. */
 export class BoltFile {
   /** The SHA-256, in hexadecimal. */
   readonly digest: string;
+  /** Whether the file ends with that hash. Otherwise only its structure is verified. */
+  readonly hasHash: boolean;
   readonly #source: ByteSource;
   readonly #pageBytes: number;
   readonly #pages: number;
   readonly #root: number;
 
-  constructor(source: ByteSource) {
-    // In a snapshot, both meta pages describe the same tree.
-    const meta = source.read(0, metaFields.end);
-    if (meta.length < metaFields.end || !isBolt(source)) throw damaged('its header is incomplete');
+  constructor(source: ByteSource, allowsUnhashed = false) {
+    const first = source.read(0, metaFields.end);
+    if (first.length < metaFields.end || !isBolt(source)) throw damaged('its header is incomplete');
     this.#source = source;
-    this.#pageBytes = meta.readUInt32LE(metaFields.pageBytes);
+    this.#pageBytes = first.readUInt32LE(metaFields.pageBytes);
+    if (first.readUInt32LE(metaFields.version) !== formatVersion || this.#pageBytes < 512)
+      throw damaged('its header has an unknown version or page size');
+    const isWholePages = source.size % this.#pageBytes === 0;
+    this.hasHash = !(allowsUnhashed && isWholePages);
+    // In a snapshot, both meta pages describe the same tree.
+    const meta = this.hasHash ? first : newestMeta(source, this.#pageBytes);
     this.#pages = u64(meta, metaFields.pages);
     this.#root = u64(meta, metaFields.root);
-    if (meta.readUInt32LE(metaFields.version) !== formatVersion || this.#pageBytes < 512)
-      throw damaged('its header has an unknown version or page size');
     const dataBytes = this.#pages * this.#pageBytes;
-    if (source.size >= dataBytes && source.size % this.#pageBytes === 0)
+    if (this.hasHash && source.size >= dataBytes && isWholePages)
       throw new ImportRefusal(
-        "has no checksum. A file from etcd's data directory may lack recent writes, so create one with `etcdctl snapshot save`",
+        "has no checksum. A file from etcd's data directory may lack recent writes, so create one with `etcdctl snapshot save`. If etcd no longer runs, pass --skip-hash-check",
       );
-    if (source.size !== dataBytes + hashBytes)
-      throw damaged(`it has ${source.size} bytes, but should have ${dataBytes + hashBytes}`);
-    this.digest = verifiedHash(source);
+    // etcd's own file has unused pages at its end.
+    if (this.hasHash ? source.size !== dataBytes + hashBytes : source.size < dataBytes)
+      throw damaged(`it has ${source.size} bytes, but should have ${dataBytes + (this.hasHash ? hashBytes : 0)}`);
+    const digest = hashOf(source, dataBytes);
+    if (this.hasHash && !digest.equals(source.read(dataBytes, hashBytes))) throw damaged('its SHA-256 does not match');
+    this.digest = digest.toString('hex');
   }
 
   /** Whether there is a top-level bucket of this name. */

@@ -5,4 +5,6 @@ export class ImportRefusal extends Error {}
 
 /** The refusal of a file that is not as etcd wrote it. */
 export const damaged = (why: string): ImportRefusal =>
-  new ImportRefusal(`is a damaged etcd snapshot: ${why}. Copy it again, or repeat \`etcdctl snapshot save\``);
+  new ImportRefusal(
+    `is a damaged etcd snapshot: ${why}. Copy it again, repeat \`etcdctl snapshot save\`, or use another member's file`,
+  );

@@ -24,9 +24,9 @@ const facts: SnapshotFacts = {
   savedAt: '',
 };
 
-const withSnapshot = <A>(path: string, work: (file: BoltFile) => A): E.Either<string, A> =>
+const withSnapshot = <A>(path: string, allowsUnhashed: boolean, work: (file: BoltFile) => A): E.Either<string, A> =>
   withFile(path, (source) => {
-    const file = new BoltFile(source);
+    const file = new BoltFile(source, allowsUnhashed);
     checkSchema(file);
     return work(file);
   });
@@ -36,23 +36,30 @@ export interface EtcdImport extends Pick<NewNode, 'snapshots' | 'source'> {
   readonly report: ImportReport;
 }
 
-/** Reads the file of `etcdctl snapshot save`. `Left` is an error message. */
-export const readEtcdSnapshot = (path: string, options: ImportOptions): E.Either<string, EtcdImport> =>
-  withSnapshot(path, (file) => {
+const unhashedWarning =
+  "this file has no checksum, so damage inside a value goes unnoticed. It lacks the writes that only etcd's WAL had, so take it from the member with the highest revision, which ironkeel snapshot check --skip-hash-check shows";
+
+/** Reads the file of `etcdctl snapshot save`, or with `allowsUnhashed` also etcd's own database. `Left` is an error message. */
+export const readEtcdSnapshot = (
+  path: string,
+  options: ImportOptions & { readonly allowsUnhashed: boolean },
+): E.Either<string, EtcdImport> =>
+  withSnapshot(path, options.allowsUnhashed, (file) => {
     const app = importStore(file, options);
     const state: Carried = { app, time: 0 };
+    const report = reportOf(file, app);
     return {
       snapshots: [{ path, facts, state, digest: file.digest }],
       source: { service: 'replication', exported: async () => E.right({ state }) },
-      report: reportOf(file, app),
+      report: file.hasHash ? report : { ...report, warnings: [...report.warnings, unhashedWarning] },
     };
   });
 
 /** Verifies the checksum and each record without building a store, and summarizes the file. */
-export const checkEtcdSnapshot = (path: string): E.Either<string, string> =>
-  withSnapshot(path, (file) => {
+export const checkEtcdSnapshot = (path: string, allowsUnhashed: boolean): E.Either<string, string> =>
+  withSnapshot(path, allowsUnhashed, (file) => {
     let records = 0;
     for (const _change of changesOf(file, 'after', -1)) records++;
     for (const _lease of leasesOf(file)) records++;
-    return `revision ${revisionsOf(file).revision}, ${records} ${records === 1 ? 'record' : 'records'}`;
+    return `revision ${revisionsOf(file).revision}, ${records} ${records === 1 ? 'record' : 'records'}${file.hasHash ? '' : ', but its values have no checksum'}`;
   });

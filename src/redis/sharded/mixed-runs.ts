@@ -82,8 +82,11 @@ export const executeMixedRun = (calls: readonly Call[], io: RunIo, done: (result
   const commit = (): void => {
     if (replyBytesOf(commands, guesses) > replyBytesMax) giveUp();
     else
-      io.ordered().all(commands, guesses, (ended) =>
-        ended.tag === 'failed' && isRefusal(ended) ? giveUp() : done(ended),
+      io.ordered().all(
+        commands,
+        guesses,
+        (ended) => (ended.tag === 'failed' && isRefusal(ended) ? giveUp() : done(ended)),
+        true,
       );
   };
   const guess = (key: Uint8Array, value: Uint8Array | null): void => {

@@ -59,6 +59,8 @@ export interface NewNode {
   readonly memoryBytesMax?: number | undefined;
   /** For a sharded store; by default the first one that fits. */
   readonly placement?: Placement | undefined;
+  /** Varies `placement` so that each `{tag}` gets one owner. */
+  readonly wholeTags?: boolean | undefined;
   /** For the application etcd: the number of revisions to skip. It must be the same on every node. */
   readonly bumpRevision?: number | undefined;
 }
@@ -76,7 +78,9 @@ export interface SnapshotSource {
 export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'> & {
   /** For a sharded store, unless the first host owns every key. */
   readonly placement?: Placement;
-  /** Set if the node needs more than the default memory quota. */
+  /** Set if the placement was varied so that each `{tag}` gets one owner. */
+  readonly isVariedForTags?: true;
+  /** Set if the node needs more than the default memory quota, or if a tag gets several owners. */
   readonly warning?: string;
 };
 
@@ -300,17 +304,24 @@ const beginningOf = async <T extends HostTypes>(
     (await source?.exported(config, node)) ??
     readWith(definition, constants, initial, node, portable.exported, replicas);
   if (E.isLeft(read)) return read;
-  const placements = node.placement === undefined ? defaultPlacements(snapshots) : [node.placement];
-  const { exported, loads, limitBytes, ...layout } = portable.placed(initial, read.right.state, {
-    placements,
+  const wholeTags = node.wholeTags === true ? ('required' as const) : undefined;
+  const choices =
+    node.placement === undefined ? defaultPlacements(snapshots) : { placements: [node.placement], wholeTags };
+  const { exported, loads, limitBytes, tagProblem, ...layout } = portable.placed(initial, read.right.state, {
+    ...choices,
     memoryBytesMax,
     limitFor,
   });
   const fit = fitOf(loads, limitBytes, layout.placement === 'spread');
-  if (E.isLeft(fit)) return fit;
+  if (E.isLeft(fit)) return E.left(tagProblem === undefined ? fit.left : `${fit.left}. Also, ${tagProblem}`);
+  const warning = [fit.right.warning ?? [], tagProblem ?? []].flat().join('. Also, ');
   const share = importedBy(portable, initial, E.right({ ...read.right, state: exported }));
   if (E.isLeft(share)) return share;
-  return E.right({ ...share.right, ...fit.right, ...(layout.fingerprint !== undefined && layout) });
+  return E.right({
+    ...share.right,
+    ...(warning !== '' && { warning }),
+    ...(layout.fingerprint !== undefined && layout),
+  });
 };
 
 const withShortWals = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {

@@ -19,6 +19,7 @@ import {
   type ShardVerdict,
 } from '../shared/messages.js';
 import { covers, type OwnedPart, ownedParts, silentHosts } from './coverage.js';
+import { cutBy } from './cut-tags.js';
 import { addressingIn, type WithGroups } from './groups.js';
 import { type ClientOptions, openClientTransport } from './port.js';
 import { doesAnswer, type HostStatus, statusOver } from './status.js';
@@ -55,6 +56,8 @@ export interface ShardOrder {
 const answerTimeoutMs = 1000;
 /** How long to wait for a recipient group. It covers several elections, so a longer silence suggests a lost quorum. */
 const quorumTimeoutMs = 5000;
+/** How long a cancelled move waits for the start of a tag to return. The move back continues afterwards. */
+const joinTimeoutMs = 10_000;
 const pollMsMin = 10;
 const pollMsMax = 250;
 
@@ -147,9 +150,13 @@ export class Administrator {
   /**
    * Moves the range and waits until the recipient owns all of it. No move starts while the recipient is silent, because
    * pieces sent to a dead host are unavailable until taken back. After a timeout, accepted moves continue, and the call
-   * can be repeated.
+   * can be repeated. If the move is taken back inside a tag, the start of that tag returns to the sender.
    */
-  async shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>> {
+  shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>> {
+    return this.#shard(order, timeoutMs, true);
+  }
+
+  async #shard(order: ShardOrder, timeoutMs: number, joinsTags: boolean): Promise<E.Either<ShardError, ShardDone>> {
     const { recipient } = order;
     const mustMove = (owner: EndPoint | undefined): boolean => owner !== recipient && owner === (order.owner ?? owner);
     const [lo, hi] = [textOfKey(order.lo), order.hi === null ? null : textOfKey(order.hi)];
@@ -175,6 +182,12 @@ export class Administrator {
           return E.left({ tag: 'RecipientSilent', message: this.#silentRecipient(recipient, timeoutMs, progress) });
         }
         const reason = await this.#orderPart(statuses[part.owner]?.address, part, recipient, { deadlineMs, progress });
+        if (reason === 'TAKEN_BACK' && joinsTags)
+          await this.#joinCutTag(
+            statuses[part.owner]?.address,
+            recipient,
+            part.hi === null ? null : bytesOfKey(part.hi),
+          );
         if (reason !== undefined) return E.left(refused(reason));
         if (monotonicNowMs() >= deadlineMs) break;
       }
@@ -185,10 +198,12 @@ export class Administrator {
 
   /**
    * Asks every reachable host to cancel its moves to `recipient` and take back the unacknowledged pieces. Returns how
-   * many hosts confirmed. This is safe whether the recipient is dead or alive.
+   * many hosts confirmed. This is safe whether the recipient is dead or alive. A live one returns the start of a tag that
+   * it has received only in part.
    */
   async takeBack(recipient: EndPoint): Promise<number> {
-    const answering = (await this.status()).filter(({ address, answer }) => answer && address !== recipient);
+    const statuses = await this.status();
+    const answering = statuses.filter(({ address, answer }) => answer && address !== recipient);
     const seqno = this.#nextSeqno();
     const answers = await askAll<KvMessage, ShardVerdict>(this.#transport, kvCodec, {
       targets: answering.map(({ address }) => address),
@@ -196,7 +211,21 @@ export class Administrator {
       answerIn: (m) => (m.tag === 'shardReply' && m.seqno === seqno ? m.verdict : undefined),
       timeoutMs: answerTimeoutMs,
     });
+    for (const { address, answer } of answering)
+      for (const move of answer?.moves ?? [])
+        if (statuses[move.recipient]?.address === recipient) await this.#joinCutTag(address, recipient, move.hi);
     return [...answers.values()].filter((verdict) => verdict === 'done').length;
+  }
+
+  /** Undoes the cut that a cancelled move of keys below `hi` has made inside a tag. If that fails, `rebalance` does it. */
+  async #joinCutTag(sender: EndPoint | undefined, recipient: EndPoint, hi: Uint8Array | null): Promise<void> {
+    const statuses = await this.status();
+    const from = statuses.find(({ address }) => address === sender);
+    const to = statuses.findIndex(({ address, answer }) => address === recipient && answer !== undefined);
+    const cut = from === undefined || to < 0 ? undefined : cutBy(from, to, hi);
+    if (from === undefined || cut === undefined) return;
+    const order = { lo: bytesOfKey(cut.prefix), hi: bytesOfKey(cut.bound), owner: recipient, recipient: from.address };
+    await this.#shard(order, joinTimeoutMs, false);
   }
 
   /**

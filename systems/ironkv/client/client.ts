@@ -20,6 +20,7 @@ import {
   type WithText,
   withBytes,
 } from '../../../src/key-value/text-arguments.js';
+import { eventLoop } from '../../../src/network/event-loop.js';
 import { E } from '../../../src/spec/prelude.js';
 import {
   type Command,
@@ -28,13 +29,16 @@ import {
   longestIn,
   type Outcome,
   type Together,
+  textOfKey,
   type When,
   wireMax,
 } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
+import { sharedTagOf } from '../shared/tags.js';
 import type { WithGroups } from './groups.js';
-import { type ClientError, type CommandFailure, commandFailure, type Settlement } from './outcome.js';
-import { type ClientOptions, ClientPort } from './port.js';
+import { repeatWhileMoving, type TagProbe, tagProbeOf } from './moving-tags.js';
+import { type ClientError, type CommandFailure, commandFailure, type Settlement, tagIsMoving } from './outcome.js';
+import { type ClientOptions, ClientPort, optionsOf } from './port.js';
 import { fitsMessages, problemOf } from './requests.js';
 import { type StrictStore, writeStrictly } from './strict-writes.js';
 
@@ -98,6 +102,9 @@ export class KvStoreClient {
   readonly #port: ClientPort;
   readonly #keyBytesMax: number;
   readonly #valueBytesMax: number;
+  #tagProbe: TagProbe | undefined;
+  /** Counts the requests that were submitted. */
+  #submitted = 0;
 
   /** Takes ownership of `port`. */
   constructor(port: ClientPort, limits: Pick<ClientOptions, 'keyBytesMax' | 'valueBytesMax'> = {}) {
@@ -120,7 +127,9 @@ export class KvStoreClient {
    */
   another(choices?: SessionChoices): KvStoreClient {
     const limits = { keyBytesMax: this.#keyBytesMax, valueBytesMax: this.#valueBytesMax };
-    return new KvStoreClient(this.#port.another(choices), limits);
+    const other = new KvStoreClient(this.#port.another(choices), limits);
+    other.#tagProbe = this.#probe;
+    return other;
   }
 
   /** Returns the value, or null if the key is absent. */
@@ -168,7 +177,9 @@ export class KvStoreClient {
 
   /**
    * Applies `writes` atomically if every `expected` key has its value (null means absent), and otherwise none. Returns
-   * whether the expectations held. Fails with `KEYS_APART` if the keys are not on one host.
+   * whether the expectations held. Fails with `KEYS_APART` if the keys are not on one host. If they share a
+   * `{tag}` that is being moved, it waits for the move until its timeout. On an `ordered` client, a later request ends
+   * that wait, because it must not execute first.
    *
    * By default, a write that fails, such as an increment of a non-integer, is skipped without an error. With `strict`,
    * the call returns that write's error and changes nothing. A strict call reads the keys first and retries if they
@@ -180,8 +191,9 @@ export class KvStoreClient {
   ): Answer<boolean> {
     const { key } = writes[0];
     const given = { tag: 'together', key, expected: options?.expected ?? [], commands: writes } as const;
-    if (options?.strict !== true) return this.#ask(given, options, doneOf);
-    return this.#askStrictly(withBytes<Together>(given), options.timeoutMs ?? requestTimeoutMsDefault);
+    const { timeoutMs = requestTimeoutMsDefault, strict } = options ?? {};
+    const request = withBytes<Together>(given);
+    return strict === true ? this.#askStrictly(request, timeoutMs) : this.#commit(request, timeoutMs);
   }
 
   /**
@@ -228,9 +240,33 @@ export class KvStoreClient {
     const store: StrictStore = {
       valueBytesMax: this.#valueBytesMax,
       get: (key, timeoutMs) => this.get(key, { timeoutMs }),
-      commit: (command, timeoutMs) => this.#ask(command, { timeoutMs }, doneOf),
+      commit: (command, timeoutMs) => this.#commit(command, timeoutMs),
     };
     return writeStrictly(store, request, totalMs);
+  }
+
+  get #probe(): TagProbe {
+    this.#tagProbe ??= tagProbeOf(optionsOf(this.#port));
+    return this.#tagProbe;
+  }
+
+  async #commit(request: Together, totalMs: number): Answer<boolean> {
+    const deadlineMs = eventLoop.nowMs() + totalMs;
+    let place = 0;
+    const attempt = async (timeoutMs: number): Promise<Awaited<Answer<boolean>> | undefined> => {
+      const answer = this.#ask(request, { timeoutMs }, doneOf);
+      place = this.#submitted;
+      const ended = await answer;
+      return E.isLeft(ended) && ended.left.tag === 'Failed' && ended.left.error === 'KEYS_APART' ? undefined : ended;
+    };
+    const first = await attempt(totalMs);
+    if (first !== undefined) return first;
+    const prefix = sharedTagOf([...request.expected, ...request.commands].map(({ key }) => textOfKey(key)));
+    const mayRepeat = (): boolean => optionsOf(this.#port).ordered !== true || place === this.#submitted;
+    const result =
+      prefix === undefined ? 'split' : await repeatWhileMoving(this.#probe, { prefix, deadlineMs, attempt, mayRepeat });
+    if (typeof result !== 'string') return result;
+    return E.left(result === 'split' ? commandFailure('KEYS_APART') : tagIsMoving);
   }
 
   #ask<A>(
@@ -243,6 +279,7 @@ export class KvStoreClient {
     const command = withBytes<Command>(given);
     const error = this.#errorIn(command, timeoutMs);
     if (error !== undefined) return Promise.resolve(E.left(error));
+    this.#submitted++;
     return new Promise((resolve) => {
       this.#client.ask(command, timeoutMs, (settlement) => resolve(answered(command, settlement, answerIn)));
     });

@@ -23,7 +23,6 @@ import type { Settlement } from './outcome.js';
 import { type ClientOptions, defaultRetries, naming, openClientTransport } from './port.js';
 import { RangeCache } from './range-cache.js';
 import { Repeats } from './repeats.js';
-import { askStatus } from './status.js';
 
 /** A gateway's dependencies. */
 export interface GatewayParts extends GatewayPlace<KvMessage> {
@@ -160,17 +159,3 @@ export const groupSessionsOn = (
     { timeoutMs },
     { directory: new HostDirectory(chosen.hosts), firstHost: 0, unorderedReads: true, ...chosen },
   );
-
-/** The total number of keys on all hosts, or `undefined` if a host does not answer. */
-export const countKeys = async (cluster: ClientOptions, timeoutMs: number): Promise<number | undefined> => {
-  // Uses a separate socket, so that status replies do not mix with replies to requests.
-  const statuses = await askStatus(cluster, timeoutMs);
-  if (E.isLeft(statuses)) return undefined;
-  let keys = 0;
-  for (const { answer, standing } of statuses.right) {
-    if (standing === 'left') continue;
-    if (answer === undefined) return undefined;
-    keys += answer.keys;
-  }
-  return keys;
-};

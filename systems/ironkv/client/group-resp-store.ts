@@ -10,7 +10,9 @@ import { clientSocketFor } from '../../../src/system/config/cluster-file.js';
 import { groupMembersOf } from '../../../src/system/config/groups.js';
 import type { RespStoreParts } from '../../../src/system/real-node/serve.js';
 import { defaultParameters } from '../shared/configuration.js';
-import { countKeys, groupSessionsOn } from './gateway.js';
+import { groupSessionsOn } from './gateway.js';
+import { countKeys, type RangeCounter } from './key-count.js';
+import { tagProbeOf } from './moving-tags.js';
 import { withFills } from './owner-fills.js';
 import { openClientTransport } from './port.js';
 import { groupStoreOn } from './resp-store.js';
@@ -33,6 +35,8 @@ export const groupRespStore = async ({
   const transport = await openClientTransport(cluster);
   if (E.isLeft(transport)) return transport;
   const gateway = groupSessionsOn(transport.right, timeoutMs, { hosts, window: sessionWindowMax });
-  const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
-  return E.right(withFills(groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted }), config));
+  const counted = (countIn: RangeCounter): Promise<number | undefined> =>
+    countKeys(cluster, countKeysTimeoutMs, countIn);
+  const tags = { probe: tagProbeOf(cluster), timeoutMs };
+  return E.right(withFills(groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted, tags }), config));
 };

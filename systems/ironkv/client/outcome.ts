@@ -25,6 +25,8 @@ export interface CommandFailure {
   readonly error: CommandError;
   /** The store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
   readonly outOfMemory?: true;
+  /** The keys share a tag that is still being moved, so a retry may succeed. `error` is then `KEYS_APART`. */
+  readonly isMoving?: true;
   readonly message: string;
 }
 
@@ -42,6 +44,14 @@ export const commandFailure = (error: CommandError): CommandFailure => ({
   error,
   message: `${error}: ${failureWords[error]}; nothing was changed`,
 });
+
+/** A transaction could not wait any longer for its tag. */
+export const tagIsMoving: CommandFailure = {
+  tag: 'Failed',
+  error: 'KEYS_APART',
+  isMoving: true,
+  message: 'KEYS_APART: the keys of this tag are being moved between hosts, so try again; nothing was changed',
+};
 
 /**
  * The client's `window` exceeds the cluster's `sessionWindowMax`. The outcome is unknown, because another copy of the

@@ -52,10 +52,13 @@ export const naming: Naming<KvMessage> = {
 /** The retry settings of libraries and gateways. */
 export const defaultRetries = { retryMs: 100, retryMsMax: 1000, paced: true, renewMs: renewMsDefault };
 
+const portOptions = new WeakMap<ClientPort, ClientOptions>();
+
+/** The options of a port. They are not part of its public interface. */
+export const optionsOf = (port: ClientPort): ClientOptions => portOptions.get(port) as ClientOptions;
+
 /** One client and its socket. */
 export class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
-  readonly #options: ClientOptions;
-
   /** Takes ownership of a transport, or attaches to a shared socket. */
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions) {
     const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
@@ -77,7 +80,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       (effects) => new ClientCore({ hosts, ordered, window, ...retries }, effects),
       options.lookMs,
     );
-    this.#options = options;
+    portOptions.set(this, options);
   }
 
   /** Opens a client with its own socket. `Left` explains a failure. */
@@ -89,6 +92,6 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
 
   /** Creates a client on the same socket, with `choices` overriding the options. Throws if the socket is closed. */
   another(choices: SessionChoices = {}): ClientPort {
-    return new ClientPort(this.socket, { ...this.#options, ...choices });
+    return new ClientPort(this.socket, { ...optionsOf(this), ...choices });
   }
 }

@@ -4,8 +4,9 @@
  * recipient less busy than the sender was. The sum of squared loads thus falls, so rebalancing ends under a steady
  * load.
  */
-import { textOfKey } from '../shared/commands.js';
+import { bytesOfKey, textOfKey } from '../shared/commands.js';
 import type { Cut } from '../shared/messages.js';
+import { boundBefore } from '../shared/tags.js';
 import type { HostStatus } from './status.js';
 
 /** An owned range, with its average number of requests per period. */
@@ -68,6 +69,16 @@ interface Candidate {
 
 const sameBound = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
+
+/** The range, with each cut that is inside a tag moved to the tag's start. */
+export const withWholeTags = <R extends Pick<RangeLoad, 'lo' | 'cuts'>>(range: R): R => {
+  const cuts: Cut[] = [];
+  for (const { key, below } of range.cuts) {
+    const bound = bytesOfKey(boundBefore(textOfKey(key)));
+    if (Buffer.compare(bound, cuts.at(-1)?.key ?? range.lo) > 0) cuts.push({ key: bound, below });
+  }
+  return { ...range, cuts };
+};
 
 /** The part of a range between two of its bounds. Bound 0 is `lo`, the cuts follow, and the last is `hi`. */
 const partOf = (range: RangeLoad, from: number, to: number): RangeLoad => {
@@ -186,7 +197,7 @@ export const planMoves = (
   ranges: readonly RangeLoad[],
   hosts: readonly number[],
   options: PlanOptions = planDefaults,
-): readonly Proposal[] => planAllowedMoves(ranges, hosts, options, () => true);
+): readonly Proposal[] => planAllowedMoves(ranges.map(withWholeTags), hosts, options, () => true);
 
 const proposalOf = ({ range, moved: { lo, hi, host: to, requests }, kept }: Candidate): Proposal => ({
   lo,

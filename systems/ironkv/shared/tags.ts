@@ -1,15 +1,24 @@
 /** Tags, which keep related keys on one host (docs/rebalance.md, "Keep keys together"). Keys are key texts. */
 
-// Not simulated in this file: simulated keys have no tags, and only tools request size reports.
-
 /** The key up to the end of its `{tag}`, if it has one. As in Redis Cluster, only the first `{` can start a tag. */
 export const tagPrefixOf = (key: string): string | undefined => /^[^{]*\{[^}]+\}/.exec(key)?.[0];
 
-/** Whether all keys have the same tag prefix. */
-export const shareTag = (keys: readonly string[]): boolean => {
+/** The tag prefix that all keys have in common, if there is one. */
+export const sharedTagOf = (keys: readonly string[]): string | undefined => {
   const prefix = tagPrefixOf(keys[0] ?? '');
-  return prefix !== undefined && keys.every((key) => key.startsWith(prefix));
+  return prefix !== undefined && keys.every((key) => key.startsWith(prefix)) ? prefix : undefined;
 };
+
+/** The prefix of the tag whose keys `bound` separates, if any. */
+export const tagAround = (bound: string): string | undefined => {
+  const prefix = tagPrefixOf(bound);
+  return prefix === bound ? undefined : prefix;
+};
+
+/** The prefixes of the tags that have several hosts. `starts` are the ascending lower bounds of the ranges. */
+export const splitTagsOf = (starts: readonly { readonly lo: string; readonly host: number }[]): readonly string[] => [
+  ...new Set(starts.flatMap(({ lo, host }, i) => (host === starts[i - 1]?.host ? [] : (tagAround(lo) ?? [])))),
+];
 
 /** The highest bound at or below `key` that separates no keys with the same tag prefix. */
 export const boundBefore = (key: string): string => tagPrefixOf(key) ?? key;

@@ -7,6 +7,7 @@ import { type ToolResult, withClient } from '../../../src/system/define/tools/an
 import type { ToolContext } from '../../../src/system/define/tools/context.js';
 import type { ClientOperations, OperationContext } from '../../../src/system/define/tools/operations.js';
 import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
+import { assertAdministratorKey } from '../../../src/system/define/tools/refused-key.js';
 import type { StoreClient, StoreTool } from '../../../src/system/define/tools/store.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
@@ -32,8 +33,13 @@ export const store: StoreTool = {
   exitCodes: { Failed: exitCodes.usage },
 };
 
-/** Opens an admin client. Throws a `UsageError` if no administrator address is available on this machine. */
+/** Throws a `UsageError` if the nodes refuse admin commands from this key. Silent nodes delay it by a few seconds. */
+export const assertMayAdminister = (config: ClusterConfig): Promise<void> =>
+  assertAdministratorKey(config, { timeout: 3000 });
+
+/** Opens an admin client. Throws a `UsageError` if its key is refused, or no administrator address is available. */
 export const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
+  await assertMayAdminister(config);
   const administrator = await kv.Administrator.open(clientOptionsFor(config));
   if (E.isLeft(administrator)) throw new UsageError(`Cannot send admin commands: ${administrator.left}.`);
   return administrator.right;

@@ -5,6 +5,7 @@ import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
 import { keyText } from '../../../src/system/define/tools/answer.js';
 import { table } from '../../../src/system/define/tools/table.js';
 import * as kv from '../client/client.js';
+import { withWholeTags } from '../client/rebalance.js';
 
 /** A range, with the id of its host. */
 export interface ShownRange {
@@ -57,7 +58,9 @@ export const withHosts = (config: ClusterConfig, statuses: readonly kv.HostStatu
 /** The ranges of the hosts that answered, ascending, and their moves. */
 export const kvRanges = (config: ClusterConfig, statuses: readonly kv.HostStatus[]): ShownRanges => {
   const owned = statuses.flatMap(({ answer }, host) =>
-    (answer?.ranges ?? []).flatMap(({ lo, hi, load }) => (load === null ? [] : [{ lo, hi, host, load }])),
+    (answer?.ranges ?? []).flatMap(({ lo, hi, load }) =>
+      load === null ? [] : [{ lo, hi, host, load: { ...load, cuts: withWholeTags({ lo, cuts: load.cuts }).cuts } }],
+    ),
   );
   owned.sort((a, b) => Buffer.compare(a.lo, b.lo));
   return {

@@ -10,6 +10,7 @@ import { carryOut } from '../client/balance/carry-out.js';
 import type { Move } from '../client/balance/owners.js';
 import { planFor } from '../client/balance/plan.js';
 import { moving, type Survey, type Surveyor } from '../client/balance/surveyor.js';
+import { assertMayAdminister } from './client.js';
 import { clientOptionsFor } from './client-options.js';
 import { gapsIn, movedLine } from './plan-words.js';
 
@@ -70,6 +71,7 @@ const move = async (moves: readonly Move[], basis: Survey, options: WatchOptions
 /** Keeps the cluster balanced until the process ends. Throws a `UsageError` if it cannot send admin commands. */
 export const watch = async (options: WatchOptions): Promise<never> => {
   const { config, surveyor, print, warn } = options;
+  await assertMayAdminister(config);
   await (await takeTurn(options))?.close();
   print(`Keeping "${config.cluster}" balanced. Press Ctrl-C to stop.`);
   const observe = loadWindow(options);

@@ -10,6 +10,10 @@ import type { ClusterStatus } from '../../../src/system/define/tools/cluster-sta
 import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
 import { table } from '../../../src/system/define/tools/table.js';
 import * as kv from '../client/client.js';
+import { ownedParts } from '../client/coverage.js';
+import { staysSplit } from '../client/moving-tags.js';
+import { bytesOfKey } from '../shared/commands.js';
+import { splitTagsOf } from '../shared/tags.js';
 import { clientOptionsFor } from './client-options.js';
 import { boundText, hostId, kvRanges, shownBounds, shownKvRanges, withHosts } from './ranges.js';
 
@@ -73,6 +77,15 @@ const refusalProblems = (config: ClusterConfig, statuses: readonly kv.HostStatus
         `${hostId(config, host)} has rejected pieces of a move, and their keys are unavailable until it accepts them. If this persists, check whether the hosts run different builds or one has faulty memory`,
     );
 
+/** The prefixes of the tags that have several owners, other than those that are being moved. */
+const splitTagsIn = (statuses: readonly kv.HostStatus[]): readonly string[] =>
+  splitTagsOf(ownedParts(statuses, '', null).map(({ lo, owner }) => ({ lo, host: owner })))
+    .filter((prefix) => staysSplit(statuses, prefix))
+    .map((prefix) => boundText(bytesOfKey(prefix)) ?? '');
+
+const splitTagWords = (prefix: string): string =>
+  `The tag "${prefix}" has several owners, so its transactions can fail. To join it, run ironkeel rebalance --apply.\n`;
+
 const tableUnlessEmpty = (head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
   rows.length === 0 ? [] : [table(head, rows)];
 
@@ -103,6 +116,7 @@ export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<
   }));
   const silent = kv.silentHosts(statuses).map((host) => hostId(config, host));
   const shown = kvRanges(config, statuses);
+  const splitTags = splitTagsIn(statuses);
   const tables = [
     shownKvRanges(shown),
     ...tableUnlessEmpty(
@@ -113,6 +127,7 @@ export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<
       ['claimed twice from', 'to', 'by'],
       contested.map(({ lo, hi, hosts }) => [...shownBounds(lo, hi), hosts.join(', ')]),
     ),
+    ...(splitTags.length === 0 ? [] : [splitTags.map(splitTagWords).join('')]),
   ];
   const refusals = refusalProblems(config, statuses);
   const inOrder = unserved.length + refusals.length === 0 ? exitCodes.ok : exitCodes.inconclusive;
@@ -120,7 +135,7 @@ export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<
     nodes: statuses.slice(0, hostsOf(file.nodes).length).map(({ answer }) => answer && fieldsOf(answer)),
     exitCode: contested.length === 0 ? inOrder : exitCodes.violation,
     problems: [...problemsOf(unserved, contested, silent, groupsOf(file.nodes).length > 0), ...refusals],
-    fields: { ...shown, unserved, contested, silent },
+    fields: { ...shown, unserved, contested, silent, splitTags },
     text: tables.map((one) => `\n${one}`).join(''),
   };
 };

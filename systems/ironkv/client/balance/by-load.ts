@@ -1,9 +1,14 @@
 /** Plans moves by load that keep tags whole, and that no move by size will undo. */
-import { bytesOfKey, textOfKey } from '../../shared/commands.js';
-import type { Cut } from '../../shared/messages.js';
-import { boundBefore } from '../../shared/tags.js';
+import { textOfKey } from '../../shared/commands.js';
 import type { KeyRange } from '../coverage.js';
-import { averagedRanges, type Proposal, planAllowedMoves, planDefaults, type RangeLoad } from '../rebalance.js';
+import {
+  averagedRanges,
+  type Proposal,
+  planAllowedMoves,
+  planDefaults,
+  type RangeLoad,
+  withWholeTags,
+} from '../rebalance.js';
 import { bandOf, contains, fillOf, type Move, type Owner, overlap, roomOf, type Span, sumOf } from './owners.js';
 
 /** The load on all ranges in one period. */
@@ -25,16 +30,6 @@ const reliefMin = 0.1;
 
 /** A range's bounds as key texts. */
 export const spanOf = ({ lo, hi }: KeyRange): Span => ({ lo: textOfKey(lo), hi: hi && textOfKey(hi) });
-
-/** The range, with each cut that is inside a tag moved to the tag's start. */
-export const withWholeTags = (range: RangeLoad): RangeLoad => {
-  const cuts: Cut[] = [];
-  for (const { key, below } of range.cuts) {
-    const bound = bytesOfKey(boundBefore(textOfKey(key)));
-    if (Buffer.compare(bound, cuts.at(-1)?.key ?? range.lo) > 0) cuts.push({ key: bound, below });
-  }
-  return { ...range, cuts };
-};
 
 /** The requests between those cuts that lie within `span`. With `overlap` as `counts`, it is an upper bound. */
 export const requestsIn = (ranges: Observation, span: Span, counts = contains): number =>

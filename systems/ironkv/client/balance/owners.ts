@@ -29,14 +29,14 @@ export interface Owner {
   readonly parts: readonly Part[];
 }
 
-/** A planned move. For a move by load, `bytes` is an upper bound. */
+/** A planned move. For a move by load or of a tag, `bytes` is an upper bound. */
 export interface Move extends Part {
   readonly from: Owner;
   readonly to: Owner;
-  readonly reason: 'size' | 'load' | 'removal';
+  readonly reason: 'size' | 'load' | 'removal' | 'tag';
 }
 
-/** No move fills its recipient above this share of its quota, unless a removal cannot succeed otherwise. */
+/** No move fills its recipient above this share of its quota, unless a removal or a tag needs it. */
 export const fillMax = 0.8;
 
 /** How far an owner's fill may differ from the cluster's before data moves. */

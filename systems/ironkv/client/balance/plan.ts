@@ -1,4 +1,4 @@
-/** The planner of `rebalance` and of removals. It empties a leaving owner first, then evens out sizes, then load. */
+/** The planner of `rebalance` and of removals. It empties a leaving owner, joins tags, and evens out sizes, then load. */
 import { groupNameOf } from '../../../../src/spec/groups.js';
 import { keyText } from '../../../../src/system/define/tools/answer.js';
 import { byteWords } from '../../../../src/system/monitoring/byte-words.js';
@@ -7,6 +7,7 @@ import { partShare } from '../../shared/size-report.js';
 import { tagPrefixOf } from '../../shared/tags.js';
 import { type Loads, planByLoad } from './by-load.js';
 import { planBySize, sizeMovesMax } from './by-size.js';
+import { planByTag, type UnjoinedTag } from './by-tag.js';
 import { planRemoval } from './for-removal.js';
 import { afterMove, bandOf, fillMax, fillOf, freeOf, type Move, type Owner, sumOf } from './owners.js';
 
@@ -52,7 +53,13 @@ export const removalShortage = (leaver: Owner, others: readonly Owner[]): string
   return `the data of ${leaver.name} does not fit: ${sizes}${leaver.usedBytes > room ? '' : `, but ${obstacle}`}. ${advice(leaver)}`;
 };
 
+const unjoinedWords = ({ prefix, owners, bytes }: UnjoinedTag): string =>
+  `the tag "${keyText(bytesOfKey(prefix))}" stays split between ${owners.map(({ name }) => name).join(' and ')}, because it takes up to ${byteWords(bytes)} and no owner has room for it. Raise --max-memory or delete keys`;
+
 const planAmong = (members: readonly Owner[], loads: Loads): Plan => {
+  const tags = planByTag(members);
+  const unjoined = tags.unjoined.map(unjoinedWords);
+  if (tags.moves.length > 0) return { moves: tags.moves, oversized: unjoined };
   const measured = members.filter(({ isMeasured }) => isMeasured);
   const moves = planBySize(measured);
   const { high } = bandOf(measured);
@@ -63,7 +70,11 @@ const planAmong = (members: readonly Owner[], loads: Loads): Plan => {
     return moves.length < sizeMovesMax && fillOf(after) > high ? oversizedIn(measured[i] as Owner, parts) : [];
   });
   // A move by size takes an unknown load with it, so the load must be measured again afterwards.
-  return { moves: moves.length > 0 ? moves : planByLoad(members, loads), shortage, oversized };
+  return {
+    moves: moves.length > 0 ? moves : planByLoad(members, loads),
+    shortage,
+    oversized: [...unjoined, ...oversized],
+  };
 };
 
 /** A pure function of the reports, so two rebalancers that see the same cluster request the same moves. */

@@ -1,13 +1,17 @@
 /** Finds out whether a cluster refuses this program's key. Without it, an admin command would wait for its timeout. */
-import { drawNumber } from '../bootstrap/draw.js';
-import { bootstrapCodec } from '../bootstrap/messages.js';
-import { openClientSocket } from '../client/session-port.js';
-import type { KeyNews } from '../network/encryption/sealing.js';
-import type { EndPoint } from '../spec/endpoint.js';
-import { E } from '../spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../system/config/cluster-file.js';
-import { UsageError } from '../system/define/tools/outcome.js';
-import type { ClientClusterFlags } from './client-flags.js';
+import { drawNumber } from '../../../bootstrap/draw.js';
+import { bootstrapCodec } from '../../../bootstrap/messages.js';
+import { openClientSocket } from '../../../client/session-port.js';
+import type { KeyNews } from '../../../network/encryption/sealing.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import { E } from '../../../spec/prelude.js';
+import { type ClusterConfig, clientSocketFor } from '../../config/cluster-file.js';
+import { UsageError } from './outcome.js';
+
+/** `key` is the path of the key file, if the caller knows it. */
+interface KeyFlags {
+  readonly key?: string | undefined;
+}
 
 const retryMs = 200;
 
@@ -46,28 +50,30 @@ const isRefused = async (config: ClusterConfig, timeoutMs: number, source?: EndP
   return refused;
 };
 
-const keyWords = ({ key }: ClientClusterFlags): string =>
-  key === undefined ? 'a program without a key' : `the key in ${key}`;
+const keyWords = ({ keys }: ClusterConfig, { key }: KeyFlags): string => {
+  if (key !== undefined) return `the key in ${key}`;
+  return keys?.own === undefined ? 'a program without a key' : 'this key';
+};
 
 /** Throws a `UsageError` if the nodes do not accept the key from a client. */
-export const assertClientKey = async (config: ClusterConfig, flags: ClientClusterFlags): Promise<void> => {
+export const assertClientKey = async (config: ClusterConfig, flags: KeyFlags): Promise<void> => {
   if ((await isRefused(config, acceptanceMs)) !== true) return;
   throw new UsageError(
-    `The nodes reject ${keyWords(flags)}. Pass --key with a secret key whose public key their configuration lists under "keys".`,
+    `The nodes reject ${keyWords(config, flags)}. Pass --key with a secret key whose public key their configuration lists under "keys".`,
   );
 };
 
 /** Throws a `UsageError` if the nodes do not accept the key from the address that admin commands will use. */
 export const assertAdministratorKey = async (
   config: ClusterConfig,
-  flags: ClientClusterFlags & { readonly timeout: number },
+  flags: KeyFlags & { readonly timeout: number },
 ): Promise<void> => {
   for (const source of config.administrators ?? []) {
     const refused = await isRefused(config, flags.timeout, source);
     if (refused === false) return;
     if (refused === true)
       throw new UsageError(
-        `Nothing was changed: the nodes do not accept admin commands from ${keyWords(flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators".`,
+        `Nothing was changed: the nodes do not accept admin commands from ${keyWords(config, flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators".`,
       );
   }
 };
