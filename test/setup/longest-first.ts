@@ -23,6 +23,9 @@ const longest = [
   'contract/refinement-examples.system',
   'upgrade/saved-runs.system',
   'upgrade/data-directories.system',
+  'checks/simulator/simulation-campaign.system',
+  'checks/counterexamples/schedule-clients.system',
+  'checks/simulator/links.system',
   'upgrade/formats.system',
 ];
 

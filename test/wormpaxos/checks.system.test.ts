@@ -36,7 +36,7 @@ it("serves its clients on the registers' spec alone", async () => {
   expect(reached['executed request']).toBeGreaterThan(0);
 }, 240_000);
 
-it.each(['wormpaxos', 'rotating'])(
+it.each(['rotating', ...campaignOnly('wormpaxos')])(
   "has no violation in the model %s, on the registers' spec",
   async (name) => {
     expect(await explored(wormpaxos, name, [2, 1])).toMatchObject({ complete: true, found: [], fault: undefined });

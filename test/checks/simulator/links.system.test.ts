@@ -10,6 +10,7 @@ import { Inbox } from '../../../src/network/inbox.js';
 import { systemNamed } from '../../../src/registry/systems.js';
 import { SupplyScale } from '../../../src/replication/host/supply-scale.js';
 import { E } from '../../../src/spec/prelude.js';
+import { campaignOnly } from '../../campaign-size.js';
 import { runOnLink } from './link-runs.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -17,10 +18,12 @@ afterEach(() => vi.restoreAllMocks());
 it.each([
   ['ironrsm', 'rtt=150,mbit=20,bytes=1000000', 10, { transfers: 0 }],
   ['raft', 'rtt=30,mbit=20,loss=1', 5, { transfers: 1 }],
-  ['ironrsm', 'rtt=30,bytes=600000', 10, { transfers: 0 }],
-  ['raft', 'rtt=150,bytes=1000000', 10, { transfers: 0 }],
   ['ironkv', 'rtt=150', 10, {}],
-  ['ironkv-replicated', 'rtt=150,bytes=600000', 5, {}],
+  ...campaignOnly(
+    ['ironrsm', 'rtt=30,bytes=600000', 10, { transfers: 0 }],
+    ['raft', 'rtt=150,bytes=1000000', 10, { transfers: 0 }],
+    ['ironkv-replicated', 'rtt=150,bytes=600000', 5, {}],
+  ),
 ])('%s sends large values about once at %s', async (system, link, seed, more) => {
   const { found, linkCosts } = await runOnLink(system, link, { seed });
   expect(found).toBeUndefined();
