@@ -3253,6 +3253,13 @@ interface Inner extends InnerMessages {
   readonly versionOf?: (state: unknown) => number;
 }
 type InnerHost<M> = Host<M, ActionRecord>;
+interface InnerLink<T extends HostTypes> {
+  readonly link: MonitorLink<HostTypes>;
+  readonly constants: (constants: T["constants"]) => unknown;
+  readonly me: (me: EndPoint, state: T["state"]) => EndPoint;
+  readonly state: (state: T["state"]) => unknown;
+  readonly steps: (transition: Transition<T>) => readonly Transition<HostTypes>[] | undefined;
+}
 interface InnerMessage {
   readonly tag: string;
 }
@@ -4912,6 +4919,8 @@ interface MonitorLink<T extends HostTypes> {
   readonly needs?: (channel: string, value: unknown, transition: Transition<T>) => boolean;
   readonly tidy?: (transition: Transition<T>, linked: Linked<T>) => void;
   readonly adopt: (state: T["state"]) => Readonly<Record<string, unknown>>;
+  readonly sinceSimulatorVersion?: number;
+  readonly inner?: InnerLink<T>;
 }
 type MonitorMode = "stop" | "warn" | "off";
 interface MonitorState<S = unknown, C = unknown> {
@@ -8121,6 +8130,14 @@ interface ServiceStatus {
   readonly waitingFor: readonly EndPoint[];
   readonly obstacle?: string | undefined;
 }
+interface ServiceStep {
+  readonly before: ServiceReplica;
+  readonly step: object;
+  readonly after: ServiceReplica;
+  readonly sends: readonly Packet<{
+    readonly tag: string;
+  }>[];
+}
 interface ServiceTool {
   readonly nodes: number;
   readonly application?: string;
@@ -9096,6 +9113,10 @@ interface System extends SystemShape, StoredMessages {
     readonly name: string;
     readonly version: string;
   };
+  readonly monitoredModules?: readonly {
+    readonly name: string;
+    readonly version: string;
+  }[];
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
   readonly capabilities?: Capabilities;
@@ -10528,6 +10549,7 @@ declare const changesSchema: Schema<readonly {
   readonly amount: number;
 }[]>;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
+declare const checkReplies: ({ before, after, sends }: ServiceStep) => void;
 declare const checkTla: (path: string, options?: TlaCheckOptions) => Promise<TlaCheckResult>;
 declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out> | "none") => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
 declare const choice: <const N extends string>(names: readonly [
@@ -10778,6 +10800,7 @@ declare const everyPacket: <S, M extends Tagged, G, T extends M["tag"]>(name: st
 declare const everyStep: <S, M extends Tagged, G>(name: string, source: string, predicate: (before: S, after: S, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const excessIn: (bounds: readonly Bound[]) => Evidence;
 declare const execute: (s: ServiceReplica, firstNeeded: number) => Execution | undefined;
+declare const executedBatch: (was: Executor$protocol, is: Executor$protocol) => Uint8Array;
 declare const exists: (set: Data, holds: (item: Data) => Data) => boolean;
 declare const exitCodes: {
   readonly ok: 0;
@@ -11966,6 +11989,7 @@ declare const isOwed: (s: ServiceReplica, r: Request$shared) => boolean;
 declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvOperation) => boolean;
+declare const isStateOf: (s: ServiceReplica, { head, tail }: ByteParts, app: unknown) => boolean;
 declare const isTableFull: <S extends Pick<ServiceReplica, "constants">>(s: S, count: number, length: number, bytesOf: (s: S) => number) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
 declare const isTickDue: ({ constants, executor: { machine } }: ServiceReplica, stamp: number) => boolean;
@@ -12948,6 +12972,7 @@ declare const modelNames: readonly [
 ];
 declare const modelValue: (name: string) => ModelValue;
 declare const modulo: (a: Data, b: Data) => number;
+declare const monitorAround: <T extends HostTypes>(own: MonitorLink<T> | Pick<MonitorLink<T>, "protocol" | "waitsForDisk">, inner: InnerLink<T>) => MonitorLink<T>;
 declare const monitorOf: <S, C, R>(object: AtomicObject<string, S, C, R>) => Monitor<S, C, R>;
 declare const monotonicNowMs: () => number;
 declare const movesUnderWay: (statuses: readonly HostStatus[]) => readonly MoveUnderWay[];
@@ -14201,6 +14226,11 @@ declare const serviceHosted: {
   activeVersion: typeof activeVersion;
 };
 declare const serviceInvariants: <S extends ServiceReplica, M extends Tagged, G extends ServiceHistory>() => readonly ClusterInvariant<S, M, G>[];
+declare const serviceMonitoring: {
+  checkReplies: typeof checkReplies;
+  executedBatch: typeof executedBatch;
+  isStateOf: typeof isStateOf;
+};
 declare const serviceNodes: <T extends EngineTypes>(engineNodes: EngineNodes<T>) => ServiceNodes<T>;
 declare const serviceParameterTable: {
   readonly logLengthMax: readonly [
@@ -19078,6 +19108,7 @@ declare namespace entry_ironkeel {
   export { Inbox };
   export type { InductionParts };
   export type { InductionResult };
+  export type { InnerLink };
   export type { InspectedFile };
   export type { InspectedKind };
   export type { InspectedRecord };
@@ -19509,6 +19540,7 @@ declare namespace entry_ironkeel {
   export { memoryBytesMaxDefault };
   export { messagesOf };
   export { modelNames };
+  export { monitorAround };
   export { monitorOf };
   export { monotonicNowMs };
   export { multisetOf };
@@ -20328,6 +20360,7 @@ declare namespace entry_ironkeel_refinement {
   export type { HostRefinement };
   export type { HostTypes };
   export type { Hosted };
+  export type { InnerLink };
   export type { Invariant };
   export type { IoEvent };
   export type { Judged };
@@ -20419,6 +20452,7 @@ declare namespace entry_ironkeel_refinement {
   export { letsForgottenIn };
   export { libraryCaller };
   export { memberMistakes };
+  export { monitorAround };
   export { monitorOf };
   export { namelessProblem };
   export { natMax };
@@ -20638,6 +20672,7 @@ declare namespace entry_ironkeel_replication_refinement {
   export { readName };
   export { rsmService };
   export { serviceInvariants };
+  export { serviceMonitoring };
   export { serviceNodes };
   export { serviceRefinement };
   export { serviceSnapshots };

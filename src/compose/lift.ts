@@ -3,6 +3,7 @@
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import type { ActionTypes } from '../refinement/definition.js';
+import { linkFor } from '../refinement/monitor/monitor.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { unchangedVersions } from '../refinement/versions.js';
 import type { Packet } from '../spec/packet.js';
@@ -11,6 +12,7 @@ import { liftedCluster } from './cluster.js';
 import { innerPacket } from './envelope.js';
 import { liftedExplorations } from './exploration.js';
 import { innerTransitions, type Layer, type Lifted, wasDelivered } from './layer.js';
+import { liftedMonitor } from './monitor.js';
 import { claimsOf } from './needs.js';
 import type { InnerView } from './projection.js';
 import { liftedProtocol, type Wrapped } from './protocol.js';
@@ -103,8 +105,11 @@ export const lift = <
     project: (packet: Packet<OM>) => innerPacket(layer.unwrap, packet),
     encode: codecOf(parts.schema).encode,
   };
+  const protocol = liftedProtocol(parts.protocol, layer);
+  const link = linkFor(parts.monitor, parts.protocol);
   return wrapSystem<T, Lifted<T, OS, OM, OH>>(system, table, view, () => ({
-    protocol: liftedProtocol(parts.protocol, layer),
+    protocol,
+    ...(link && { monitor: liftedMonitor(protocol, link, layer) }),
     schema: layer.schema,
     fixed: [],
     ...(claims && { claims: layer.claims(claims) }),

@@ -17,6 +17,7 @@ import {
   type SystemTypes,
   type TypedSystem,
 } from '../../src/index.js';
+import type { MonitorLink } from '../../src/refinement/index.js';
 import { type PartTable, wrapSystem } from '../../src/transformers/index.js';
 import type { GroupModelParts } from './checks/groups/model.js';
 import { plainGroups } from './checks/groups/plain.js';
@@ -26,6 +27,7 @@ import type { GroupMemberState } from './protocol/groups/member.js';
 import { groupProtocol } from './protocol/groups/protocol.js';
 import { groupsCluster } from './refinement/groups/cluster.js';
 import type { HostedMachine } from './refinement/groups/host.js';
+import { groupMonitor } from './refinement/groups/monitor.js';
 import { type MemberView, memberHealth, membershipStatusBy } from './refinement/groups/reports.js';
 import { groupSnapshots } from './refinement/groups/snapshots.js';
 import type { ReplicatedTypes } from './refinement/groups/types.js';
@@ -258,6 +260,20 @@ const nodeParts = (parts: InnerParts, inner: Inner) => {
   } satisfies Partial<Parts>;
 };
 
+/** A member runs Raft's monitor and the inner system's. A link for simulated runs would misread a member's steps. */
+const provedParts = ({ monitor, proofs, protocol: own }: InnerParts, inner: Inner, name: string) => {
+  const protocol = groupProtocol(name, inner);
+  const link = monitor?.protocol === own ? (monitor as unknown as MonitorLink<HostTypes>) : undefined;
+  return {
+    protocol,
+    monitor: groupMonitor(protocol, inner, link),
+    proofs: async () => {
+      const ofInner = ((await proofs?.()) ?? []).map(({ checkRun: _, ...claims }) => claims);
+      return [...(await import('./proof/link.js')).proofs, ...ofInner];
+    },
+  } satisfies Partial<Parts>;
+};
+
 const adminTags = ['groupRequest', 'groupChange', 'groupFound', 'groupIntroduce', 'transferLeadership'] as const;
 
 const auditOf = async ({ audit, asks = [] }: InnerParts, { tags }: Envelope) => {
@@ -301,7 +317,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
     ({ clients, claims }) => ({
       ...configurationParts(parts),
       ...nodeParts(parts, inner),
-      protocol: groupProtocol(options.name ?? `${system.name}-replicated`, inner),
+      ...provedParts(parts, inner, options.name ?? `${system.name}-replicated`),
       schema: inner.envelope.schema,
       groups: true,
       joins: true,

@@ -11,6 +11,7 @@ import { raftProtocol } from './protocol/engine.js';
 import { configOf } from './protocol/quorum.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { replicaCluster } from './refinement/replica-cluster.js';
+import { replicaMonitor } from './refinement/replica-monitor.js';
 import { keyedPeers, replicaHealth } from './refinement/replica-reports.js';
 import { replicaSnapshots } from './refinement/replica-snapshots.js';
 import type { ReplicaTypes } from './refinement/replica-types.js';
@@ -55,6 +56,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
     newcomers: (s) => keyedPeers(membershipOf(s), configOf(s.raft), s.raft.introduced),
   },
   protocol: raftProtocol,
+  monitor: replicaMonitor,
   schema: raftSchema,
   parameters: parameterTable,
   stepInvariants: raftStepInvariants,

@@ -21,6 +21,7 @@ import { appliedCodec } from './refinement/applied-codec.js';
 import { coreHealth, incarnationsUnder } from './refinement/health.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { machineCluster } from './refinement/machine-cluster.js';
+import { machineMonitor } from './refinement/machine-monitor.js';
 import { runningService } from './refinement/machine-service.js';
 import { machineSnapshots } from './refinement/machine-snapshots.js';
 import type { MachineTypes } from './refinement/machine-types.js';
@@ -105,6 +106,8 @@ export const raft = <A>(
     ...members,
     constants: constantsOf,
     protocol,
+    monitor: machineMonitor<A>(protocol),
+    proofs: async () => (await import('./proof/link.js')).proofs,
     schema: machineSchema,
     fixed: ['me', 'constants'],
     stored: storedServer(['me', 'constants']),

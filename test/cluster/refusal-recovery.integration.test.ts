@@ -1,4 +1,4 @@
-/** Each way back from a refusal works, although the stopped node has logged steps that the corrected protocol forbids. */
+/** Each way back from a refusal works, although the node has logged steps that the corrected protocol forbids. */
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -44,3 +44,20 @@ it.each([
     found = await foundFrom(found.seed + 1);
   expect(found).toMatchObject({ rule: 'every step of a node is a step of the proved module' });
 });
+
+it.each([
+  ['ironkv', 'K2'],
+  ['vard', 'V8'],
+  ...campaignOnly<readonly [string, string]>(
+    ...['K1', 'K10', 'K22', 'K23', 'KV1'].map((id) => ['ironkv', id] as const),
+    ...['V1', 'V6', 'V16'].map((id) => ['vard', id] as const),
+    ['ironkv-replicated', 'G1'],
+  ),
+])('the monitor of %s refuses the plant %s', async (name, id) => {
+  const located = (await locatedPlants(name))?.find(({ plant }) => plant.id === id) as LocatedPlant;
+  const { registry, system, patches, plant } = located;
+  const hunt = { ...plant.hunt, runs: 500, monitored: true };
+  const run = { seed: 1, runs: hunt.runs, drawChecks: true, expected: ['REF'], selfTests: 'never' } as const;
+  const { found } = await tryInChild({ registry, system, patches, hunt, steering: hunt, ...run });
+  expect(found).toMatchObject({ rule: 'every step of a node is a step of the proved module' });
+});

@@ -177,23 +177,20 @@ describe('the simulator', () => {
     expect([found, checks?.provedModules]).toEqual([undefined, false]);
   });
 
-  it.each(['lock', 'lockserv', 'lockserv-reliable', 'ironrsm', 'ironkv', 'wormspace', 'raft'])(
-    'refuses no step of %s',
-    async (name) => {
-      const simulation = await (await systemNamed(name)).simulation('host', undefined, { provedModules: true });
-      const first = {
-        seed: 1,
-        steps: 1000,
-        drawChecks: true,
-        ...selectFaults(safeFaults(simulation.claims, allFaultNames)),
-      };
-      for (let index = 0; index < sized(1, 100); index++) {
-        const { found, checks } = await simulation.run(
-          runAt(first, index, { runs: 240, mixed: true, drawLightSteps: true }),
-        );
-        expect(found).toBeUndefined();
-        expect(checks?.provedModules).toBe(true);
-      }
-    },
-  );
+  it.each(['lock', 'lockserv', 'lockserv-reliable', 'ironrsm', 'wormspace'])('refuses no step of %s', async (name) => {
+    const simulation = await (await systemNamed(name)).simulation('host', undefined, { provedModules: true });
+    const first = {
+      seed: 1,
+      steps: 1000,
+      drawChecks: true,
+      ...selectFaults(safeFaults(simulation.claims, allFaultNames)),
+    };
+    for (let index = 0; index < sized(1, 100); index++) {
+      const { found, checks } = await simulation.run(
+        runAt(first, index, { runs: 240, mixed: true, drawLightSteps: true }),
+      );
+      expect(found).toBeUndefined();
+      expect(checks?.provedModules).toBe(true);
+    }
+  });
 });

@@ -30,7 +30,8 @@ const theorems = [
   'LivePaxos',
   'LiveViews',
   'LiveHandover',
-  'RaftCommit',
+  'Host',
+  'Server',
 ];
 const modules = declared.filter(([name]) => !theorems.includes(name));
 

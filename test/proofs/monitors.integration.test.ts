@@ -12,17 +12,20 @@ const example = join(packageRoot, 'examples/election');
 it('each monitor that ships is what a proved module of its system compiles to', async () => {
   const monitored = new Set<string>();
   for (const name of [...systemNames(), join(example, 'system.ts')]) {
-    const { monitoredModule: running, proofs } = await systemNamed(name);
-    if (running === undefined) continue;
-    const path = (await proofs?.())?.find((module) => module.path.endsWith(`${running.name}.tla`))?.path as string;
-    const source = path.replace(join(packageRoot, 'dist'), packageRoot);
-    const { code, version } = compileMonitor(source);
-    const advice = `run: npx ironkeel compile ${source} --monitor`;
-    expect(readFileSync(join(dirname(source), 'compiled.ts'), 'utf8'), advice).toBe(code);
-    expect(running.version, advice).toBe(version);
-    monitored.add(running.name);
+    const { monitoredModules = [], proofs } = await systemNamed(name);
+    for (const running of monitoredModules) {
+      const path = (await proofs?.())?.find((module) => module.path.endsWith(`${running.name}.tla`))?.path as string;
+      expect(path, `${name} declares a proof of ${running.name}`).toBeDefined();
+      if (monitored.has(running.name)) continue;
+      const source = path.replace(join(packageRoot, 'dist'), packageRoot);
+      const { code, version } = compileMonitor(source);
+      const advice = `run: npx ironkeel compile ${source} --monitor`;
+      expect(readFileSync(join(dirname(source), 'compiled.ts'), 'utf8'), advice).toBe(code);
+      expect(running.version, advice).toBe(version);
+      monitored.add(running.name);
+    }
   }
-  expect([...monitored].sort()).toEqual(['Election', 'LockNode', 'Replica']);
+  expect([...monitored].sort()).toEqual(['Election', 'Host', 'LockNode', 'Replica', 'Server']);
 });
 
 it("IronRSM's monitor indexes votes by slot, so that a step does not scan the log", () => {

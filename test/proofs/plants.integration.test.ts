@@ -4,9 +4,7 @@ import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
 import { type RecordedSeed, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { locatedPlants } from '../../src/cli/plants/plants.js';
-import { ironkvInvariants } from '../../systems/ironkv/refinement/invariants/invariants.js';
 import { ironrsmInvariants } from '../../systems/ironrsm/refinement/invariants/invariants.js';
-import { raftInvariants } from '../../systems/raft/refinement/invariants.js';
 import { campaignOnly } from '../campaign-size.js';
 
 /** The recorded seed of R51 ends at an unjustified reply, which the spec reports first. */
@@ -15,7 +13,6 @@ const ownRuns = { R51: { seed: 1, steps: 1274, scope: { faultKinds: 17, protocol
 describe.each([
   ['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', ...campaignOnly('R21', 'R22', 'M2')]],
   ['ironrsm', 'Execution', ironrsmInvariants, ['R51']],
-  ['ironkv', 'Handover', ironkvInvariants, ['K2', ...campaignOnly('K10', 'K22', 'K23')]],
 ])('the link from %s to %s', (system, module, invariants, ids) => {
   it.each(ids)('refuses the plant %s', async (id) => {
     const located = (await locatedPlants(system))?.find(({ plant }) => plant.id === id) as LocatedPlant;
@@ -33,18 +30,3 @@ describe.each([
     });
   });
 });
-
-/** These plants are in the core that VarD shares with `raft`. Their recorded seeds are VarD's, so the test searches. */
-it.each([['a wrong commit rule', 'V1'], ...campaignOnly(['a wrong vote rule', 'V6'])])(
-  'the link from raft to RaftCommit refuses %s',
-  async (_, id) => {
-    const located = (await locatedPlants('vard'))?.find(({ plant }) => plant.id === id) as LocatedPlant;
-    const { registry, patches } = located;
-    const withoutInvariants = raftInvariants().map(({ name }) => name);
-    const hunt = { runs: 200, steps: 1000, mixed: true, provedModules: true, withoutInvariants };
-    const run = { seed: 1, runs: hunt.runs, drawChecks: true, selfTests: 'never' } as const;
-    expect(await tryInChild({ registry, system: 'raft', patches, hunt, steering: hunt, ...run })).toMatchObject({
-      found: { check: 'REF', rule: 'every protocol step is allowed by the proved module RaftCommit' },
-    });
-  },
-);

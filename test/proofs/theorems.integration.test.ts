@@ -35,6 +35,8 @@ const theorems: readonly Theorem[] = [
   // the lock's.
   ...campaignOnly<Theorem>(
     ['Replica', 'ironrsm', []],
+    ['Host', 'ironkv', []],
+    ['Server', 'raft', []],
     [
       'LiveViews',
       'ironrsm',
@@ -53,7 +55,6 @@ const theorems: readonly Theorem[] = [
     'ironrsm',
     campaignOnly<Mutation>(['valid proposals', tla`\ proposals : IsAsked(p.val)`, tla`\ proposals : TRUE`]),
   ],
-  ['RaftCommit', 'raft', [['the commit rule', tla`/\ e.term = term[s]`, '']]],
 ];
 
 const declared = async (system: string, name: string): Promise<ProvedModule> =>
@@ -84,10 +85,7 @@ describe.each(theorems)('%s', async (name, system, mutations) => {
   });
 });
 
-it.each([
-  ['RaftCommit', 'raft'],
-  ['LivePaxos', 'ironrsm'],
-])('%s passes the model checker at a small size', async (name, system) => {
+it.each([['LivePaxos', 'ironrsm']])('%s passes the model checker at a small size', async (name, system) => {
   expect(await checkTla((await declared(system, name)).path)).toMatchObject({ complete: true, violations: [] });
 });
 

@@ -81,7 +81,7 @@ it('a probe finds a server that votes for a shorter log after a compaction, with
     return correct(state, { ...step, packet: { ...step.packet, message } });
   });
   onTestFinished(() => careless.mockRestore());
-  const compacting = steered(system, { parameters: { retainOpsMax: 1 } });
+  const compacting = steered(system, { parameters: { retainOpsMax: 1 }, monitored: false });
   const found = await firstFound(compacting, [], {
     nodes: 3,
     systemOptions: { app: 'counter', changes: false, handOvers: false },

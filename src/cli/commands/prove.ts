@@ -52,18 +52,23 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to a .tla file. Remove it.`);
   const system = await systemNamed(subject);
   const modules = (await system.proofs?.()) ?? [];
-  const monitor = system.monitoredModule;
+  const monitors = system.monitoredModules ?? [];
+  const isOf = (path: string, { name }: { readonly name: string }): boolean => basename(path) === `${name}.tla`;
   // A monitor runs the behavior `Spec`, so a proof about another one says nothing about it.
-  if (
-    monitor &&
-    !modules.some(({ path, spec = 'Spec' }) => basename(path) === `${monitor.name}.tla` && spec === 'Spec')
-  )
+  const unproved = monitors.find(
+    (one) => !modules.some(({ path, spec = 'Spec' }) => isOf(path, one) && spec === 'Spec'),
+  );
+  if (unproved !== undefined)
     throw new UsageError(
-      `${subject} has a monitor of ${monitor.name}.tla, but no proof of its Spec. Add one to "proofs".`,
+      `${subject} has a monitor of ${unproved.name}.tla, but no proof of its Spec. Add one to "proofs".`,
     );
   if (modules.length === 0)
     throw new UsageError(`${subject} declares no proved module. See docs/guides/prove-a-protocol.md.`);
-  return modules.map((module) => ({ ...module, monitor, path: relative('.', module.path) }));
+  return modules.map((module) => ({
+    ...module,
+    monitor: monitors.find((one) => isOf(module.path, one)),
+    path: relative('.', module.path),
+  }));
 };
 
 /** Prints the results of one action, with a line for each kind of result. */

@@ -1,4 +1,4 @@
-/** What the executor was given. An engine chooses that input, so a monitor must not infer it from the engine's state. */
+/** What the executor was given. An engine chooses that input, so a monitor must not infer it from the state. */
 import type { Answer, Machine } from './machine.js';
 import type { Executor } from './state.js';
 

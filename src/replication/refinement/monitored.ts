@@ -99,3 +99,6 @@ export const checkTransfer = (taken: ServiceStep): void => {
       throw new Error(`a piece for ${target} is not cut from the snapshot of its position`);
   }
 };
+
+/** For the link of an engine's monitor. Each check throws to refuse the step. */
+export const serviceMonitoring = { checkReplies, executedBatch, isStateOf };

@@ -118,7 +118,8 @@ export const monitorBytesPerBatch = 384;
 export const monitorDefaults = (table: ParameterTable, { monitorBytes }: MemoryBudget): Record<string, number> => {
   const retainOpsMax = Math.floor(monitorBytes / monitorBytesPerBatch);
   const [usual = 0, , , , whose] = table.retainOpsMax ?? [];
-  return whose === 'own' && usual > retainOpsMax ? { retainOpsMax } : {};
+  // Only a Paxos engine's monitor has such rows. Raft's keeps one number for each entry.
+  return 'voteBytesMax' in table && whose === 'own' && usual > retainOpsMax ? { retainOpsMax } : {};
 };
 
 /**

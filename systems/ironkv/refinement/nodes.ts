@@ -5,6 +5,7 @@ import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../
 import type { StepInvariant } from '../../../src/refinement/host/host-refinement.js';
 import { holds, violated } from '../../../src/spec/check.js';
 import { E } from '../../../src/spec/prelude.js';
+import { ironkvMonitor } from '../proof/monitor.js';
 import { type HostState, hasLeft, ironkvProtocol, versionOf } from '../protocol/protocol.js';
 import { type Configuration, kvConfiguration } from '../shared/configuration.js';
 import { type HostEntry, kvCodec, protocolVersion, type Roster } from '../shared/messages.js';
@@ -94,5 +95,6 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   },
   stepInvariants,
   service: requestService,
+  monitor: ironkvMonitor,
   health: hostHealth,
 };

@@ -135,11 +135,15 @@ export const appliedAfter = <A>(
   return { machine: limited ? { ...next, usage: limited.usage } : next, answer: [client, reply] };
 };
 
+/** For the monitor: the entry that the state machine was given, by the resulting state. It is not part of it. */
+export const appliedEntries = new WeakMap<object, Entry>();
+
 const executed = (s: Server, executable: Executable<unknown>): Result => {
   const entry = nextCommitted(s.raft);
   if (entry === undefined) return undefined;
   const { machine, answer } = appliedAfter(executable, s.machine, entry);
   const state = { ...withRaft(s, appliedOne(s.raft)), machine };
+  appliedEntries.set(state, entry);
   return answer !== undefined && isLeader(s.raft) ? answering(state, ...answer) : { state, sends: [] };
 };
 

@@ -12,7 +12,10 @@ const names: Readonly<Record<ExpensiveCheck | 'provedModules', string>> = {
 /** No line if no run has ended. */
 export const checksLine = ({ checkedRuns = {}, linkedSteps = {}, runs }: CampaignResult): readonly string[] => {
   const counts = Object.entries(names).flatMap(([check, name]) =>
-    checkedRuns[check] === undefined ? [] : [`${name} in ${checkedRuns[check]}`],
+    // A module that the nodes' monitors check has no link for this check.
+    checkedRuns[check] === undefined || (check === 'provedModules' && checkedRuns[check] === 0)
+      ? []
+      : [`${name} in ${checkedRuns[check]}`],
   );
   const links = Object.entries(linkedSteps).map(([module, { linked, total, partialRuns }]) => {
     const gaps = partialRuns === 0 ? '' : ` (steps skipped in ${partialRuns} of ${checkedRuns.provedModules} runs)`;

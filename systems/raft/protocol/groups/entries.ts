@@ -21,6 +21,7 @@ import {
 } from '../../shared/groups/entries.js';
 import type { InnerMessages } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
+import type { Entry } from '../../shared/messages.js';
 
 /** How the state `S` of an inner host travels to a member that is too far behind. */
 export interface StateImage<S> {
@@ -71,6 +72,16 @@ export interface InnerStep {
   readonly after: unknown;
   readonly sends: readonly Packet<InnerMessage>[];
 }
+
+/** The entry that a member gave to its inner host in the state `from`, and the steps that the host took. */
+export interface Application {
+  readonly entry: Entry;
+  readonly from: unknown;
+  readonly steps: readonly InnerStep[];
+}
+
+/** For the monitor, by the resulting machine. It is not part of the state. */
+export const applications = new WeakMap<GroupMachine, Application>();
 
 const witnessIn = (text: string): unknown => {
   try {

@@ -16,7 +16,17 @@ import type { Group, GroupConstants } from '../../shared/groups/constants.js';
 import { routesOf } from '../../shared/groups/directory.js';
 import { batchCodec, type Input, inputBytesMax, type Plan } from '../../shared/groups/entries.js';
 import type { InnerMessage, Relay, ReplicatedMessage } from '../../shared/groups/messages.js';
-import { entryApplied, type GroupMachine, type Inner, planFor, readAnswered, wantsEntry } from './entries.js';
+import type { Entry } from '../../shared/messages.js';
+import {
+  applications,
+  entryApplied,
+  type GroupMachine,
+  type Inner,
+  type InnerStep,
+  planFor,
+  readAnswered,
+  wantsEntry,
+} from './entries.js';
 
 /** What a read waits for: a quorum that confirms `round` and `time`, and the application of `index`. */
 export interface ReadBarrier {
@@ -166,7 +176,9 @@ class Front<S extends GroupFront> {
   applied(s: S): Result<S> {
     const entry = this.#engine.nextCommitted(s);
     if (entry === undefined) return undefined;
-    const { machine, sends } = entryApplied(this.#inner, s.group.address, s.machine, entry);
+    const steps: InnerStep[] = [];
+    const { machine, sends } = entryApplied(this.#inner, s.group.address, s.machine, entry, (step) => steps.push(step));
+    applications.set(machine, { entry: entry as Entry, from: s.machine.inner, steps });
     const state = { ...this.#engine.appliedOne(s), machine };
     return this.#engine.leads(s) ? this.#sent(s, state, sends) : silently(state);
   }
