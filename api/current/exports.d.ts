@@ -193,6 +193,7 @@ interface AnyApplication extends Application<unknown> {
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  historyOf?(state: unknown): ResultHistory | undefined;
   readonly storedCopies?: StoredCopies;
   restoredService?(state: unknown): E.Either<string, unknown>;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
@@ -1346,7 +1347,7 @@ interface ComparedState {
 declare class Comparison {
   #private;
   readonly untold: StateDigest[];
-  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"], copies?: StoredCopies);
+  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"], copies?: StoredCopies, historyOf?: AnyApplication["historyOf"]);
   replied(reply: Uint8Array): void;
   executed(state: ComparedState, before?: unknown): void;
   heartbeat(): void;
@@ -1405,6 +1406,16 @@ type Configuration$wormlog = RoleMembers<typeof parameterTable$wormlog, typeof r
 type Configuration$wormlog2 = RoleMembers<typeof parameterTable$wormlog2, typeof roleTable$wormlog>;
 type Configuration$wormpaxos = Configuration<Parameters$wormpaxos>;
 type Configuration$wormtx = RoleMembers<typeof parameterTable$wormtx, typeof roleTable$wormtx>;
+interface ConfirmationStatus {
+  readonly isOn: boolean;
+  readonly isWanted: boolean;
+  readonly isAwaited: boolean;
+  readonly heldReplies: number;
+  readonly heldBytes: number;
+  readonly heldMs: number;
+  readonly isDisputed: boolean;
+  readonly differences: readonly Difference$ironkeel[];
+}
 interface Conflict {
   readonly what: string;
   readonly opn: number;
@@ -1795,6 +1806,12 @@ interface Difference {
   readonly left: unknown;
   readonly right: unknown;
 }
+interface Difference$ironkeel {
+  readonly peer: EndPoint;
+  readonly batch: number;
+  readonly lastBatch: number;
+  readonly request: string | undefined;
+}
 type Directory = readonly GroupRoster[];
 interface Disk {
   exists(path: string): boolean;
@@ -1975,10 +1992,18 @@ interface EngineNodes<T extends EngineTypes> {
   readonly mistakes?: (parameters: T["constants"]["parameters"]) => readonly string[];
   readonly hasLeft: (state: T["state"]) => boolean;
   readonly mayGainTime?: boolean;
+  readonly results?: EngineResults<T>;
 }
 interface EngineParts<H> {
   readonly loading?: (host: H) => string | undefined;
   readonly hasEtcd?: boolean;
+}
+interface EngineResults<T extends EngineTypes> {
+  readonly guarded?: (message: T["message"]) => Guarded | undefined;
+  readonly voters?: {
+    readonly inState: (state: T["state"]) => readonly Voter[];
+    readonly inHost: (host: T["host"]) => readonly Voter[];
+  };
 }
 interface EngineSnapshots<S> {
   readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
@@ -2059,7 +2084,24 @@ interface ExecuteRequest$ironkv {
   readonly next?: string | null;
   readonly version?: number;
 }
-interface Executed {
+interface Executed extends HistoryAt {
+  readonly life: number;
+  readonly membership: {
+    readonly configuration: number;
+    readonly members: readonly Voter[];
+    readonly awaited: {
+      readonly address: EndPoint;
+    } | null;
+    readonly former: readonly {
+      readonly address: EndPoint;
+    }[];
+    readonly version?: number;
+  };
+  readonly voters: readonly Voter[];
+  readonly hasDecided: boolean;
+  readonly isNew: boolean;
+}
+interface Executed$refinement {
   readonly until: number;
   readonly value: Uint8Array;
   readonly reply: Uint8Array;
@@ -2131,6 +2173,7 @@ declare class Executor {
   onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message<"request">): boolean;
   decide(ballot: Ballot | null, batch: Uint8Array): void;
   execute(executedByAll: number, isSettled?: boolean): readonly Request$shared[] | undefined;
+  takeHistories(): readonly HistoryAt[];
   install({ opn, app, sessions, isOwn }: ExecutedState): void;
 }
 interface Executor$protocol {
@@ -2728,6 +2771,17 @@ interface GuardOptions {
   readonly holdVersion?: number | undefined;
   readonly switchWithMajority?: boolean | undefined;
 }
+type Guarded = {
+  readonly asks: "result";
+} | {
+  readonly asks: "state";
+  readonly position: number;
+} | {
+  readonly asks: "change";
+} | {
+  readonly asks: "vote";
+  readonly life: number;
+};
 type Guess = {
   readonly order: readonly number[];
 } | {
@@ -2873,6 +2927,10 @@ interface History {
 type History$tools = HistoryRecorder<Call, Result>;
 interface History$wormtx {
   bank: Bank;
+}
+interface HistoryAt {
+  readonly position: number;
+  readonly history: ResultHistory | undefined;
 }
 interface HistoryObserver {
   readonly asked: (client: EndPoint, operation: Uint8Array) => () => void;
@@ -4710,7 +4768,7 @@ declare class Members$ironkv {
   }>): void;
 }
 interface Members$raft {
-  readonly voters: readonly Voter[];
+  readonly voters: readonly Voter$raft[];
   readonly learners: readonly Peer$raft[];
   readonly former: readonly EndPoint[];
 }
@@ -5340,6 +5398,7 @@ interface ObservedNode {
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
   readonly service?: ServiceStatus | undefined;
+  readonly confirmation?: ConfirmationStatus | undefined;
   readonly monitor?: MonitorStatus | undefined;
 }
 interface ObservedStep<M> {
@@ -7198,7 +7257,25 @@ type Result$wormspace = {
   readonly is: "refused";
   readonly reason: Refusal$wormspace;
 };
+interface ResultAccess<S, M> {
+  readonly settings: (constants: unknown) => {
+    readonly isWanted: boolean;
+    readonly heldBytesMax: number;
+  } | undefined;
+  readonly inState: (state: S) => Executed;
+  readonly inHost: (host: unknown) => {
+    readonly now: Executed;
+    readonly batches: readonly HistoryAt[];
+  } | undefined;
+  readonly resultIn: (bytes: Uint8Array) => "reply" | "answer" | undefined;
+  readonly guarded: (message: M) => Guarded | undefined;
+  readonly input: (isOn: boolean) => M;
+}
 type ResultAt<Returns, K> = K extends keyof Returns ? (unknown extends Returns[K] ? "ok" : TypeOf<Returns[K]>) : "ok";
+interface ResultHistory {
+  readonly digest: number;
+  readonly request: string;
+}
 type ResultOf<Method> = Method extends (...args: never) => Promise<infer Result> ? Result : never;
 type ResultShape = "value" | "ack" | "done" | "number";
 interface Retained<T extends SystemTypes> {
@@ -7349,7 +7426,7 @@ interface RsmSpec {
   readonly replyBytes: number;
   readonly opened: PersistentMap<number, number>;
   readonly highs: PersistentMap<number, number>;
-  readonly executed: PersistentMap<string, Executed>;
+  readonly executed: PersistentMap<string, Executed$refinement>;
   readonly apps: PersistentMap<number, unknown>;
   readonly version: number;
   readonly reads: PersistentMap<string, number>;
@@ -8480,6 +8557,8 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly tally?: Tally<T> | undefined;
   readonly codeOf?: ((host: EndPoint) => HostCode<T["constants"]>) | undefined;
   readonly rollOut?: ((nodes: NodeOperations) => Iterable<Progress>) | undefined;
+  mayDiffer?(host: EndPoint): boolean;
+  isStuck?(healed: Healed<T["state"]>): boolean;
   onEnd?(): void;
   onProcess?(process: SimulatedProcess<T["state"]>): void;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
@@ -8691,7 +8770,7 @@ interface SpecSession {
   readonly ordered: boolean;
   readonly opener: string;
   readonly usedAt: number;
-  readonly done: PersistentMap<number, Executed>;
+  readonly done: PersistentMap<number, Executed$refinement>;
 }
 interface SpecVersions {
   readonly current: PersistentMap<string, number>;
@@ -9092,6 +9171,7 @@ interface Switchover<S, M> {
     readonly message: (limitBytes: number) => M;
   };
   readonly service?: ServiceAccess<S, M> | undefined;
+  readonly results?: ResultAccess<S, M> | undefined;
   readonly runningService?: (state: S) => RunningService$ironkeel<M> | undefined;
 }
 interface System extends SystemShape, StoredMessages {
@@ -9971,7 +10051,11 @@ interface Vote$wormlog {
   readonly voted: number;
   readonly value: Uint8Array | null;
 }
-interface Voter extends Peer$raft, ServerId {
+interface Voter {
+  readonly address: EndPoint;
+  readonly life: number;
+}
+interface Voter$raft extends Peer$raft, ServerId {
 }
 interface Waiting {
   readonly missing: readonly number[];
@@ -16730,6 +16814,7 @@ declare const wireName: (cluster: string, system: string) => string;
 declare const withClient: <C extends {
   close(): Promise<void>;
 }, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
+declare const withConfirmResults: (table: ParameterTable, byDefault: boolean) => ParameterTable;
 declare const withDecided: ({ opsComplete, machine, log, logStart, logBytes }: Executor$protocol, decided: Decided$protocol) => Executor$protocol;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
 declare const withSharedClient: <C extends Closable, A>(context: OperationContext, open: Open$tools<C>, use: (client: C) => Promise<A>) => Promise<A>;
@@ -20677,6 +20762,7 @@ declare namespace entry_ironkeel_replication_refinement {
   export { serviceRefinement };
   export { serviceSnapshots };
   export { storedReplica };
+  export { withConfirmResults };
 }
 export { entry_ironkeel_replication_refinement as "ironkeel/replication/refinement" };
 declare namespace entry_ironkeel_replication_shared {

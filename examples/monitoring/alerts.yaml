@@ -32,6 +32,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} took a step that its proved module forbids"
           description: Keep its log and any trace file that the log names, and follow docs/guides/handle-a-violation.md.
+      - alert: IronkeelResultsDiffer
+        expr: ironkeel_results_differ_batch
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} differs from node {{ $labels.peer }} since batch {{ $value }} ({{ $labels.request }})"
+          description: No majority agrees, so clients get no results. Start the members that are down, or follow docs/guides/handle-a-violation.md.
       - alert: IronkeelRequestsStalled
         expr: min_over_time(ironkeel_requests_owed[2m]) > 0 and rate(ironkeel_requests_total[2m]) == 0
         for: 1m

@@ -2,21 +2,12 @@
  * Compares a replica's state with those of its peers, for a system whose own messages carry no digests
  * (docs/adr/0012-replicas-compare-themselves.md). Only digests of the same position are compared.
  */
-import { codecOf } from '../network/codec/message-codec.js';
-import { schema } from '../network/codec/schema.js';
 import { valueDigest } from '../protocol/maps/value-digest.js';
 import { sampleOf } from '../protocol/values/sample.js';
 import type { ReplicaState } from '../refinement/running-service.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { E } from '../spec/prelude.js';
-
-/** Identifies this message on the out-of-band channel. */
-const magic = 'digest';
-
-const digestCodec = codecOf(
-  schema((S) => S.struct({ magic: S.text(magic.length), birth: S.nat, position: S.nat, digest: S.nat })),
-);
+import { digestIn, encodeDigest } from './digest-message.js';
 
 /** The log's time between two digests of a busy replica. */
 const periodMs = 100;
@@ -49,9 +40,9 @@ export class StateComparison {
 
   /** Handles an out-of-band message. Returns `false` if it is not a digest. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
-    const decoded = digestCodec.decode(bytes);
-    if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
-    const { birth, position, digest } = decoded.right;
+    const message = digestIn(bytes);
+    if (message === undefined) return false;
+    const { birth, position, digest } = message;
     if (birth === this.#parts.birth && this.#parts.peers.includes(source))
       this.#at(position).ofPeers.set(source, digest);
     return true;
@@ -85,7 +76,7 @@ export class StateComparison {
     this.#turn = turnOf(replica);
     const known = this.#at(position);
     known.own ??= valueDigest(sampleOf(state, this.#turn), this.#turn);
-    for (const peer of peers) send(peer, digestCodec.encode({ magic, birth, position, digest: known.own }));
+    for (const peer of peers) send(peer, encodeDigest({ birth, position, digest: known.own }));
   }
 
   #at(position: number): { own?: number; readonly ofPeers: Map<EndPoint, number> } {

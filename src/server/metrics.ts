@@ -144,6 +144,16 @@ const addMonitor = (figures: Figures, monitor: ObservedNode['monitor']): void =>
   );
 };
 
+const addResults = (figures: Figures, { observer }: Measured, status: ObservedNode['confirmation']): void => {
+  if (status === undefined) return;
+  figures.add('results_confirmed', "Whether the service's replies wait for a majority's results", Number(status.isOn));
+  figures.add('results_held_bytes', 'Memory of the replies that wait for a majority', status.heldBytes);
+  figures.add('results_held_seconds', 'How long the oldest of those replies has waited', status.heldMs / 1000);
+  const help = 'First batch whose results may differ from those of a member, while no majority agrees';
+  for (const { peer, batch, request = '' } of status.isDisputed ? status.differences : [])
+    figures.add('results_differ_batch', help, batch, { peer: observer.nameOf(peer), request });
+};
+
 const addStorage = (figures: Figures, { observer, dataDir }: Measured): void => {
   if (dataDir === undefined) return;
   const rejoins = observer.eventCounts.get('storageSetAside') ?? 0;
@@ -185,6 +195,7 @@ export const metricsOf = async (measured: Measured) => {
   addObserved(figures, measured, observed);
   addVersions(figures, measured, observed);
   addMonitor(figures, observed?.monitor);
+  addResults(figures, measured, observed?.confirmation);
   addStorage(figures, measured);
   for (const [event, count] of observer.eventCounts)
     figures.add('events_total', 'Log events by name, whatever the log level', count, { event });

@@ -38,6 +38,22 @@ export const withServedDefault = <const P extends Parameter & { readonly 4: 'own
 export const servedDefaultOf = (parameter: Parameter): number | undefined =>
   (parameter as { readonly served?: number }).served;
 
+/**
+ * Marks a cluster-wide parameter that a rolling restart changes. It is not stored with the cluster's fixed settings, so
+ * the nodes may differ for a while, and the system must put a new value into effect itself.
+ */
+export const rolledOut = (parameter: Parameter): Parameter => {
+  const [value, least, most, meaning] = parameter;
+  return Object.assign([value, least, most, meaning, 'own'] as const, {
+    names: choicesOf(parameter),
+    isRolledOut: true,
+  });
+};
+
+/** Whether `rolledOut` made the parameter. */
+export const isRolledOut = (parameter: Parameter | undefined): boolean =>
+  (parameter as { readonly isRolledOut?: boolean } | undefined)?.isRolledOut === true;
+
 /** The parameters of a system, by name. */
 export type ParameterTable = Readonly<Record<string, Parameter>>;
 

@@ -5,12 +5,11 @@ import { serviceParts } from '../../src/replication/system.js';
 import { entry, hosts } from '../../src/system/define/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define/define-system.js';
 import { plainIronrsm } from './checks/plain-constants.js';
-import { ironrsmNodes } from './nodes.js';
+import { ironrsmNodes, ironrsmParameters } from './nodes.js';
 import { withPromiseAdmission } from './promise-admission.js';
 import { ironrsmCluster } from './refinement/cluster.js';
 import { ironrsmSnapshots } from './refinement/snapshots.js';
 import type { RsmTypes } from './refinement/types.js';
-import { parameterTable } from './shared/configuration.js';
 import { rsmSchema } from './shared/messages.js';
 
 const shared = serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true });
@@ -22,7 +21,7 @@ export const ironrsm = defineSystem({
   gateway: withPromiseAdmission(shared.gateway),
   schema: rsmSchema,
   wire2: () => import('./earlier/wire-2.js'),
-  parameters: parameterTable,
+  parameters: ironrsmParameters,
   host: () => import('./refinement/host.js'),
   capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools/tools.js'),

@@ -5,7 +5,7 @@ import { serviceAudit, servicePlain } from '../../src/replication/checks/index.j
 import { repetitionVersion } from '../../src/replication/host/index.js';
 import { serviceParts } from '../../src/replication/index.js';
 import { membershipOf, wasRemoved } from '../../src/replication/protocol/index.js';
-import { serviceNodes } from '../../src/replication/refinement/index.js';
+import { serviceNodes, withConfirmResults } from '../../src/replication/refinement/index.js';
 import { versionOf } from '../../src/replication/shared/index.js';
 import { raftProtocol } from './protocol/engine.js';
 import { configOf } from './protocol/quorum.js';
@@ -21,10 +21,22 @@ import { defaultParameters, parameterTable, raftSchema } from './shared/replica.
 import { streamingVersion } from './shared/streaming.js';
 import { raft } from './transformer.js';
 
+const parameters = withConfirmResults(parameterTable, false);
+
 const nodes = serviceNodes<ReplicaTypes>({
-  parameters: parameterTable,
+  parameters,
   mistakes: coreMistakes,
   hasLeft: (s) => wasRemoved(s) && s.raft.lead === null,
+  results: {
+    guarded: (m) => {
+      if (m.tag === 'pull') return { asks: 'state', position: m.index };
+      return m.tag === 'appended' ? { asks: 'vote', life: m.life } : undefined;
+    },
+    voters: {
+      inState: (s) => configOf(s.raft).members.voters,
+      inHost: ({ consensus }) => consensus.server.log.config.members.voters,
+    },
+  },
 });
 
 /** The models run the same core over a counter, because the service's sessions would only multiply their states. */
@@ -58,7 +70,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
   protocol: raftProtocol,
   monitor: replicaMonitor,
   schema: raftSchema,
-  parameters: parameterTable,
+  parameters,
   stepInvariants: raftStepInvariants,
   health: ({ constants, life, raft: server, executor: { machine }, requests, reads }) =>
     replicaHealth(server, server.commit, {

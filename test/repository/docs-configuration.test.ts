@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parameterDescription } from '../../src/cli/output/parameter-descriptions.js';
 import { loadSystem, systemNames } from '../../src/registry/systems.js';
-import { servedDefaultOf } from '../../src/spec/constants.js';
+import { choicesOf, isRolledOut, servedDefaultOf } from '../../src/spec/constants.js';
 import { E } from '../../src/spec/prelude.js';
 import { parseConfig } from '../../src/system/config/cluster-file.js';
 
@@ -26,7 +26,9 @@ const parameterTableOf = (system: string): string =>
   Object.entries(systems.find(({ name }) => name === system)?.parameters ?? {}).reduce((text, [name, parameter]) => {
     const [value, min, max, meaning, whose] = parameter;
     const served = servedDefaultOf(parameter) ?? value;
-    return `${text}| \`${name}\` | ${served} | ${min}–${max} | ${whose === 'own' ? 'node' : 'cluster'} | ${parameterDescription(meaning)} |\n`;
+    const choices = choicesOf(parameter);
+    const scope = whose === 'own' && !isRolledOut(parameter) ? 'node' : 'cluster';
+    return `${text}| \`${name}\` | ${choices?.[value] ?? served} | ${choices?.join(', ') ?? `${min}–${max}`} | ${scope} | ${parameterDescription(meaning)} |\n`;
   }, '| Name | Default | Range | Scope | Meaning |\n|---|---|---|---|---|\n');
 
 describe('docs/configuration.md', () => {

@@ -26,7 +26,7 @@ describe.each([
 });
 
 it.each([
-  [{}, 4],
+  [{}, 5],
   [{ workloadVersion: 7 }, 1],
   [{ workloadVersion: 7, simulatorVersion: 2 }, 2],
 ])('a counterexample of a run with %j replays under simulator version %i', (versions, simulatorVersion) => {

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
-import { choicesOf, servedDefaultOf } from '../../spec/constants.js';
+import { choicesOf, isRolledOut, servedDefaultOf } from '../../spec/constants.js';
 import { conclude, exitCodes } from '../../system/define/tools/outcome.js';
 import { table } from '../../system/define/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
@@ -11,7 +11,7 @@ const listParameters = async (system: string, { json = false }: { readonly json?
   const parameters = Object.entries((await systemNamed(system)).parameters).map(([name, parameter]) => {
     const [value, min, max, meaning, whose] = parameter;
     const choices = choicesOf(parameter);
-    const scope = whose === 'own' ? 'node' : 'cluster';
+    const scope = whose === 'own' && !isRolledOut(parameter) ? 'node' : 'cluster';
     return {
       name,
       default: choices?.[value] ?? servedDefaultOf(parameter) ?? value,

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
-import { parameterMistakes } from '../../spec/constants.js';
+import { isRolledOut, parameterMistakes } from '../../spec/constants.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
 import { table } from '../../system/define/tools/table.js';
@@ -48,6 +48,10 @@ const show = (agreed: Agreed, flags: AdminFlags, exitCode: ExitCode = exitCodes.
 /** Parses a new value before any node is contacted. Throws a `UsageError` if it is invalid or cannot be set. */
 const valueFor = ({ system }: LoadedCluster, name: string, text: string): number => {
   const value = /^\d+$/.test(text) ? Number(text) : text;
+  if (isRolledOut(system.parameters[name]))
+    throw new UsageError(
+      `Nothing was changed: set ${name} in every node's configuration file, and restart the nodes one at a time.`,
+    );
   const mistakes = parameterMistakes(system.parameters, { [name]: value });
   if (mistakes.length > 0) throw new UsageError(...mistakes.map((mistake) => `Nothing was changed: ${mistake}.`));
   const whose = system.parameters[name]?.[4];

@@ -14,6 +14,7 @@ import { groupTable } from './status/group-table.js';
 import { monitorLines } from './status/monitor-lines.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
 import { quorumAdvice } from './status/quorum-advice.js';
+import { disputeProblem, resultWords } from './status/result-words.js';
 import { divergenceWords, serviceWords } from './status/service-words.js';
 
 /** The default of `--timeout`. */
@@ -117,6 +118,12 @@ const withClusterIds = ({ config }: LoadedCluster, status: ClusterStatus, ids: r
   return { ...status, exitCode: exitCodes.violation, problems: [problem, ...(status.problems ?? [])] };
 };
 
+const withDispute = (status: ClusterStatus, { nodes }: ClusterView): ClusterStatus => {
+  const problem = disputeProblem(nodes);
+  if (problem === undefined) return status;
+  return { ...status, exitCode: exitCodes.violation, problems: [problem, ...(status.problems ?? [])] };
+};
+
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
 const commonFields = (view: NodeView) => {
   const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes, quota, service } = view;
@@ -133,6 +140,7 @@ const commonFields = (view: NodeView) => {
     storageBytes,
     quota,
     service,
+    results: view.results,
     transfer: view.transfer,
     monitor: view.monitor,
   };
@@ -148,7 +156,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
   const clusterIds = E.isLeft(conditions) ? [] : conditions.right.map((condition) => condition?.birth ?? 0);
   const checked = withClusterIds(
     loaded,
-    withGroups(loaded, withMajority(loaded, status, cluster), cluster),
+    withDispute(withGroups(loaded, withMajority(loaded, status, cluster), cluster), cluster),
     clusterIds,
   );
   const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = checked;
@@ -171,6 +179,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
       rows.map(understudyWords).join('') +
       monitorLines(cluster.nodes) +
       serviceWords(cluster.nodes) +
+      resultWords(cluster.nodes) +
       divergenceWords(loaded, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
@@ -221,7 +230,7 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum, and with 1 if nodes have different cluster IDs. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
+      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum, and with 1 if nodes have different cluster IDs or no majority agrees on a service's results. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

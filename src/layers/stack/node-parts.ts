@@ -84,11 +84,20 @@ const versionsOf = ({ systems }: Stack): Parts => {
     inState: ({ upper }: { readonly upper: unknown }) => access.inState(upper as never),
     inHost: (host: unknown) => access.inHost((host as { readonly upper?: unknown }).upper ?? host),
   };
+  const ofUpper = switchover?.results;
+  const results = ofUpper && {
+    ...ofUpper,
+    settings: (constants: unknown) => ofUpper.settings((constants as Both).upper),
+    inState: ({ upper }: Both) => ofUpper.inState(upper as never),
+    inHost: (host: unknown) => ofUpper.inHost((host as { readonly upper?: unknown }).upper ?? host),
+  };
   return {
     versions: {
       current,
       earlier: Object.fromEntries(earlier),
-      ...(switchover && { switchover: { ...switchover, service, active: ({ upper }) => switchover.active(upper) } }),
+      ...(switchover && {
+        switchover: { ...switchover, service, results, active: ({ upper }) => switchover.active(upper) },
+      }),
     },
   };
 };

@@ -112,6 +112,22 @@ const observers = (
   };
 };
 
+/** The parts of an upper layer whose replicas may compute different results. */
+const divergence = (
+  { mayDiffer, isStuck, codeOf }: SimulatedCluster<AnyLayer>,
+  lower: unknown,
+): Partial<SimulatedCluster<AnyStack>> =>
+  mayDiffer === undefined || codeOf === undefined
+    ? {}
+    : {
+        mayDiffer,
+        isStuck: ({ running, stateOf }) => isStuck?.({ running, stateOf: (host) => stateOf(host).upper }) === true,
+        codeOf: (host) => {
+          const code = codeOf(host);
+          return { ...code, constants: { upper: code.constants, lower } };
+        },
+      };
+
 const drawStack = (
   stack: Stack,
   { upper, lower }: Layers<Simulated>,
@@ -135,6 +151,7 @@ const drawStack = (
     handsOver: above.handsOver,
     isolatesLeader: above.isolatesLeader,
     ...observers(stack, above),
+    ...divergence(above, constants.right),
   };
 };
 

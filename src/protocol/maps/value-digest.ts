@@ -106,14 +106,16 @@ const feedBytes = (bytes: Uint8Array, turn: number): void => {
   for (let i = wordsEnd; i < to; i++) lanes.feed(bytes[i] as number);
 };
 
-const saltOf = (salt: number, key: string | number): number => {
+/** The hash of the path to the entry `key` of a container whose own path has the hash `salt`. */
+export const saltOf = (salt: number, key: string | number): number => {
   lanes.start(salt, typeof key === 'string' ? 1 : 2);
   if (typeof key === 'string') feedText(key);
   else feedNumber(key);
   return lanes.salt;
 };
 
-const leafDigest = (value: unknown, salt: number, turn: number): number => {
+/** The digest of a primitive or a byte string at the path `salt`. Services' states store it, so it must never change. */
+export const leafDigest = (value: unknown, salt: number, turn: number): number => {
   if (value instanceof Uint8Array) {
     lanes.start(salt, 3);
     feedBytes(value, turn);

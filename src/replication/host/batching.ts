@@ -40,7 +40,6 @@ export const fittingCount = (
   for (let count = 0; count < countMax; count++) {
     const request = queue.at(queue.first + count) as Request;
     bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);
-    // Not simulated: only a user's service has such commands.
     if (request.tag === 'upgrade') bytes += numberBytesMax * (request.values?.length ?? 0);
     if (bytes > batchBytesMax && count > 0) return count;
   }

@@ -6,7 +6,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { AnyApplication, StoredCopies } from '../shared/application.js';
 import type { Cluster } from './cluster.js';
 import { Provenance } from './provenance.js';
-import { type Report, verdictOn } from './verdict.js';
+import { majorityVerdictOn, type Report, verdictOn } from './verdict.js';
 
 /** The log's time between two comparisons. */
 const periodMs = 100;
@@ -14,7 +14,7 @@ const periodMs = 100;
 /** How long a replica whose state a stored copy computed waits for further digests, before it stops. */
 const heartbeatsWaitedMax = 10;
 
-// Not simulated: replicas diverge in no passing run.
+// Not simulated: no run has a stored copy that differs from its build.
 const copyWords = (native: EndPoint): string =>
   `a stored copy of the service's build computed the state of this replica, and it differs from that of ${native}, which ran the build itself. That replica is right, unless its machine has a fault of its own, such as another time zone. ` +
   'If a majority is running, start this node with --repair and the code of the active build. ' +
@@ -26,7 +26,6 @@ export class StateDiffers extends StopNode {
   /** The number of executed batches at which the states differ. */
   readonly opn: number;
 
-  // Not simulated: replicas diverge in no passing run.
   constructor(opn: number, alike: number, different: number, native?: EndPoint) {
     const outvoted =
       `the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +
@@ -59,6 +58,7 @@ interface PendingComparison {
   readonly state: Digestion;
   readonly copied: CopiedBatches | undefined;
   readonly agreementsNeeded: number;
+  readonly isConfirmed: boolean;
 }
 
 /** What is known of one comparison. */
@@ -66,6 +66,8 @@ interface Round {
   readonly reports: Map<EndPoint, Report>;
   /** See `Provenance.comparing`. It is set from this replica's own digest until all members have reported. */
   agreementsNeeded?: number | undefined;
+  /** Whether the cluster confirmed results at this position. */
+  isConfirmed?: boolean;
 }
 
 /** Computes this replica's state digests and compares them with the others'. The protocol does not depend on it. */
@@ -74,6 +76,7 @@ export class Comparison {
   readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
   readonly #comparedPart: NonNullable<AnyApplication['comparedPart']>;
+  readonly #historyOf: AnyApplication['historyOf'];
   readonly #provenance: Provenance | undefined;
   /** By the number of executed batches. */
   readonly #rounds = new Map<number, Round>();
@@ -88,7 +91,13 @@ export class Comparison {
   /** Whether no batch was executed since the last heartbeat. */
   #isIdle = true;
 
-  constructor(cluster: Cluster, comparedPart: AnyApplication['comparedPart'] = (app) => app, copies?: StoredCopies) {
+  constructor(
+    cluster: Cluster,
+    comparedPart: AnyApplication['comparedPart'] = (app) => app,
+    copies?: StoredCopies,
+    historyOf?: AnyApplication['historyOf'],
+  ) {
+    this.#historyOf = historyOf;
     this.#provenance = copies && new Provenance(copies);
     this.#comparedPart = comparedPart;
     this.#cluster = cluster;
@@ -116,7 +125,7 @@ export class Comparison {
   heartbeat(): void {
     if (this.#isIdle) this.#advance(Infinity);
     this.#isIdle = true;
-    // Not simulated: replicas diverge in no passing run.
+    // Not simulated: no run has a stored copy that differs from its build.
     if (this.#doubt !== undefined) {
       this.#doubt.heartbeats++;
       this.#judge(this.#doubt.opn, this.#doubt.round);
@@ -153,13 +162,16 @@ export class Comparison {
 
   #begin({ opsComplete: opn, app, sessions, members }: ComparedState, turn: number): void {
     this.#advance(Infinity);
+    const isConfirmed = this.#historyOf?.(app) !== undefined;
     if (this.#isComplete)
       this.#inFlight = {
         opn,
         replies: this.#replies,
         state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn, members?.version)], turn),
         agreementsNeeded: this.#provenance?.comparing(app, turn) ?? Infinity,
-        copied: this.#provenance?.copied,
+        // Clients have seen the majority's results, so a minority must not stop it, whichever code each side ran.
+        copied: isConfirmed ? undefined : this.#provenance?.copied,
+        isConfirmed,
       };
     this.#turn = turn;
     this.#replies = 0;
@@ -171,27 +183,26 @@ export class Comparison {
     const ofState = underWay?.state.advance(entriesMax);
     if (underWay === undefined || ofState === undefined) return;
     this.#inFlight = undefined;
-    const { opn, replies, copied, agreementsNeeded } = underWay;
+    const { opn, replies, copied, agreementsNeeded, isConfirmed } = underWay;
     const own = { opn, digest: bothDigests(replies, ofState), ...(copied && { copied }) };
     this.untold.push(own);
-    this.#roundAt(opn).agreementsNeeded = agreementsNeeded;
+    Object.assign(this.#roundAt(opn), { agreementsNeeded, isConfirmed });
     this.told(this.#cluster.me, own);
   }
 
   #judge(opn: number, round: Round): void {
     const { me, replicas } = this.#cluster;
-    const verdict = verdictOn(me, this.#cluster, round.reports);
+    const verdict = (round.isConfirmed === true ? majorityVerdictOn : verdictOn)(me, this.#cluster, round.reports);
     if (verdict === undefined) {
-      // Not simulated: replicas diverge in no passing run.
+      // Not simulated: no run has a stored copy that differs from its build.
       if (this.#doubt?.round === round) this.#doubt = undefined;
       return;
     }
-    // Not simulated: replicas diverge in no passing run.
     if (!this.#awaitsReports(opn, round))
       throw new StateDiffers(opn, replicas.length - verdict.different, verdict.different, verdict.native);
   }
 
-  // Not simulated: replicas diverge in no passing run.
+  // Not simulated: no run has a stored copy that differs from its build.
   /**
    * Whether a missing digest could still clear this replica. Without the wait, one faulty member could stop a correct
    * stored copy just before another member's digest stops the faulty one, and the cluster would lose its majority.

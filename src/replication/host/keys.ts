@@ -11,7 +11,6 @@ export const keyOf = (request: Request, window: number): number | string => {
   if (request.tag === 'execute') return executeKey(request.session, request.seqno, window);
   if (request.tag === 'replace') return `${request.configuration}/${request.member}/${request.life}`;
   if (request.tag === 'upgrade' && request.quotaBytes !== undefined) return `q${request.quotaBytes}`;
-  // Not simulated: only a user's service has such commands.
   if (request.tag === 'upgrade' && request.command !== undefined) return `${request.command} ${request.values?.join()}`;
   if (request.tag === 'upgrade') return `v${request.version}`;
   if (request.tag === 'tick') return 'tick';

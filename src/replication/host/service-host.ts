@@ -87,7 +87,6 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         return this.members.orderOf(source, message);
       case 'upgrade':
         if (message.quotaBytes !== undefined || message.command !== undefined) {
-          // Not simulated: only a user's service has such commands.
           const since = message.command === undefined ? quotaVersion : managedVersion;
           const isActive = this.members.version >= since && message.version <= this.members.version;
           // Not simulated: runs offer a setting only through the node itself, once its version is active.

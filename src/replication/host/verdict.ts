@@ -22,7 +22,7 @@ export interface Verdict {
  * The reports of the replicas that ran the build itself for longest. Only the latest deployment counts. Otherwise a
  * replica that was the first to restart in one deployment would lose in the next, while it runs no copy at all.
  */
-// Not simulated: replicas diverge in no passing run.
+// Not simulated: replicas diverge only in runs that confirm results.
 const mostNative = (reports: readonly (readonly [EndPoint, Report])[]): readonly (readonly [EndPoint, Report])[] => {
   const latest = Math.max(...reports.map(([, { copied }]) => copied?.since ?? 0));
   const nativeUntil = ({ copied }: Report): number =>
@@ -43,11 +43,11 @@ export const verdictOn = (
   const mine = reportsByReplica.get(me)?.digest;
   const reports = [...reportsByReplica].filter(([replica]) => replica === me || replicas.includes(replica));
   if (mine === undefined || reports.every(([, { digest }]) => digest === mine)) return undefined;
-  // Not simulated: replicas diverge in no passing run.
+  // Not simulated: replicas diverge only in runs that confirm results.
   return verdictAmong(mine, reports, replicas.length - quorum);
 };
 
-// Not simulated: replicas diverge in no passing run.
+// Not simulated: replicas diverge only in runs that confirm results.
 const verdictAmong = (
   mine: number,
   reports: readonly (readonly [EndPoint, Report])[],
@@ -58,4 +58,17 @@ const verdictAmong = (
   const different = reports.filter(([, { digest }]) => digest !== mine && counted.has(digest)).length;
   if (!counted.has(mine)) return { different, native: natives[0]?.[0] as EndPoint };
   return different > differentMax ? { different } : undefined;
+};
+
+/**
+ * The verdict in a cluster that confirms results: only a majority that agrees stops a replica. If all differ, no client
+ * gets a result, and the nodes keep running so that they can report who differs.
+ */
+export const majorityVerdictOn: typeof verdictOn = (me, { replicas, quorum }, reportsByReplica) => {
+  const mine = reportsByReplica.get(me)?.digest;
+  if (mine === undefined) return undefined;
+  const digests = replicas.map((replica) => reportsByReplica.get(replica)?.digest ?? mine);
+  const different = digests.filter((digest) => digest !== mine);
+  const isMajority = (digest: number): boolean => different.filter((other) => other === digest).length >= quorum;
+  return different.some(isMajority) ? { different: different.length } : undefined;
 };

@@ -105,7 +105,6 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
       return { request: changeRequest(s, source, m) };
     case 'upgrade':
       if (m.quotaBytes !== undefined) return admitSetting(s, source, m, quotaVersion);
-      // Not simulated: only a user's service has such commands.
       if (m.command !== undefined) return admitSetting(s, source, m, managedVersion);
       return source === versionSource && isOwed(s, m) ? { request: { tag: 'upgrade', version: m.version } } : ignored;
   }
@@ -136,7 +135,6 @@ export const keyOf = (r: Request, window: number): RequestKey => {
   // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
-  // Not simulated: only a user's service has such commands.
   if (r.tag === 'upgrade' && r.command !== undefined) return `${r.command} ${r.values}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'tick') return 'tick';

@@ -39,7 +39,6 @@ export const fittingCount = (
     const r = q.items.get(q.first + count);
     bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);
     for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
-    // Not simulated: only a user's service has such commands.
     if (r?.tag === 'upgrade' && r.values !== undefined) bytes += r.values.length * natBytesMax;
     if (bytes > batchBytesMax && count > 0) return count;
   }

@@ -160,7 +160,6 @@ class BatchRun {
     this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime, pausedMs) ?? this.app;
   }
 
-  // Not simulated: only a user's service has such commands.
   command(command: ServiceCommand): void {
     this.app = this.#application.command?.(this.app, command, this.#applicationTime) ?? this.app;
   }
@@ -362,7 +361,6 @@ export const ran = (
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
         else if (r.tag === 'execute') run.execute(r);
         else if (r.tag === 'tick') run.tick();
-        // Not simulated: only a user's service has such commands.
         else if (isCommand(r)) run.command(r);
         // Not simulated: runs offer a quota only to an application that supports one.
         else if (r.quotaBytes !== undefined) run.app = c.app.quota?.set(run.app, r.quotaBytes) ?? run.app;

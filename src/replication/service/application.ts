@@ -20,6 +20,7 @@ import { joined, parted, wireMax } from '../shared/requests.js';
 import { executeCommand } from './commands.js';
 import { editMistake } from './edits.js';
 import { applyOperation, fireTimers } from './execution.js';
+import { recorded, settingIn, withHistory } from './history.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
@@ -142,9 +143,15 @@ export const serviceApplication = (
     quota,
     comparedReply,
     storedCopies: storedCopiesOf(code),
-    restoredService: (app) => restored(code, app),
+    restoredService: (app) => restored(code, isManaged(app) ? withHistory(app, false) : app),
     upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),
-    command: (app, command, nowMs) => executeCommand(code, managed(app, code.firstVersion), command, nowMs),
+    historyOf: (app) => (isManaged(app) ? app.history : undefined),
+    command: (app, command, nowMs) => {
+      const before = managed(app, code.firstVersion);
+      const isOn = settingIn(command);
+      if (isOn !== undefined) return withHistory(before, isOn);
+      return recorded(before, executeCommand(code, before, command, nowMs), `the command ${command.command}`);
+    },
     healthFigures: (app) => ({
       service_version: [activeVersion(app), 'The active version of the service'],
       service_timers: [isManaged(app) ? app.timers.queue.size : 0, 'Pending timers of the service'],

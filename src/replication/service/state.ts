@@ -2,6 +2,7 @@
 
 import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { recordingVersion } from '../../refinement/service-control.js';
+import type { ResultHistory } from '../../refinement/service-results.js';
 import type { ActiveCode } from '../../system/builds/deployment.js';
 import { managedVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';
@@ -19,6 +20,8 @@ export interface ManagedState extends Omit<ActiveCode, 'isExact'> {
   readonly isExact?: true;
   /** The editions of the code that have run this version since `recordingVersion`, with the active one last. */
   readonly editions?: readonly number[];
+  /** Present while the cluster confirms results. */
+  readonly history?: ResultHistory;
   readonly state: unknown;
   readonly timers: Timers;
   /** The footprint of `state` and `timers`. */

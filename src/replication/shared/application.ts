@@ -1,6 +1,7 @@
 /** The deterministic state machine that an engine replicates (IronFleet, SOSP 2015, section 5.1). */
 
 import type { Quota } from '../../key-value/quota.js';
+import type { ResultHistory } from '../../refinement/service-results.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 import type { E } from '../../spec/prelude.js';
 
@@ -157,6 +158,8 @@ export interface AnyApplication extends Application<unknown> {
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   /** Services only: the form in which replicas compare the joined replies to a request. */
   comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
+  /** Services only: the history in `state`, if the cluster confirms results. */
+  historyOf?(state: unknown): ResultHistory | undefined;
   /** Services only: replicas trust a stored copy of a build less than the build itself. */
   readonly storedCopies?: StoredCopies;
   /** Services only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */

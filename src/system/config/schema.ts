@@ -317,7 +317,7 @@ const parameterOf = (key: string, parameter: Parameter): t.Mixed => {
   const names = choicesOf(parameter);
   if (names === undefined) return setting(key, min, max);
   const validate = (u: unknown, c: t.Context) =>
-    E.map((name: string) => names.indexOf(name))(oneOf(names).validate(u, c));
+    E.map((name: string) => names.indexOf(name))(oneOf(names).validate(typeof u === 'boolean' ? String(u) : u, c));
   return new t.Type<number, number, unknown>('choice', wholeNumber(min, max).is, validate, t.identity);
 };
 

@@ -27,6 +27,7 @@ const outageOf = (nodes: readonly NodeView[], roster: Roster, shards?: ShardsVie
   const reached = ({ unreachable = [] }: NodeView): number =>
     serving.filter(({ id }) => !unreachable.includes(id)).length;
   if (serving.every((node) => reached(node) < needed)) return `no quorum: no node can reach ${needed} members`;
+  if (members.some(({ results }) => results?.isDisputed)) return 'no majority has computed the same results';
   // During a move, keys that are on their way have no owner for a moment.
   const isUnowned = shards?.ranges.some(({ owner }) => owner === null) === true;
   return isUnowned && serving.length < members.length ? 'some keys have no reachable owner' : undefined;

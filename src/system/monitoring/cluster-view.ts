@@ -103,6 +103,27 @@ export interface NodeView {
     /** The reason, if it is a change of the state's shape or an invariant. */
     readonly misfit?: string | undefined;
   };
+  /** The confirmation of a service's results. */
+  readonly results?: {
+    /** Whether the cluster confirms results, and whether this node is set to. */
+    readonly isOn: boolean;
+    readonly isWanted: boolean;
+    /** Whether a new cluster's requests wait until it does. */
+    readonly isAwaited: boolean;
+    /** The replies that wait for a majority, and the age of the oldest. */
+    readonly heldReplies: number;
+    readonly heldBytes: number;
+    readonly heldMs: number;
+    /** Whether a member has other results, and no majority has this node's. */
+    readonly isDisputed: boolean;
+    /** The members with other results. The first batch that differs is between `batch` and `lastBatch`. */
+    readonly differences: readonly {
+      readonly peer: string;
+      readonly batch: number;
+      readonly lastBatch: number;
+      readonly request: string | undefined;
+    }[];
+  };
   readonly memoryBytes?: number;
   /** 1 is one busy core. */
   readonly cpuShare?: number;

@@ -58,6 +58,8 @@ const textOf = (
       return `The node fell behind by ${fields.behind}, and is catching up`;
     case 'catchUpEnded':
       return 'The node has caught up';
+    case 'confirmResults':
+      return `The service's results are ${fields.isOn ? '' : 'no longer '}confirmed by a majority`;
     case 'leader':
       return fields.leader === undefined
         ? `View ${fields.view} has no leader yet`

@@ -69,6 +69,9 @@ export interface EventFields {
   requestFailed: Described & { request: string; stack: string | undefined };
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
+  confirmResults: { isOn: boolean };
+  resultsAgree: Described;
+  resultsDiffer: Described & { peers: readonly string[]; batch: number };
   serviceBlocked: Described & { active: number; supported: number };
   serviceVersion: { service: string; version: number; build?: string | undefined };
   serviceWaiting: Described & { active: number; supported: number; for: readonly string[] };

@@ -16,6 +16,7 @@ import type { ClusterConfig } from '../config/cluster-file.js';
 import type { ServedNode } from '../real-node/serve.js';
 import { eventWords } from './event-words.js';
 import type { EventName, LogLevel, NodeEvent, NodeEvents } from './events.js';
+import { reportedResults, whyNoResults } from './result-watch.js';
 import { NodeWatch } from './watch.js';
 
 /** The dependencies of a `NodeObserver`. */
@@ -142,7 +143,7 @@ export class NodeObserver {
 
   /** Like `unready`, but it also covers the node's gateway, and the first catch-up after a start. */
   unreadyForClients(): string | undefined {
-    const why = this.unready() ?? this.#parts.gatewayLoading();
+    const why = this.unready() ?? this.#parts.gatewayLoading() ?? whyNoResults(this.#node?.observed().confirmation);
     if (why !== undefined || this.#node?.observed().health?.isStarting !== true) return why;
     return 'the node has not caught up since it started';
   }
@@ -172,7 +173,16 @@ export class NodeObserver {
   }
 
   #readState(): ReportedState {
-    const { health, peers = [], versions, understudy, quota, service, monitor } = this.#node?.observed() ?? {};
+    const {
+      health,
+      peers = [],
+      versions,
+      understudy,
+      quota,
+      service,
+      monitor,
+      confirmation,
+    } = this.#node?.observed() ?? {};
     const stats = this.#node?.stats();
     const { user, system } = process.cpuUsage();
     const { command, step, judge, sync } = this.times;
@@ -210,6 +220,7 @@ export class NodeObserver {
         isBlocked: service.obstacle !== undefined,
         misfit: service.obstacle?.startsWith(misfitWords) ? service.obstacle : undefined,
       },
+      results: confirmation && reportedResults(confirmation, (address) => this.nameOf(address)),
       understudy,
       monitor,
       peers: peers.map(({ address, answers }) => ({ address, answers })),

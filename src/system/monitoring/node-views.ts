@@ -186,6 +186,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       quota: reported.quota,
       ...storeTooLargeFor(address, poll),
       service: reported.service,
+      results: reported.results,
       memoryBytes: reported.memoryBytes,
       uptimeMs: reported.uptimeMs,
       understudy: reported.understudy,

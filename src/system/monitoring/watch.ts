@@ -9,6 +9,7 @@ import type { ServedNode } from '../real-node/serve.js';
 import { onRequestFailure } from '../service/failures.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
+import { watchResults } from './result-watch.js';
 import { watchService } from './service-watch.js';
 import { watchTransfers } from './transfer-watch.js';
 
@@ -33,6 +34,7 @@ export class NodeWatch {
   readonly #timer: NodeJS.Timeout;
   readonly #compareQuota: ReturnType<typeof watchQuota>;
   readonly #compareService: ReturnType<typeof watchService>;
+  readonly #compareResults: ReturnType<typeof watchResults>;
   readonly #compareTransfers: ReturnType<typeof watchTransfers>;
   readonly #stopFailures: () => void;
   #looks = 0;
@@ -52,6 +54,7 @@ export class NodeWatch {
     this.#compareTransfers = watchTransfers(log, nameOf);
     this.#compareQuota = watchQuota(log, nameOf);
     this.#compareService = watchService(log, nameOf);
+    this.#compareResults = watchResults(log, nameOf);
     this.#stopFailures = onRequestFailure(({ request, error, stack }) =>
       log('error', 'requestFailed', { message: error, request, stack }),
     );
@@ -62,10 +65,11 @@ export class NodeWatch {
   /** Polls the node once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
-    const { health, peers, versions, quota, service } = this.#node.observed();
+    const { health, peers, versions, quota, service, confirmation } = this.#node.observed();
     if (versions !== undefined) this.#compareVersions(versions);
     if (quota !== undefined) this.#compareQuota(quota);
     if (service !== undefined) this.#compareService(service);
+    if (confirmation !== undefined) this.#compareResults(confirmation);
     if (health !== undefined) this.#compareTransfers(health);
     this.#comparePeers(peers);
     if (health !== undefined) this.#compareQuorum(quorumOf(this.#me, health, peers));

@@ -6,6 +6,7 @@ import type { OpenDoor } from '../../client/gateway-sessions.js';
 import type { LocalService } from '../../client/local-service.js';
 import { realTime } from '../../host/real-time.js';
 import type { Inbox, Resequencer } from '../../network/inbox.js';
+import type { ConfirmationStatus } from '../../node/confirmation/confirmation.js';
 import { type HostGuard, hostGuard } from '../../node/host-guard.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { QuotaStatus } from '../../node/memory-quota.js';
@@ -88,6 +89,8 @@ export interface ObservedNode {
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
   readonly service?: ServiceStatus | undefined;
+  /** Present if the node runs a user's service on an engine. */
+  readonly confirmation?: ConfirmationStatus | undefined;
   /** Absent if the system has no monitor. */
   readonly monitor?: MonitorStatus | undefined;
 }
@@ -230,6 +233,7 @@ const servedNodeOf = <T extends HostTypes>(
         health,
         quota,
         service: node.service,
+        confirmation: node.confirmation,
         monitor: node.monitor,
         peers,
         isUnderstudy: understudy !== undefined,

@@ -37,11 +37,17 @@ export class Upgrades {
   readonly #wiped = new Set<EndPoint>();
   #agreed = baseVersion;
 
-  constructor(target: number, hosts: readonly EndPoint[], nodes: ReadonlyMap<EndPoint, UpgradingNode>, random: Random) {
+  constructor(
+    target: number,
+    hosts: readonly EndPoint[],
+    nodes: ReadonlyMap<EndPoint, UpgradingNode>,
+    random: Random,
+    rollingShare = 0.5,
+  ) {
     this.#target = target;
     this.#hosts = hosts;
     this.#nodes = nodes;
-    this.#isRolling = random.chance(0.5);
+    this.#isRolling = random.chance(rollingShare);
   }
 
   /** A process of `host` starts. Returns its `--hold-version`. */

@@ -76,7 +76,7 @@ export const openCounterexample = async (
   return {
     file,
     of: await (await checkedAlone(of)).counterexamples(
-      isModulePath(application) || application === 'etcd' ? application : undefined,
+      isModulePath(application) || ['etcd', 'diverging'].includes(application) ? application : undefined,
       steering,
     ),
   };

@@ -43,6 +43,19 @@ const monitor = t.intersection([
   t.partial({ since: optional(t.type({ start: t.number, step: t.number })), adopted: optional(t.string) }),
 ]);
 
+const results = t.type({
+  isOn: t.boolean,
+  isWanted: t.boolean,
+  isAwaited: t.boolean,
+  heldReplies: t.number,
+  heldBytes: t.number,
+  heldMs: t.number,
+  isDisputed: t.boolean,
+  differences: t.readonlyArray(
+    t.type({ peer: t.string, batch: t.number, lastBatch: t.number, request: optional(t.string) }),
+  ),
+});
+
 const state = t.type({
   /** A random ID of the process. Counters and event numbers start again when it changes. */
   run: t.number,
@@ -79,6 +92,8 @@ const state = t.type({
       misfit: optional(t.string),
     }),
   ),
+  /** The confirmation of a service's results. */
+  results: optional(results),
   understudy: optional(t.type({ sinceMs: t.number, code: t.string, rule: t.string })),
   /** Absent if the system has no monitor. */
   monitor: optional(monitor),

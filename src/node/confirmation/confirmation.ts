@@ -1,0 +1,308 @@
+/**
+ * Holds a service's results until a majority of the members has the same history on disk: the same replies, and the same
+ * changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, so the protocol, the judge
+ * and the monitor do not know of it.
+ */
+import type { LoopTransport } from '../../host/main-loop.js';
+import type { StepRecord } from '../../host/step/step-io.js';
+import { confirmedVersion } from '../../refinement/service-control.js';
+import type { Executed, HistoryAt, ResultAccess } from '../../refinement/service-results.js';
+import { baseVersion } from '../../refinement/versions.js';
+import type { Violation } from '../../spec/check.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { digestIn } from '../digest-message.js';
+import { every, type Timers } from '../environment.js';
+import { HeldResults } from './held-results.js';
+import { HistoryGuard } from './history-guard.js';
+import { ReportExchange } from './report-exchange.js';
+import { type Difference, Tally } from './tally.js';
+
+/** The dependencies of a `Confirmation`. */
+export interface ConfirmationParts<M> {
+  readonly me: EndPoint;
+  /** The cluster ID. */
+  readonly birth: number;
+  /** The nodes in the cluster configuration. */
+  readonly contacts: readonly EndPoint[];
+  readonly access: Pick<ResultAccess<never, M>, 'resultIn' | 'guarded' | 'input'>;
+  /** Whether this node is set to confirm results, and proposes a protocol version that can. */
+  readonly isWanted: boolean;
+  readonly heldBytesMax: number;
+  readonly timers: Timers;
+  /** The time between two ticks. */
+  readonly periodMs: number;
+  /** A random integer. */
+  readonly draw: () => number;
+  readonly leads: () => boolean;
+  readonly afterSync: (callback: () => void) => void;
+  readonly transport: LoopTransport;
+  readonly sendAside: (target: EndPoint, message: Uint8Array) => void;
+  /** Gives the protocol an input from the node's own runtime. */
+  readonly offer: (message: M) => void;
+  /** Puts a packet into the inbox again. */
+  readonly deliver: (packet: Packet<M>) => void;
+  readonly onOutvoted: (violation: Violation) => void;
+}
+
+/** One node's view of the confirmation, for operators. */
+export interface ConfirmationStatus {
+  /** Whether the cluster confirms results. */
+  readonly isOn: boolean;
+  readonly isWanted: boolean;
+  /** Whether a new cluster's requests wait until it does. */
+  readonly isAwaited: boolean;
+  readonly heldReplies: number;
+  readonly heldBytes: number;
+  /** How long the oldest of them has waited. */
+  readonly heldMs: number;
+  /** Whether the members have differed for a while, with no majority on this replica's side. */
+  readonly isDisputed: boolean;
+  readonly differences: readonly Difference[];
+}
+
+/** In ticks, of which a real node has ten a second. */
+const ticks = { repeat: 10, grace: 10, dispute: 10, asks: 10 } as const;
+
+/** How long a result waits for the other members alone, before this one syncs in order to count too. */
+const patienceMs = 2;
+
+const outvoted = (position: number): Violation => ({
+  code: 'HOST_THREW',
+  rule: 'a replica has the same state as a majority',
+  evidence: {
+    message: `STATE_DIFFERS: after ${position} batches, a majority has computed other results than this replica, and clients have received only the majority's; the service is not deterministic, or the builds or machines differ`,
+  },
+});
+
+/** One replica's part. It draws nothing and sets no timer while neither it nor its cluster confirms results. */
+export class Confirmation<M> {
+  /** The transport of the main loop. */
+  readonly held: HeldResults;
+  readonly #parts: ConfirmationParts<M>;
+  readonly #exchange: ReportExchange;
+  #guard: HistoryGuard<M> | undefined;
+  #now: Executed;
+  #tally: Tally;
+  #stopTicking: (() => void) | undefined;
+  #isStopped = false;
+  /** The highest position that a result depends on. */
+  #needed = -1;
+  #isPatient = false;
+  #asksTicks = 0;
+  #disputedTicks = 0;
+  #ticks = 0;
+  /** Counted in ticks, so that a process that was paused takes no silence of its peers for their absence. */
+  readonly #nowMs = (): number => this.#ticks * this.#parts.periodMs;
+
+  constructor(parts: ConfirmationParts<M>, start: Executed) {
+    const { periodMs, sendAside } = parts;
+    this.#parts = parts;
+    this.#now = start;
+    this.#tally = new Tally(start);
+    this.held = new HeldResults(parts.transport, parts.heldBytesMax, this.#nowMs);
+    this.#exchange = new ReportExchange({
+      ...parts,
+      nowMs: this.#nowMs,
+      repeatMs: ticks.repeat * periodMs,
+      executed: () => this.#now,
+      tally: () => this.#tally,
+      survey: () => this.#guard?.survey ?? 0,
+      send: sendAside,
+      onDurable: () => this.#settle(),
+    });
+    this.#setMembers();
+    if (parts.isWanted || this.#isOn) this.#startTicking();
+  }
+
+  get status(): ConfirmationStatus {
+    const { count: heldReplies, bytes: heldBytes, waitedMs: heldMs } = this.held;
+    return {
+      isOn: this.#isOn,
+      isWanted: this.#parts.isWanted,
+      isAwaited: this.#isAwaited,
+      heldReplies,
+      heldBytes,
+      heldMs,
+      isDisputed: this.#disputedTicks >= ticks.dispute,
+      differences: this.#isOn ? this.#tally.differences : [],
+    };
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#stopTicking?.();
+    this.held.discard();
+  }
+
+  /** Call it for each accepted step, before its packets are sent. `batches` are those that the step executed. */
+  stepped({ events }: Pick<StepRecord<unknown>, 'events'>, now: Executed, batches: readonly HistoryAt[]): void {
+    const before = this.#now;
+    this.#now = now;
+    const hasInstalled = now.position !== before.position + batches.length;
+    const wasOn = before.history !== undefined;
+    if (!hasInstalled) for (const batch of batches) this.#tally.own.executed(batch);
+    const results = wasOn || this.#isOn ? this.#markResults(events, hasInstalled) : undefined;
+    // A peer's state need not continue this replica's history, so its confirmation must release no earlier result.
+    if (hasInstalled || (wasOn && !this.#isOn)) this.#startOver();
+    else if (now.membership.configuration !== before.membership.configuration) this.#setMembers();
+    if (this.#isOn) this.#startTicking();
+    if (now.position !== before.position) {
+      this.#tally.compareAhead();
+      this.#settle();
+    }
+    if (results?.syncsAnyway === true || (now.position !== before.position && this.#exchange.isAsked))
+      this.#exchange.sync();
+    if (this.#needed > this.#tally.confirmedPosition) this.#pursue();
+  }
+
+  /** A filter for the node's inbox. */
+  admits(message: M, source: EndPoint): boolean {
+    const guarded = this.#parts.access.guarded(message);
+    if (guarded === undefined) return true;
+    // A request that executes now could not be answered, and its client would not learn whether it took effect.
+    if (guarded.asks === 'result') return !this.#isAwaited && this.#disputedTicks < ticks.dispute && !this.held.isFull;
+    if (!this.#isOn || (guarded.asks !== 'change' && !this.#knows(source))) return true;
+    const isVoter =
+      guarded.asks === 'vote' && this.#now.voters.some((one) => one.address === source && one.life === guarded.life);
+    return isVoter || this.#historyGuard.admits({ source, target: this.#parts.me, message }, guarded);
+  }
+
+  /** Handles an out-of-band message. Returns `false` if it is not a digest. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const message = digestIn(bytes);
+    if (message === undefined) return false;
+    const { birth, report } = message;
+    if (this.#isStopped || birth !== this.#parts.birth || report?.from !== source || !this.#knows(source)) return true;
+    this.#tally.reported(message, report, this.#guard?.survey ?? -1);
+    this.#exchange.received(report);
+    if (report.asks) this.#startTicking();
+    this.#settle();
+    return true;
+  }
+
+  get #isOn(): boolean {
+    return this.#now.history !== undefined;
+  }
+
+  /** A member with an earlier release, a held version or the opposite setting ends the wait. */
+  get #isAwaited(): boolean {
+    const { isNew, membership } = this.#now;
+    if (!isNew || this.#isOn || !this.#parts.isWanted) return false;
+    const { version = baseVersion } = membership;
+    return (version === baseVersion || version >= confirmedVersion) && !this.#exchange.settings.includes(false);
+  }
+
+  get #historyGuard(): HistoryGuard<M> {
+    const { periodMs, deliver, draw } = this.#parts;
+    const tally = (): Tally => this.#tally;
+    const ask = (): void => this.#ask(true);
+    const parts = { tally, nowMs: this.#nowMs, graceMs: ticks.grace * periodMs, ask, deliver };
+    this.#guard ??= new HistoryGuard(parts, 1 + (draw() % 2 ** 48));
+    return this.#guard;
+  }
+
+  #knows(peer: EndPoint): boolean {
+    const { members, awaited, former } = this.#now.membership;
+    const isPeer = ({ address }: { readonly address: EndPoint }): boolean => address === peer;
+    if (peer === this.#parts.me) return false;
+    return (
+      members.some(isPeer) || awaited?.address === peer || former.some(isPeer) || this.#parts.contacts.includes(peer)
+    );
+  }
+
+  #markResults(events: StepRecord<unknown>['events'], hasInstalled: boolean): { readonly syncsAnyway: boolean } {
+    const { own } = this.#tally;
+    let syncsAnyway = false;
+    for (const event of events) {
+      if (event.tag !== 'send') continue;
+      syncsAnyway ||= event.settled !== true;
+      const result = this.#parts.access.resultIn(event.bytes);
+      if (result === undefined) continue;
+      // A reply waits for its batch even if that changed nothing here, because it may have changed the others.
+      const position = result === 'reply' ? own.position : own.changedAt;
+      if (!hasInstalled && position <= this.#tally.confirmedPosition) continue;
+      this.held.mark(event.bytes, position);
+      this.#needed = Math.max(this.#needed, position);
+    }
+    return { syncsAnyway };
+  }
+
+  #startOver(): void {
+    this.held.discard();
+    this.#needed = -1;
+    this.#disputedTicks = 0;
+    this.#tally = new Tally(this.#now);
+    this.#setMembers();
+  }
+
+  #setMembers(): void {
+    this.#tally.setMembers(this.#now.membership.members, { address: this.#parts.me, life: this.#now.life });
+    this.#guard?.reset();
+  }
+
+  #settle(): void {
+    const tally = this.#tally;
+    tally.count();
+    this.held.release(tally.confirmedPosition);
+    this.#guard?.review();
+  }
+
+  /** Gets `#needed` confirmed. If enough other members keep up, this replica needs no sync of its own. */
+  #pursue(): void {
+    const { others, quorum, confirmedPosition } = this.#tally;
+    this.#ask(false);
+    if (others.filter(({ agreed }) => agreed >= confirmedPosition).length < quorum) this.#exchange.sync();
+    else if (!this.#isPatient) {
+      const { timers } = this.#parts;
+      const needed = this.#needed;
+      this.#isPatient = true;
+      timers.at(timers.nowMs() + patienceMs, () => {
+        this.#isPatient = false;
+        if (this.#isStopped || this.#needed <= this.#tally.confirmedPosition) return;
+        if (needed > this.#tally.confirmedPosition) this.#exchange.sync();
+        else this.#pursue();
+      });
+    }
+  }
+
+  #ask(isNewSurvey: boolean): void {
+    this.#asksTicks = ticks.asks;
+    if (this.#exchange.asks && !isNewSurvey) return;
+    this.#exchange.asks = true;
+    this.#exchange.tellAll(true);
+  }
+
+  #startTicking(): void {
+    if (!this.#isStopped) this.#stopTicking ??= every(this.#parts.timers, this.#parts.periodMs, () => this.#tick());
+  }
+
+  #tick(): void {
+    this.#ticks++;
+    const tally = this.#tally;
+    const leads = this.#parts.leads();
+    if (leads) this.#offerSetting();
+    // A replica that lags from before the history must answer too, or it would be supplied no state.
+    if (!this.#isOn && !this.#isAwaited && !this.#exchange.isAsked) return;
+    if (tally.outvotedAt !== undefined) {
+      this.#parts.onOutvoted(outvoted(tally.outvotedAt));
+      return;
+    }
+    this.#disputedTicks = tally.isDisputed ? this.#disputedTicks + 1 : 0;
+    const waits = this.#needed > tally.confirmedPosition || this.#guard?.isWaiting === true || this.#isAwaited;
+    this.#asksTicks = (leads && this.#isOn) || waits ? ticks.asks : Math.max(0, this.#asksTicks - 1);
+    this.#exchange.asks = this.#asksTicks > 0;
+    this.#exchange.sync();
+    this.#settle();
+    this.#exchange.tellAll(waits);
+  }
+
+  /** One node's setting turns confirmation on, once that node leads. Only all that report can turn it off. */
+  #offerSetting(): void {
+    const { isWanted, access, offer } = this.#parts;
+    if (isWanted === this.#isOn || (this.#now.membership.version ?? baseVersion) < confirmedVersion) return;
+    const { settings } = this.#exchange;
+    const hasHeardAll = this.#ticks > 2 * ticks.repeat && settings.length >= this.#tally.othersNeeded;
+    if (isWanted || (hasHeardAll && !settings.includes(true))) offer(access.input(isWanted));
+  }
+}

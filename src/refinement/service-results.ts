@@ -1,0 +1,61 @@
+/** What a node reads of a service's replica in order to confirm its results (docs/adr/0064-confirmed-results.md). */
+import type { EndPoint } from '../spec/endpoint.js';
+
+/** A part of a service's state, while the cluster confirms results. */
+export interface ResultHistory {
+  /** Covers the state at the start of the history, and every reply and change of state since. */
+  readonly digest: number;
+  /** The name of the last request, for operators. */
+  readonly request: string;
+}
+
+/** A replica's history after `position` batches. */
+export interface HistoryAt {
+  readonly position: number;
+  readonly history: ResultHistory | undefined;
+}
+
+/** One incarnation of a replica. */
+export interface Voter {
+  readonly address: EndPoint;
+  readonly life: number;
+}
+
+/** A replica after its last step. */
+export interface Executed extends HistoryAt {
+  readonly life: number;
+  readonly membership: {
+    readonly configuration: number;
+    readonly members: readonly Voter[];
+    readonly awaited: { readonly address: EndPoint } | null;
+    readonly former: readonly { readonly address: EndPoint }[];
+    readonly version?: number;
+  };
+  /** The voters of an engine whose configurations take effect before they are executed. */
+  readonly voters: readonly Voter[];
+  /** Whether the next batch is known. */
+  readonly hasDecided: boolean;
+  /** Whether the cluster has executed no request yet. */
+  readonly isNew: boolean;
+}
+
+/** A message that must wait while a replica's history is in doubt. */
+export type Guarded =
+  | { readonly asks: 'result' }
+  | { readonly asks: 'state'; readonly position: number }
+  | { readonly asks: 'change' }
+  | { readonly asks: 'vote'; readonly life: number };
+
+/** How a node confirms the results of a service on an engine. `S` is the state, and `M` the messages. */
+export interface ResultAccess<S, M> {
+  /** `undefined` unless the application is a user's service. */
+  readonly settings: (constants: unknown) => { readonly isWanted: boolean; readonly heldBytesMax: number } | undefined;
+  readonly inState: (state: S) => Executed;
+  /** `undefined` unless `host` is host code. `batches` are those that it has executed since the last call. */
+  readonly inHost: (host: unknown) => { readonly now: Executed; readonly batches: readonly HistoryAt[] } | undefined;
+  /** Whether an encoded message is a reply from the log, or the answer to a read that bypassed it. */
+  readonly resultIn: (bytes: Uint8Array) => 'reply' | 'answer' | undefined;
+  readonly guarded: (message: M) => Guarded | undefined;
+  /** The input that starts or ends the history. */
+  readonly input: (isOn: boolean) => M;
+}

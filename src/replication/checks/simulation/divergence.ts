@@ -1,0 +1,221 @@
+/**
+ * Runs in which one or two replicas compute another reply or another state, at random moments. The replicas do not
+ * refine the spec then, so the cluster's model is replaced by one check: no acknowledged result is lost or changed.
+ */
+import type { Healed, Progress } from '../../../checks/simulator/checkers/progress.js';
+import type { ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import type { Random } from '../../../platform/random.js';
+import type { Transition } from '../../../refinement/host/transition.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Packet } from '../../../spec/packet.js';
+import { E } from '../../../spec/prelude.js';
+import { quorumSize, type ServiceReplica } from '../../protocol/state.js';
+import type { ServiceTypes } from '../../refinement/types.js';
+import type { AnyApplication } from '../../shared/application.js';
+import { parted, type ServiceMessage } from '../../shared/messages.js';
+import { type Acknowledged, ledgerApplication, marksIn, type Outcome, oneHistory, usualOutcome } from './ledger.js';
+import { latestMembership } from './progress.js';
+
+type Cluster = SimulatedCluster<ServiceTypes>;
+
+/** Members without a majority that agrees must have stayed so for this many steps, before the run expects no more. */
+const stuckStepsMin = 300;
+
+/** Machines of one kind compute alike. A run has as many kinds as hosts, and a host can change its kind. */
+class Deviations {
+  readonly counts: Record<string, number> = {};
+  isHealed = false;
+  hasDeviated = false;
+  readonly #random: Random;
+  readonly #kinds: number;
+  readonly #chance: number;
+  /** For each write, the outcomes of the kinds that deviate. */
+  readonly #outcomes = new Map<number, ReadonlyMap<number, Outcome>>();
+
+  constructor(random: Random, kinds: number) {
+    this.#random = random;
+    this.#kinds = kinds;
+    this.#chance = random.pick([0.05, 0.1, 0.3]);
+  }
+
+  count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
+  }
+
+  drawKind(): number {
+    return this.#random.int(0, this.#kinds - 1);
+  }
+
+  outcomeOf(kind: number, write: number): Outcome {
+    const outcomes = this.#outcomes.get(write) ?? this.#draw();
+    this.#outcomes.set(write, outcomes);
+    return outcomes.get(kind) ?? usualOutcome;
+  }
+
+  #draw(): ReadonlyMap<number, Outcome> {
+    const random = this.#random;
+    if (this.isHealed || !random.chance(this.#chance)) return new Map();
+    const field = random.pick(['mark', 'note'] as const);
+    const kinds = random.chance(0.6) ? [this.drawKind()] : [this.drawKind(), this.drawKind()];
+    return new Map(kinds.map((kind) => [kind, { ...usualOutcome, [field]: random.pick(['x', 'x', 'y']) }]));
+  }
+}
+
+/** One host's code. It repeats what it has computed, because recovery replays the WAL. */
+class Machine {
+  readonly application: AnyApplication;
+  #kind: number;
+  readonly #computed: Outcome[] = [];
+  readonly #deviations: Deviations;
+
+  /** Without `isAlwaysFaulty`, it deviates only while results are confirmed, as they are not before an upgrade. */
+  constructor(kind: number, deviations: Deviations, isAlwaysFaulty: boolean) {
+    let mayDeviate = false;
+    const ledger = ledgerApplication((write) => (mayDeviate ? this.#outcomeAt(write) : usualOutcome));
+    this.#kind = kind;
+    this.#deviations = deviations;
+    this.application = {
+      ...ledger,
+      apply: (app, operation, nowMs) => {
+        mayDeviate = isAlwaysFaulty || ledger.historyOf?.(app) !== undefined;
+        return ledger.apply(app, operation, nowMs);
+      },
+    };
+  }
+
+  /** A new process may have other inputs, and executes again the `writes` that its disk has lost. */
+  restarts(writes: number, kind: number | undefined): void {
+    this.#computed.length = Math.min(this.#computed.length, writes);
+    this.#kind = kind ?? this.#kind;
+  }
+
+  #outcomeAt(write: number): Outcome {
+    const known = this.#computed[write];
+    if (known !== undefined) return known;
+    const outcome = this.#deviations.outcomeOf(this.#kind, write);
+    if (outcome.mark !== usualOutcome.mark) this.#deviations.count('replica computes another state');
+    if (outcome.note !== usualOutcome.note) this.#deviations.count('replica computes another reply');
+    this.#deviations.hasDeviated ||= outcome !== usualOutcome;
+    this.#computed[write] = outcome;
+    return outcome;
+  }
+}
+
+const textsIn = (value: Uint8Array): readonly string[] =>
+  parted(value).flatMap((part) => {
+    const reply: unknown = JSON.parse(Buffer.from(part).toString());
+    return typeof reply === 'string' ? [reply] : [];
+  });
+
+const keyOf = ({ source, message }: Packet<ServiceMessage>): string =>
+  message.tag === 'reply' ? `${source} ${message.session} ${message.seqno} ${message.time}` : '';
+
+/** What the clients received, and what the replicas had stored when they replied. */
+class Replies {
+  readonly #received: Packet<ServiceMessage>[] = [];
+  readonly #stored = new Map<string, Set<string>>();
+  readonly #forged: Acknowledged[] = [];
+
+  observed(client: ClientProgram<ServiceMessage>): ClientProgram<ServiceMessage> {
+    return {
+      ...(client.bind && { bind: client.bind }),
+      start: (io) => client.start(io),
+      receive: (packet) => {
+        if (packet.message.tag === 'reply' || packet.message.tag === 'answer') this.#received.push(packet);
+        client.receive(packet);
+      },
+    };
+  }
+
+  stepped({ sends, after }: Transition<ServiceTypes>): void {
+    for (const key of sends.map(keyOf))
+      if (key !== '')
+        this.#stored.set(key, (this.#stored.get(key) ?? new Set()).add(marksIn(after.executor.machine.app)));
+  }
+
+  /** Adds two replies that no history has. */
+  spoil(): void {
+    this.#forged.push(...['!', '?'].map((text) => ({ request: undefined, text, mark: undefined })));
+  }
+
+  get acknowledged(): readonly Acknowledged[] {
+    return this.#received.flatMap((packet) => this.#in(packet)).concat(this.#forged);
+  }
+
+  #in(packet: Packet<ServiceMessage>): readonly Acknowledged[] {
+    const m = packet.message;
+    if (m.tag !== 'reply' && m.tag !== 'answer') return [];
+    const [marks, ...others] = this.#stored.get(keyOf(packet)) ?? [];
+    return textsIn(m.value ?? new Uint8Array()).map((text, i) => ({
+      request: m.tag === 'reply' ? `${m.session}.${m.seqno}.${i}` : undefined,
+      text,
+      mark: others.length === 0 ? marks?.[text.indexOf('|')] : undefined,
+    }));
+  }
+}
+
+/** Whether the running voters are too few, or some of them differ and no majority has one state. */
+const lacksMajority = (hosts: readonly EndPoint[], { running, stateOf }: Healed<ServiceReplica>): boolean => {
+  const { members } = latestMembership(hosts, stateOf);
+  const voters = members.flatMap(({ address, life }) =>
+    running.includes(address) && stateOf(address).life === life ? [stateOf(address)] : [],
+  );
+  const quorum = quorumSize(members.length);
+  const digests = voters.map(
+    ({ constants, executor }) => constants.configuration.app.historyOf?.(executor.machine.app)?.digest,
+  );
+  const isShared = (digest: number | undefined): boolean => digests.filter((one) => one === digest).length >= quorum;
+  const differs = (one: ServiceReplica, i: number): boolean =>
+    voters.some((other, j) => other.executor.opsComplete === one.executor.opsComplete && digests[i] !== digests[j]);
+  return voters.length < quorum || (!digests.some(isShared) && voters.some(differs));
+};
+
+/** `cluster`, whose application must be a `ledgerApplication`, on machines that deviate. */
+export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
+  const { constants, hosts, tally } = cluster;
+  const isUnconfirmed = Reflect.get(constants.parameters, 'confirmResults') === 0;
+  const deviations = new Deviations(random.fork(), hosts.length);
+  const machines = new Map(hosts.map((host, kind) => [host, new Machine(kind, deviations, isUnconfirmed)]));
+  const replies = new Replies();
+  const { history: _, ...unrecorded } = cluster;
+  let running: EndPoint[] = [];
+  let stuckSteps = 0;
+  return {
+    ...unrecorded,
+    clients: cluster.clients.map((client) => replies.observed(client)),
+    codeOf: (host) => ({
+      constants: { ...constants, app: machines.get(host)?.application ?? constants.app },
+      deploy: () => ({ admit: () => E.right(undefined), commit: () => E.right(undefined) }),
+    }),
+    onProcess: (process) => {
+      cluster.onProcess?.(process);
+      const { length } = marksIn(process.state().executor.machine.app);
+      machines.get(process.host)?.restarts(length, random.chance(0.3) ? deviations.drawKind() : undefined);
+    },
+    mayDiffer: (host) => {
+      deviations.count('outvoted replica stops');
+      if (running.includes(host)) running.splice(running.indexOf(host), 1);
+      return deviations.hasDeviated;
+    },
+    progress: ({ running: atHeal, stateOf }) => {
+      deviations.isHealed = true;
+      running = [...atHeal];
+      return cluster.progress?.({ running, stateOf }) as Progress;
+    },
+    isStuck: (healed) => {
+      if (stuckSteps >= stuckStepsMin) return true;
+      stuckSteps = lacksMajority(hosts, healed) ? stuckSteps + 1 : 0;
+      if (stuckSteps === stuckStepsMin) deviations.count('no majority agrees');
+      return stuckSteps >= stuckStepsMin;
+    },
+    tally: {
+      observe: (transition, isPartitioned) => {
+        tally?.observe(transition, isPartitioned);
+        replies.stepped(transition);
+      },
+      counts: () => ({ ...tally?.counts(), ...deviations.counts, 'acknowledged result': replies.acknowledged.length }),
+    },
+    judgeTiming: () => oneHistory(replies.acknowledged),
+    selfTests: { 'two replies that no history has': () => replies.spoil() },
+  };
+};

@@ -1,0 +1,41 @@
+/** Keeps a digest of everything that a service has done in its state, so that restarts and transfers carry it. */
+import { differenceDigest } from '../../protocol/maps/difference-digest.js';
+import { everyTurn, leafDigest } from '../../protocol/maps/value-digest.js';
+import type { ServiceCommand } from '../shared/application.js';
+import type { ManagedState } from './state.js';
+
+/**
+ * The command that starts or ends the history. It is a switch to version 0, which no service has: a further kind of
+ * command would break the programs that handle each of the released kinds.
+ */
+export const historyCommand = (isOn: boolean): ServiceCommand => ({ command: 'switch', values: [0, Number(isOn)] });
+
+/** What a `historyCommand` asks for; `undefined` for other commands. */
+export const settingIn = ({ command, values }: ServiceCommand): boolean | undefined =>
+  command === 'switch' && values[0] === 0 ? values[1] === 1 : undefined;
+
+/** `app` with a history, or without one. The first digest covers the whole state, because replicas may differ already. */
+export const withHistory = (app: ManagedState, isOn: boolean): ManagedState => {
+  const { history, ...rest } = app;
+  if (isOn === (history !== undefined)) return app;
+  return isOn ? { ...rest, history: { digest: differenceDigest(undefined, rest), request: 'the first state' } } : rest;
+};
+
+const pair = new Float64Array(2);
+const pairBytes = new Uint8Array(pair.buffer);
+const pairView = new DataView(pair.buffer);
+
+/** Unlike a sum, this depends on the order, so that two errors cannot cancel each other. */
+const chained = (digest: number, next: number): number => {
+  pairView.setFloat64(0, digest);
+  pairView.setFloat64(8, next);
+  return leafDigest(pairBytes, 0, everyTurn);
+};
+
+/** `after`, whose history also covers the change from `before`, and the `reply` if there is one. */
+export const recorded = (before: ManagedState, after: ManagedState, request: string, reply?: string): ManagedState => {
+  const { history } = before;
+  if (history === undefined || (after === before && reply === undefined)) return after;
+  const changed = chained(history.digest, differenceDigest(before, after));
+  return { ...after, history: { digest: chained(changed, leafDigest(reply, 0, everyTurn)), request } };
+};

@@ -1,0 +1,57 @@
+/** Reports the confirmation of a service's results to operators. */
+import type { ConfirmationStatus } from '../../node/confirmation/confirmation.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { printable } from '../../text/printable.js';
+import type { ReportedState } from '../admin/reports/report.js';
+import type { Log } from './events.js';
+
+type Results = NonNullable<ReportedState['results']>;
+
+export const reportedResults = (status: ConfirmationStatus, nameOf: (address: EndPoint) => string): Results => ({
+  ...status,
+  heldMs: Math.round(status.heldMs),
+  differences: status.differences.map((difference) => ({ ...difference, peer: nameOf(difference.peer) })),
+});
+
+/** Why the node admits no requests; `undefined` if it does. */
+export const whyNoResults = (status: ConfirmationStatus | undefined): string | undefined => {
+  if (status?.isDisputed === true) return 'no majority has computed the same results: run ironkeel status';
+  return status?.isAwaited === true
+    ? 'the new cluster has not started to confirm results: start all members'
+    : undefined;
+};
+
+/** Such as `from b since batch 57 (sell), and from c since batch 58 (book)`. */
+export const differenceWords = ({ differences }: Pick<Results, 'differences'>): string =>
+  differences
+    .map(({ peer, batch, lastBatch, request }) => {
+      const first = `batch ${batch}${request === undefined ? '' : ` (${printable(request)})`}`;
+      if (batch === 0) return `from ${peer} since batch ${lastBatch} or earlier`;
+      return `from ${peer} since ${first}${lastBatch === batch ? '' : ` or a later one up to ${lastBatch}`}`;
+    })
+    .join(', and ');
+
+/** What to do while no majority agrees. */
+export const disputeAdvice =
+  'Start the members that are down, with the intended code and inputs. If that gives no majority, follow "No majority agrees" in docs/guides/handle-a-violation.md';
+
+/** Returns the function to call with each new status. */
+export const watchResults = (log: Log, nameOf: (address: EndPoint) => string): ((now: ConfirmationStatus) => void) => {
+  let wasOn = false;
+  let reported = '';
+  return (status) => {
+    if (status.isOn !== wasOn) log('info', 'confirmResults', { isOn: status.isOn });
+    wasOn = status.isOn;
+    const results = reportedResults(status, nameOf);
+    const words = status.isDisputed ? differenceWords(results) : '';
+    if (words === reported) return;
+    reported = words;
+    if (words === '') log('info', 'resultsAgree', { message: 'the results of this node are no longer disputed' });
+    else
+      log('error', 'resultsDiffer', {
+        peers: results.differences.map(({ peer }) => peer),
+        batch: Math.min(...results.differences.map(({ batch }) => batch)),
+        message: `no majority has computed the same results, so clients get none. This node differs ${words}. ${disputeAdvice}`,
+      });
+  };
+};

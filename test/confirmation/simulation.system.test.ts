@@ -1,0 +1,61 @@
+/** Simulated clusters in which replicas compute other replies and other states. */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
+import { HeldResults } from '../../src/node/confirmation/held-results.js';
+import { Tally } from '../../src/node/confirmation/tally.js';
+import { systemNamed } from '../../src/registry/systems.js';
+import { oneHistory } from '../../src/replication/checks/simulation/ledger.js';
+import { campaignOnly, sized } from '../campaign-size.js';
+import { goodRuns, runOf } from '../transformers/runs.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+const diverging = async (engine: string) => (await systemNamed(engine)).simulated('diverging');
+
+const firstViolation = async (engine: string) => {
+  const system = await diverging(engine);
+  for (let seed = 1; seed <= 40; seed++) {
+    const { found } = await simulate(system, runOf(seed, ['loss'], { steps: 800, nodes: 3, drawChecks: true }));
+    if (found !== undefined) return found;
+  }
+  return undefined;
+};
+
+it.each([
+  ['ironrsm', 3],
+  ['raft', 5],
+  ...campaignOnly(['ironrsm', 5], ['raft', 3], ['wormpaxos', 3], ['wormpaxos', 5]),
+])(
+  'on %s with %i replicas, no acknowledged result is lost or changed',
+  { timeout: 1_800_000 },
+  async (engine, nodes) => {
+    const options = { steps: sized(1000, 1500), nodes, reboots: true, drawChecks: true };
+    const reached = await goodRuns(await diverging(engine), sized(4, 50), faultNames, options);
+    expect(reached['outvoted replica stops']).toBeGreaterThan(0);
+    expect(reached['acknowledged result']).toBeGreaterThan(20);
+  },
+);
+
+describe('the runs fail', () => {
+  it('if results leave unconfirmed', async () => {
+    vi.spyOn(HeldResults.prototype, 'mark').mockImplementation(() => undefined);
+    expect(await firstViolation('ironrsm')).toMatchObject({ rule: 'no acknowledged result is lost or changed' });
+  });
+
+  it('if a healthy service is stalled', async () => {
+    vi.spyOn(Tally.prototype, 'count').mockImplementation(() => undefined);
+    const options = runOf(1, [], { steps: 50, nodes: 3, drawChecks: true });
+    expect((await simulate(await diverging('raft'), options)).found).toMatchObject({ code: 'NO_PROGRESS' });
+  });
+
+  const write = (request: string, text: string, mark?: string) => ({ request, text, mark });
+  it.each([
+    ['a write that is gone', [write('1', '|+', 'x'), write('2', '.|+')]],
+    ['a read of another history', [write('1', '.|+'), { request: undefined, text: 'x', mark: undefined }]],
+    ['two replies to one write', [write('1', '|+'), write('1', '|x')]],
+    ['two writes in one place', [write('1', '|+'), write('2', '|+')]],
+  ])('for %s', (_, replies) => {
+    expect([oneHistory(replies.slice(1))._tag, oneHistory(replies)._tag]).toEqual(['Right', 'Left']);
+  });
+});
