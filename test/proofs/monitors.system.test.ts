@@ -169,6 +169,9 @@ describe("Raft's link refuses", () => {
     expect(steps.refusalOf(taken, () => withRaft(taken, { outbound }))).toContain('the snapshot is not the state');
     const sends = [{ source: taken.host, target: stranger, message: { tag: 'piece', index: applied } }];
     expect(steps.refusalOf(taken, () => ({ sends }))).toContain('no snapshot of index');
+    // A leader that resigns drops its snapshot in the step in which it last offers it.
+    const before = { ...taken.before, raft: { ...taken.before.raft, outbound } };
+    expect(steps.refusalOf(taken, () => ({ before, sends }))).toBeUndefined();
   });
 
   it('an answer to another read than the one whose barrier has passed', () => {
