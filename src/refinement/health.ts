@@ -4,7 +4,9 @@ import type { EndPoint } from '../spec/endpoint.js';
 /** A metric's value and its one-line description. */
 export type Figure = readonly [value: number, meaning: string];
 
-/** Which incarnation a node is, and which ones it knows as voters. An initial member's first incarnation has the ID 0. */
+/**
+ * Which incarnation a node is, and which ones it knows as voters. An initial member's first incarnation has the ID 0.
+ */
 export interface Incarnations {
   readonly life: number;
   /** Grows whenever `voters` changes. */

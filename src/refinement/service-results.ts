@@ -1,19 +1,6 @@
 /** What a node reads of a service's replica in order to confirm its results (docs/adr/0064-confirmed-results.md). */
 import type { EndPoint } from '../spec/endpoint.js';
-
-/** A part of a service's state, while the cluster confirms results. */
-export interface ResultHistory {
-  /** Covers the state at the start of the history, and every reply and change of state since. */
-  readonly digest: number;
-  /** The name of the last request, for operators. */
-  readonly request: string;
-}
-
-/** A replica's history after `position` batches. */
-export interface HistoryAt {
-  readonly position: number;
-  readonly history: ResultHistory | undefined;
-}
+import type { HistoryAt } from '../spec/result-history.js';
 
 /** One incarnation of a replica. */
 export interface Voter {

@@ -36,7 +36,9 @@ export const packed = async (): Promise<Packed> => {
   return { path: join(directory, filename), files };
 };
 
-/** Unpacks the package into a project, with the dependencies of this checkout. That is much faster than `npm install`. */
+/**
+ * Unpacks the package into a project, with the dependencies of this checkout. That is much faster than `npm install`.
+ */
 export const unpackInto = async (project: string): Promise<string> => {
   const home = join(project, 'node_modules', 'ironkeel');
   mkdirSync(home, { recursive: true });

@@ -39,7 +39,10 @@ export interface EtcdImport extends Pick<NewNode, 'snapshots' | 'source'> {
 const unhashedWarning =
   "this file has no checksum, so damage inside a value goes unnoticed. It lacks the writes that only etcd's WAL had, so take it from the member with the highest revision, which ironkeel snapshot check --skip-hash-check shows";
 
-/** Reads the file of `etcdctl snapshot save`, or with `allowsUnhashed` also etcd's own database. `Left` is an error message. */
+/**
+ * Reads the file of `etcdctl snapshot save`, or with `allowsUnhashed` also etcd's own database. `Left` is an error
+ * message.
+ */
 export const readEtcdSnapshot = (
   path: string,
   options: ImportOptions & { readonly allowsUnhashed: boolean },

@@ -1,16 +1,17 @@
 /**
- * Holds a service's results until a majority of the members has the same history on disk: the same replies, and the same
- * changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, so the protocol, the judge
- * and the monitor do not know of it.
+ * Holds a service's results until a majority of the members has the same history on disk: the same replies, and the
+ * same changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, so the protocol, the
+ * judge and the monitor do not know of it.
  */
 import type { LoopTransport } from '../../host/main-loop.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { confirmedVersion } from '../../refinement/service-control.js';
-import type { Executed, HistoryAt, ResultAccess } from '../../refinement/service-results.js';
+import type { Executed, ResultAccess } from '../../refinement/service-results.js';
 import { baseVersion } from '../../refinement/versions.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import type { HistoryAt } from '../../spec/result-history.js';
 import { digestIn } from '../digest-message.js';
 import { every, type Timers } from '../environment.js';
 import { HeldResults } from './held-results.js';

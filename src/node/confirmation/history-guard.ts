@@ -1,7 +1,7 @@
 /**
- * Keeps a wrong history from gaining a majority that it did not compute. There are two ways in which it could: a replica
- * copies the state, or the members change until those that hold a confirmed result are a minority. The guard delays the
- * messages that lead to either, which the protocol cannot tell from a slow network.
+ * Keeps a wrong history from gaining a majority that it did not compute. There are two ways in which it could: a
+ * replica copies the state, or the members change until those that hold a confirmed result are a minority. The guard
+ * delays the messages that lead to either, which the protocol cannot tell from a slow network.
  */
 import type { Guarded } from '../../refinement/service-results.js';
 import type { EndPoint } from '../../spec/endpoint.js';

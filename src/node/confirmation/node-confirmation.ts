@@ -1,8 +1,9 @@
 /** Connects the confirmation of a service's results to the node that runs it. */
 import type { StepRecord } from '../../host/step/step-io.js';
 import { confirmedVersion } from '../../refinement/service-control.js';
-import type { Executed, HistoryAt, ResultAccess } from '../../refinement/service-results.js';
+import type { Executed, ResultAccess } from '../../refinement/service-results.js';
 import type { HostTypes } from '../../refinement/system-types.js';
+import type { HistoryAt } from '../../spec/result-history.js';
 import type { Environment } from '../environment.js';
 import type { NodeJudge } from '../node-judge.js';
 import { Confirmation, type ConfirmationParts } from './confirmation.js';

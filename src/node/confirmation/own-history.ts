@@ -1,5 +1,5 @@
 /** The recent digests of a replica's own history, by log position. */
-import type { HistoryAt } from '../../refinement/service-results.js';
+import type { HistoryAt } from '../../spec/result-history.js';
 import type { Link } from '../digest-message.js';
 
 /** A batch that changed the digest. */

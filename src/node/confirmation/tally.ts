@@ -1,6 +1,7 @@
 /** Compares the members' reports with one history of this replica, and finds how much of it a majority has on disk. */
-import type { HistoryAt, Voter } from '../../refinement/service-results.js';
+import type { Voter } from '../../refinement/service-results.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { HistoryAt } from '../../spec/result-history.js';
 import type { HistoryReport, Link } from '../digest-message.js';
 import { OwnHistory } from './own-history.js';
 

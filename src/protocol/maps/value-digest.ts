@@ -114,7 +114,9 @@ export const saltOf = (salt: number, key: string | number): number => {
   return lanes.salt;
 };
 
-/** The digest of a primitive or a byte string at the path `salt`. Services' states store it, so it must never change. */
+/**
+ * The digest of a primitive or a byte string at the path `salt`. Services' states store it, so it must never change.
+ */
 export const leafDigest = (value: unknown, salt: number, turn: number): number => {
   if (value instanceof Uint8Array) {
     lanes.start(salt, 3);

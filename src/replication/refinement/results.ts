@@ -1,7 +1,8 @@
 /** Shows a node the history of its service, so that it can confirm results (README.md, "Confirmed results"). */
 import { confirmedVersion } from '../../refinement/service-control.js';
-import type { Executed, Guarded, HistoryAt, ResultAccess, Voter } from '../../refinement/service-results.js';
+import type { Executed, Guarded, ResultAccess, Voter } from '../../refinement/service-results.js';
 import { choice, type ParameterTable, rolledOut } from '../../spec/constants.js';
+import type { HistoryAt } from '../../spec/result-history.js';
 import { historyCommand } from '../service/history.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Membership, type ServiceMessage, serviceCodec } from '../shared/messages.js';

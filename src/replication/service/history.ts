@@ -14,7 +14,9 @@ export const historyCommand = (isOn: boolean): ServiceCommand => ({ command: 'sw
 export const settingIn = ({ command, values }: ServiceCommand): boolean | undefined =>
   command === 'switch' && values[0] === 0 ? values[1] === 1 : undefined;
 
-/** `app` with a history, or without one. The first digest covers the whole state, because replicas may differ already. */
+/**
+ * `app` with a history, or without one. The first digest covers the whole state, because replicas may differ already.
+ */
 export const withHistory = (app: ManagedState, isOn: boolean): ManagedState => {
   const { history, ...rest } = app;
   if (isOn === (history !== undefined)) return app;

@@ -2,7 +2,7 @@
 
 import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { recordingVersion } from '../../refinement/service-control.js';
-import type { ResultHistory } from '../../refinement/service-results.js';
+import type { ResultHistory } from '../../spec/result-history.js';
 import type { ActiveCode } from '../../system/builds/deployment.js';
 import { managedVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';

@@ -1,9 +1,9 @@
 /** The deterministic state machine that an engine replicates (IronFleet, SOSP 2015, section 5.1). */
 
 import type { Quota } from '../../key-value/quota.js';
-import type { ResultHistory } from '../../refinement/service-results.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 import type { E } from '../../spec/prelude.js';
+import type { ResultHistory } from '../../spec/result-history.js';
 
 /**
  * A deterministic state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes,

@@ -198,8 +198,8 @@ export class Administrator {
 
   /**
    * Asks every reachable host to cancel its moves to `recipient` and take back the unacknowledged pieces. Returns how
-   * many hosts confirmed. This is safe whether the recipient is dead or alive. A live one returns the start of a tag that
-   * it has received only in part.
+   * many hosts confirmed. This is safe whether the recipient is dead or alive. A live one returns the start of a tag
+   * that it has received only in part.
    */
   async takeBack(recipient: EndPoint): Promise<number> {
     const statuses = await this.status();
@@ -217,7 +217,9 @@ export class Administrator {
     return [...answers.values()].filter((verdict) => verdict === 'done').length;
   }
 
-  /** Undoes the cut that a cancelled move of keys below `hi` has made inside a tag. If that fails, `rebalance` does it. */
+  /**
+   * Undoes the cut that a cancelled move of keys below `hi` has made inside a tag. If that fails, `rebalance` does it.
+   */
   async #joinCutTag(sender: EndPoint | undefined, recipient: EndPoint, hi: Uint8Array | null): Promise<void> {
     const statuses = await this.status();
     const from = statuses.find(({ address }) => address === sender);

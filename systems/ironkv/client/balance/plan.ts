@@ -1,4 +1,6 @@
-/** The planner of `rebalance` and of removals. It empties a leaving owner, joins tags, and evens out sizes, then load. */
+/**
+ * The planner of `rebalance` and of removals. It empties a leaving owner, joins tags, and evens out sizes, then load.
+ */
 import { groupNameOf } from '../../../../src/spec/groups.js';
 import { keyText } from '../../../../src/system/define/tools/answer.js';
 import { byteWords } from '../../../../src/system/monitoring/byte-words.js';

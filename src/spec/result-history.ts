@@ -1,0 +1,15 @@
+/** The digest of all that a service has computed, which replicas compare before they reply. */
+
+/** A part of a service's state, while the cluster confirms results. */
+export interface ResultHistory {
+  /** Covers the state at the start of the history, and every reply and change of state since. */
+  readonly digest: number;
+  /** The name of the last request, for operators. */
+  readonly request: string;
+}
+
+/** A replica's history after `position` batches. */
+export interface HistoryAt {
+  readonly position: number;
+  readonly history: ResultHistory | undefined;
+}
