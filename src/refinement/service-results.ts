@@ -30,7 +30,7 @@ export interface Executed extends HistoryAt {
 export type Guarded =
   | { readonly asks: 'result' }
   | { readonly asks: 'state'; readonly position: number }
-  | { readonly asks: 'change' }
+  | { readonly asks: 'change'; readonly removes: EndPoint | null }
   | { readonly asks: 'vote'; readonly life: number };
 
 /** How a node confirms the results of a service on an engine. `S` is the state, and `M` the messages. */

@@ -241,9 +241,9 @@ describe.each([
   ['a removal', change, client],
 ])('%s', (_, message, source) => {
   const passes = (replicas) => {
-    replicas.all.a.confirmation.admits(message, source);
+    const isAdmitted = replicas.all.a.confirmation.admits(message, source);
     replicas.run(3000);
-    return replicas.all.a.delivered.includes(message);
+    return isAdmitted || replicas.all.a.delivered.includes(message);
   };
 
   it('passes if the remaining members agree', () => {
@@ -278,6 +278,39 @@ describe.each([
     replicas.all.a.confirmation.admits(message, source);
     for (const { from, bytes } of [...replicas.reports]) replicas.all.a.confirmation.receive(addressOf(from), bytes);
     expect(passes(replicas)).toBe(false);
+  });
+});
+
+describe('a removal during a dispute', () => {
+  const decided = (waitMs: number, message = change) => {
+    const replicas = running();
+    replicas.cut = 'c';
+    replicas.write('a', 7);
+    replicas.write('b', 6);
+    replicas.run(100);
+    replicas.all.a.confirmation.admits(message, client);
+    replicas.run(waitMs);
+    replicas.cut = '';
+    replicas.write('c', 7);
+    replicas.run(500);
+    return [replicas.stopped, replicas.all.a.delivered];
+  };
+  const ofOutvoted = { ...change, remove: addressOf('b') };
+
+  it('does not take effect long after its sender has given up', () =>
+    expect(decided(5000, ofOutvoted)).toEqual(['b', []]));
+  it('does not leave the outvoted replica needed for a majority', () => expect(decided(100)).toEqual(['b', []]));
+  it('may remove the outvoted replica', () => expect(decided(100, ofOutvoted)).toEqual(['b', [ofOutvoted]]));
+
+  it('is not let through because an earlier command was', () => {
+    const replicas = running();
+    replicas.all.a.confirmation.admits(ofOutvoted, client);
+    replicas.run(2000);
+    replicas.cut = 'c';
+    replicas.write('a', 7);
+    replicas.write('b', 6);
+    replicas.run(100);
+    expect(replicas.all.a.confirmation.admits(ofOutvoted, client)).toBe(false);
   });
 });
 

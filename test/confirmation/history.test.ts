@@ -1,6 +1,6 @@
 /** The digest in a service's state tells different results apart, and equal replicas never. */
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { differenceDigest } from '../../src/protocol/maps/difference-digest.js';
 import { MapValue } from '../../src/protocol/maps/map-value.js';
@@ -67,6 +67,23 @@ describe('the digest of a difference', () => {
     expect(reads).toBeLessThan(600);
   });
 
+  it('takes the holes of a sparse array for the undefined that a checkpoint makes of them', () => {
+    const digest = (row: () => unknown[]) => {
+      const grid = [row(), ['o', undefined, undefined], row(), ['k', 'k', 'k'], row()];
+      return differenceDigest(grid, [grid[0], ['x', undefined, undefined], ['y', 1, 1], grid[3], grid[4]]);
+    };
+    expect(digest(() => new Array(3))).toBe(digest(() => [undefined, undefined, undefined]));
+  });
+
+  it('compares an item that changed in place with none of its neighbors', () => {
+    const seats = () => PersistentMap.of(Array.from({ length: 100 }, (_, seat) => [seat, 'free']));
+    const shows = Array.from({ length: 50 }, seats);
+    const equals = vi.spyOn(PersistentMap.prototype, 'equals');
+    differenceDigest(shows, shows.with(25, shows[25].set(7, 'ann')));
+    expect(equals).not.toHaveBeenCalled();
+    equals.mockRestore();
+  });
+
   it('never changes, because states store it', () => {
     const after = {
       n: 1.5,
@@ -123,6 +140,16 @@ describe("a service's history", () => {
         4356466312306779,
       ]
     `);
+  });
+
+  it('starts from the whole state, unless that is too large to hash in one step', () => {
+    const first = (fill: string, length: number) => {
+      const app = serviceApplication(
+        service({ name: 'sample', init: fill.repeat(length), requests: { get: { returns: S.nat, read: () => 1 } } }),
+      );
+      return app.historyOf(app.command(app.upgraded(app.initial, 7), historyCommand(true), 0)).digest;
+    };
+    expect([first('a', 1000) === first('b', 1000), first('a', 2 ** 25) === first('b', 2 ** 25)]).toEqual([false, true]);
   });
 
   it('keeps a difference after the states have become equal again', () => {

@@ -1,4 +1,5 @@
 /** Simulated clusters in which replicas compute other replies and other states. */
+import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
@@ -58,4 +59,19 @@ describe('the runs fail', () => {
   ])('for %s', (_, replies) => {
     expect([oneHistory(replies.slice(1))._tag, oneHistory(replies)._tag]).toEqual(['Right', 'Left']);
   });
+});
+
+it.each([
+  ['ironrsm', '../../examples/jobs/jobs-v2.ts'],
+  ...campaignOnly(
+    ['ironrsm', '../../examples/seats.ts'],
+    ['raft', '../../examples/jobs/jobs-v2.ts'],
+    ['wormpaxos', '../../examples/seats.ts'],
+  ),
+])('on %s, the healthy service %s is neither stopped nor stalled', { timeout: 1_800_000 }, async (engine, module) => {
+  const marks = vi.spyOn(HeldResults.prototype, 'mark');
+  const system = await (await systemNamed(engine)).simulated(fileURLToPath(new URL(module, import.meta.url)));
+  const options = { steps: 600, reboots: true, drawChecks: true, parameters: { confirmResults: 1 } };
+  await goodRuns(system, sized(3, 50), faultNames, options);
+  expect(marks).toHaveBeenCalled();
 });

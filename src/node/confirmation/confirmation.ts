@@ -195,10 +195,10 @@ export class Confirmation<M> {
   }
 
   get #historyGuard(): HistoryGuard<M> {
-    const { periodMs, deliver, draw } = this.#parts;
+    const { me, periodMs, deliver, draw } = this.#parts;
     const tally = (): Tally => this.#tally;
     const ask = (): void => this.#ask(true);
-    const parts = { tally, nowMs: this.#nowMs, graceMs: ticks.grace * periodMs, ask, deliver };
+    const parts = { me, tally, nowMs: this.#nowMs, graceMs: ticks.grace * periodMs, ask, deliver };
     this.#guard ??= new HistoryGuard(parts, 1 + (draw() % 2 ** 48));
     return this.#guard;
   }

@@ -10,6 +10,7 @@ import type { Tally } from './tally.js';
 
 /** The dependencies of a `HistoryGuard`. */
 export interface GuardParts<M> {
+  readonly me: EndPoint;
   readonly tally: () => Tally;
   readonly nowMs: () => number;
   /** How long the other members have to confirm or dispute a state before a lagging member may copy it. */
@@ -28,9 +29,10 @@ interface Case<M> {
   readonly sinceMs: number;
   /** Only this survey and later ones began after the first message. */
   readonly survey: number;
-  isCleared: boolean;
+  /** When its messages began to pass. */
+  clearedMs: number | undefined;
   /** The last message, until it may pass. */
-  parked: Packet<M> | undefined;
+  parked: { readonly packet: Packet<M>; readonly atMs: number } | undefined;
 }
 
 const casesMax = 256;
@@ -67,22 +69,24 @@ export class HistoryGuard<M> {
     if (this.#isConfirmed(wanted)) return true;
     const key = keyOf(wanted, packet.source);
     const earlier = this.#cases.get(key);
-    if (earlier?.isCleared === true && this.#isConfirmed(earlier.wanted)) this.#cases.delete(key);
+    if (earlier !== undefined && this.#hasExpired(earlier)) this.#cases.delete(key);
     const known = this.#cases.get(key) ?? this.#open(key, wanted, packet.source);
-    if (!known.isCleared) this.#review(known);
-    if (known.isCleared) return wanted.asks !== 'state' || !this.#parts.tally().isDisputed;
-    known.parked = packet;
+    if (known.clearedMs !== undefined || this.#review(known)) return this.#isHarmless(wanted);
+    known.parked = { packet, atMs: this.#parts.nowMs() };
     return false;
   }
 
   /** Delivers the messages that may pass now. */
   review(): void {
     if (this.#openCount === 0) return;
+    const { nowMs, graceMs, deliver } = this.#parts;
     for (const known of [...this.#cases.values()]) {
-      if (known.isCleared || !this.#review(known)) continue;
-      const { parked } = known;
+      if (known.clearedMs !== undefined || !this.#review(known)) continue;
+      const { parked, wanted } = known;
       known.parked = undefined;
-      if (parked !== undefined) this.#parts.deliver(parked);
+      // An operator whose command has timed out must not see it take effect when the dispute ends.
+      if (parked !== undefined && (wanted.asks !== 'change' || nowMs() - parked.atMs <= graceMs))
+        deliver(parked.packet);
     }
   }
 
@@ -99,7 +103,7 @@ export class HistoryGuard<M> {
   #open(key: string, wanted: Wanted, source: EndPoint): Case<M> {
     if (this.#cases.size >= casesMax) this.reset();
     const known = { wanted, source, sinceMs: this.#parts.nowMs(), survey: ++this.survey };
-    const opened: Case<M> = { ...known, isCleared: false, parked: undefined };
+    const opened: Case<M> = { ...known, clearedMs: undefined, parked: undefined };
     this.#cases.set(key, opened);
     this.#openCount++;
     this.#surveyedAt = this.#parts.tally().own.position;
@@ -108,9 +112,27 @@ export class HistoryGuard<M> {
   }
 
   #review(known: Case<M>): boolean {
-    known.isCleared = known.wanted.asks === 'state' ? this.#maySupply(known) : this.#mayChange(known);
-    if (known.isCleared) this.#openCount--;
-    return known.isCleared;
+    const isCleared = known.wanted.asks === 'state' ? this.#maySupply(known) : this.#mayChange(known);
+    if (!isCleared) return false;
+    known.clearedMs = this.#parts.nowMs();
+    this.#openCount--;
+    return true;
+  }
+
+  /** Whether a further message belongs to another transfer or another command than the one that was cleared. */
+  #hasExpired({ wanted, clearedMs }: Case<M>): boolean {
+    if (clearedMs === undefined) return false;
+    return wanted.asks === 'change' ? this.#parts.nowMs() - clearedMs > this.#parts.graceMs : this.#isConfirmed(wanted);
+  }
+
+  /** The checks that apply to each message. A member that differs is about to stop, so a removal must not need it. */
+  #isHarmless(wanted: Wanted): boolean {
+    const { isDisputed, others } = this.#parts.tally();
+    if (wanted.asks !== 'change') return wanted.asks === 'vote' || !isDisputed;
+    const staying = others.filter(({ address }) => address !== wanted.removes);
+    const differing = staying.filter(({ differsAt }) => differsAt !== undefined).length;
+    const size = staying.length + Number(wanted.removes !== this.#parts.me);
+    return 2 * differing < size || differing === 0;
   }
 
   /**

@@ -83,7 +83,7 @@ export const openAdministrator = async (
 const overtaken = 'other changes were made concurrently, and this one is not in effect. Repeat the command';
 
 const notTaken =
-  'no replica reported that a majority accepted it, but it may still take effect. Replicas accept admin commands only from the addresses and keys in their own configuration files';
+  "no replica reported that a majority accepted it, but it may still take effect. Replicas accept admin commands only from the addresses and keys in their own configuration files, and only while they agree on a service's results";
 
 const watched = async (
   transport: Transport<ServiceMessage>,

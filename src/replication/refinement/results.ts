@@ -55,7 +55,7 @@ const guardedInLibrary = (message: ServiceMessage): Guarded | undefined => {
     case 'join':
       return { asks: 'vote', life: message.life };
     case 'change':
-      return { asks: 'change' };
+      return { asks: 'change', removes: message.remove };
     default:
       return undefined;
   }

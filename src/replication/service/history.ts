@@ -14,13 +14,16 @@ export const historyCommand = (isOn: boolean): ServiceCommand => ({ command: 'sw
 export const settingIn = ({ command, values }: ServiceCommand): boolean | undefined =>
   command === 'switch' && values[0] === 0 ? values[1] === 1 : undefined;
 
-/**
- * `app` with a history, or without one. The first digest covers the whole state, because replicas may differ already.
- */
+/** Every replica hashes the first state in one step, at the same log entry, so a larger one would stall the cluster. */
+const firstStateBytesMax = 16 * 2 ** 20;
+
+/** `app` with a history, or without one. The first digest covers the state, because replicas may differ already. */
 export const withHistory = (app: ManagedState, isOn: boolean): ManagedState => {
   const { history, ...rest } = app;
   if (isOn === (history !== undefined)) return app;
-  return isOn ? { ...rest, history: { digest: differenceDigest(undefined, rest), request: 'the first state' } } : rest;
+  if (!isOn) return rest;
+  const covered = app.usedBytes <= firstStateBytesMax ? rest : { ...rest, state: undefined, timers: undefined };
+  return { ...rest, history: { digest: differenceDigest(undefined, covered), request: 'the first state' } };
 };
 
 const pair = new Float64Array(2);

@@ -100,7 +100,8 @@ class ServiceMonitor {
   #follow({ step, app }: Taken, nowMs: number): void {
     const reference = this.#reference;
     if (step.tag === 'tick') this.#tick(nowMs);
-    else if (step.tag === 'upgrade' && step.command === 'switch') this.#switch(nowMs);
+    // A switch to version 0 starts or ends the confirmation of results.
+    else if (step.tag === 'upgrade' && step.command === 'switch' && step.values?.[0] !== 0) this.#switch(nowMs);
     else if (step.tag !== 'execute') return;
     else
       for (const operation of operationsIn(step.value)) {
