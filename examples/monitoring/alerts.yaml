@@ -33,7 +33,7 @@ groups:
           summary: "{{ $labels.instance }} took a step that its proved module forbids"
           description: Keep its log and any trace file that the log names, and follow docs/guides/handle-a-violation.md.
       - alert: IronkeelResultsDiffer
-        expr: ironkeel_results_differ_batch
+        expr: ironkeel_results_differ_batch > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} differs from node {{ $labels.peer }} since batch {{ $value }} ({{ $labels.request }})"

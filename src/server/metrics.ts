@@ -149,9 +149,11 @@ const addResults = (figures: Figures, { observer }: Measured, status: ObservedNo
   figures.add('results_confirmed', "Whether the service's replies wait for a majority's results", Number(status.isOn));
   figures.add('results_held_bytes', 'Memory of the replies that wait for a majority', status.heldBytes);
   figures.add('results_held_seconds', 'How long the oldest of those replies has waited', status.heldMs / 1000);
-  const help = 'First batch whose results may differ from those of a member, while no majority agrees';
-  for (const { peer, batch, request = '' } of status.isDisputed ? status.differences : [])
-    figures.add('results_differ_batch', help, batch, { peer: observer.nameOf(peer), request });
+  const help = 'First batch whose results may differ from those of a member, while no majority agrees; otherwise 0';
+  if (!status.isDisputed) figures.add('results_differ_batch', help, 0);
+  else
+    for (const { peer, batch, request = '' } of status.differences)
+      figures.add('results_differ_batch', help, Math.max(1, batch), { peer: observer.nameOf(peer), request });
 };
 
 const addStorage = (figures: Figures, { observer, dataDir }: Measured): void => {

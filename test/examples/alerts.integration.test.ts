@@ -17,6 +17,7 @@ const causes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   NodeNotReady: { ironkeel_ready: gauge(1, 0) },
   Violation: { ironkeel_violations_total: gauge(0, 1) },
   MonitorWarning: { ironkeel_monitor_refusals_total: gauge(0, 1) },
+  ResultsDiffer: { 'ironkeel_results_differ_batch peer="b"': gauge(0, 57) },
   RequestsStalled: { ironkeel_requests_owed: '1x115', ironkeel_requests_total: '0+1x4 5x90 6+1x20' },
   PeerUnreachable: { 'ironkeel_peer_up peer="b"': gauge(1, 0) },
   FrequentLeaderChanges: { ironkeel_leader: `0x4 ${'1 0 '.repeat(45)}0x20` },

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Bench, type Running } from '../cli/command-line.js';
@@ -21,23 +22,32 @@ const queries = [
   ...alerts.groups.flatMap(({ rules }) => rules.map(({ expr }) => expr)),
 ];
 
-const benches = [new Bench(), new Bench()] as const;
+const benches = [new Bench(), new Bench(), new Bench()] as const;
 let series: readonly string[] = [];
 
 const scrape = async (node: Running): Promise<string> =>
   (await fetch(`http://127.0.0.1:${/"event":"metrics","port":(\d+)/.exec(node.stderr)?.[1]}/metrics`)).text();
 
 beforeAll(async () => {
-  const [replicated, sharded] = benches;
+  const [replicated, sharded, ofService] = benches;
   const config = await replicated.cluster(2);
   const flags = ['--metrics', '0', '--resp', '0', '--data-dir', join(replicated.folder, 'a')];
   const replica = replicated.start('serve', '--config', config, '--node', 'a', ...flags);
   replicated.startNode(config, 'b');
   const host = await sharded.serve(await sharded.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
+  const seats = fileURLToPath(new URL('../../examples/seats.ts', import.meta.url));
+  const service = await ofService.serve(
+    await ofService.cluster(1, `system: ironrsm\napplication: ${seats}\n`),
+    'a',
+    '--metrics',
+    '0',
+  );
   await replica.printed('"event":"ready"');
   while (!(await scrape(replica)).includes('\nironkeel_peer_up{')) await sleep(100);
   while (!(await scrape(host)).includes('\nironkeel_store_quota_bytes')) await sleep(100);
-  series = `${await scrape(replica)}\n${await scrape(host)}`.split('\n').filter((line) => !line.startsWith('#'));
+  series = `${await scrape(replica)}\n${await scrape(host)}\n${await scrape(service)}`
+    .split('\n')
+    .filter((line) => !line.startsWith('#'));
 }, 120_000);
 afterAll(() => Promise.all(benches.map((bench) => bench.clean())));
 
