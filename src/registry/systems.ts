@@ -178,12 +178,11 @@ export const simulationNamed = async (
 ): Promise<Simulation> => {
   const system = await checkedAlone(await systemNamed(name));
   if (application === undefined) return system.simulation(runner, undefined, steering);
-  const diverges = application === 'diverging' && 'confirmResults' in system.parameters;
-  if (diverges || (application === 'etcd' && system.applications.includes(application)))
+  if (application === 'etcd' && system.applications.includes(application))
     return system.simulation(runner, application, steering);
   if (!system.applicationFiles || !isModulePath(application))
     throw new UsageError(
-      '--application applies only to a replication engine, and takes etcd (IronRSM and Raft), diverging, or a module path such as ./application.ts.',
+      '--application applies only to a replication engine, and takes etcd (IronRSM and Raft) or a module path such as ./application.ts.',
     );
   return system.simulation(runner, placeFrom(process.cwd(), application), steering);
 };

@@ -301,7 +301,7 @@ export const registerSimulate = (program: Command): void => {
     .option('--run <who>', runHelp)
     .option(
       '--application <module>',
-      'for a replication engine: the module of your own application, including its simulated requests; or etcd; or diverging, a service whose replicas compute different results',
+      'for a replication engine: the module of your own application, including its simulated requests; or etcd',
     )
     .option('--plant <bug>', 'inject a known bug (a plant), by ID')
     .option('--out <file>', 'shrink the counterexample of a violation, and save it for replay and trace export')

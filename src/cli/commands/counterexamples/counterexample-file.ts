@@ -76,7 +76,7 @@ export const openCounterexample = async (
   return {
     file,
     of: await (await checkedAlone(of)).counterexamples(
-      isModulePath(application) || ['etcd', 'diverging'].includes(application) ? application : undefined,
+      isModulePath(application) || application === 'etcd' ? application : undefined,
       steering,
     ),
   };

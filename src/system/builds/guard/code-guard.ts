@@ -35,7 +35,7 @@ import type { GuardOptions } from './guard-options.js';
 import { requestLayout, withFirstVersion } from './layout.js';
 import { LoadedCode } from './loaded-code.js';
 import { PeerSurvey } from './peer-survey.js';
-import { isOtherMajor, runtimeAdvice, runtimeParts, runtimeWarning } from './runtime.js';
+import { isOtherMajor, peerRuntimeWarning, runtimeAdvice, runtimeParts } from './runtime.js';
 import { sampledCode, unsampled } from './sampled-code.js';
 
 interface GuardParts<T extends HostTypes> {
@@ -358,7 +358,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   }
 
   #warnAbout({ record, runtimeParts: parts }: Description, peer: EndPoint): void {
-    const warning = runtimeWarning(this.#peerIds.get(peer) ?? peer, record, parts);
+    const warning = peerRuntimeWarning(this.#peerIds.get(peer) ?? peer, record, parts);
     if (warning === undefined || this.#warnings.has(warning)) return;
     this.#warnings.add(warning);
     this.#parts.options.onCodeUnchecked?.(warning);

@@ -11,7 +11,7 @@ export const runtimeParts: Readonly<Record<string, string | undefined>> = {
 };
 
 /** The warning about the peer `id`, if there is a reason. Release 0.6.0 reports only the version of Node.js. */
-export const runtimeWarning = (
+export const peerRuntimeWarning = (
   id: string,
   { runtime }: CodeRecord,
   parts?: typeof runtimeParts,
