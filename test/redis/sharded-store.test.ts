@@ -1,11 +1,13 @@
 /** Commands that a sharded store executes as several requests. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Outcome } from '../../src/key-value/commands.js';
+import { Gate } from '../../src/ports/memory/gate.js';
 import { ReadBytes } from '../../src/redis/backing.js';
 import { execute } from '../../src/redis/execution.js';
 import { KeyQueue } from '../../src/redis/key-queues.js';
 import { Scripts } from '../../src/redis/lua/scripts.js';
 import type { Step } from '../../src/redis/lua/steps.js';
+import { pacedStore } from '../../src/redis/memory/paced-store.js';
 import { planMset } from '../../src/redis/multi-key-commands.js';
 import type { Plan } from '../../src/redis/plans.js';
 import { array, bulk } from '../../src/redis/resp-reply.js';
@@ -41,4 +43,12 @@ test('a script that only reads starts again if its key expires between the reads
   const caller = { isClosed: () => false, earlierCommands: async () => undefined };
   const task = { steps: [step], reply: array, watched: [], at, bytesMax: 99 };
   expect(await new Scripts(() => queue).execute(task, caller)).toEqual(array([bulk(null)]));
+});
+
+test('a paced session tells the store that a transaction must not wait for a move', () => {
+  const { store, session } = storeOf();
+  const all = vi.spyOn(session, 'all');
+  const paced = pacedStore(store, new Gate(2 ** 20)).session();
+  paced.all([], [], () => undefined, true);
+  expect(all).toHaveBeenCalledWith([], [], expect.any(Function), true);
 });

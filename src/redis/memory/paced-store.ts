@@ -97,7 +97,7 @@ class PacedSession implements StoreSession {
     );
   }
 
-  all(...[commands, expected, settled]: Parameters<StoreSession['all']>): void {
+  all(...[commands, expected, settled, isOptional]: Parameters<StoreSession['all']>): void {
     const pacer = this.#pacer;
     // A sharded store reads every key of a transaction.
     const readsAll = pacer.store.apart === true;
@@ -107,7 +107,7 @@ class PacedSession implements StoreSession {
     );
     this.#submit(
       () => commands.reduce((sum, one) => sum + pacer.bytesOf(one, readsAll || one.tag === 'get'), conditions),
-      (bytes) => this.#session.all(commands, expected, this.#releasing(bytes, settled)),
+      (bytes) => this.#session.all(commands, expected, this.#releasing(bytes, settled), isOptional),
       settled,
     );
   }
