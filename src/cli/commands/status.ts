@@ -183,7 +183,9 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
       divergenceWords(loaded, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
-  for (const problem of [...problems, ...quorumAdvice(cluster, exitCode === exitCodes.inconclusive)])
+  // A system with an exit code of its own, such as IronKV without groups, has other reasons for it than a quorum.
+  const lacksQuorum = status.exitCode === undefined && exitCode === exitCodes.inconclusive;
+  for (const problem of [...problems, ...quorumAdvice(cluster, lacksQuorum)])
     process.stderr.write(`ironkeel: ${problem}.\n`);
   if (problems.length > 0 && rows.every(({ waitsFor }) => waitsFor !== undefined))
     process.stderr.write('ironkeel: every node runs, but none has joined a cluster yet; their logs say why.\n');

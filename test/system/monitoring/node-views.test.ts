@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { groupTable } from '../../../src/cli/commands/status/group-table.js';
 import { nodeTable } from '../../../src/cli/commands/status/node-table.js';
+import { quorumAdvice } from '../../../src/cli/commands/status/quorum-advice.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress } from '../../../src/spec/groups.js';
 import type { ReportedState } from '../../../src/system/admin/reports/report.js';
@@ -119,6 +120,16 @@ it('reports no quorum when members are down, rejoining, or cut off from each oth
   expect([rejoining, viewOf([a, b, c].map(cutOff))].map(({ health, problems }) => [health, problems[0]])).toEqual([
     ['unavailable', 'no quorum: 1 of 3 members are serving, and 2 are needed'],
     ['unavailable', 'no quorum: no node can reach 2 members'],
+  ]);
+});
+
+it('advises a restore only if the nodes that are down cannot be started either', () => {
+  const view = viewOf([
+    [a, replica(a, 1)],
+    [b, state(undefined, { phase: 'joining' })],
+  ]);
+  expect(quorumAdvice({ ...view, cluster: 'x', system: 'raft', timeMs: 0, events: [] }, true)).toEqual([
+    expect.stringMatching(/Start c, or restart b .* If neither is possible, restore /),
   ]);
 });
 
