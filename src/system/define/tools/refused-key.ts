@@ -63,17 +63,25 @@ export const assertClientKey = async (config: ClusterConfig, flags: KeyFlags): P
   );
 };
 
-/** Throws a `UsageError` if the nodes do not accept the key from the address that admin commands will use. */
+/** Why the nodes do not accept the key from the address that admin commands will use; `undefined` if none refuses. */
+export const administratorRefusal = async (
+  config: ClusterConfig,
+  flags: KeyFlags & { readonly timeout: number },
+): Promise<string | undefined> => {
+  for (const source of config.administrators ?? []) {
+    const refused = await isRefused(config, flags.timeout, source);
+    if (refused === false) return undefined;
+    if (refused === true)
+      return `the nodes do not accept admin commands from ${keyWords(config, flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators"`;
+  }
+  return undefined;
+};
+
+/** Throws a `UsageError` with the `administratorRefusal`, if there is one. */
 export const assertAdministratorKey = async (
   config: ClusterConfig,
   flags: KeyFlags & { readonly timeout: number },
 ): Promise<void> => {
-  for (const source of config.administrators ?? []) {
-    const refused = await isRefused(config, flags.timeout, source);
-    if (refused === false) return;
-    if (refused === true)
-      throw new UsageError(
-        `Nothing was changed: the nodes do not accept admin commands from ${keyWords(config, flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators".`,
-      );
-  }
+  const refusal = await administratorRefusal(config, flags);
+  if (refusal !== undefined) throw new UsageError(`Nothing was changed: ${refusal}.`);
 };
