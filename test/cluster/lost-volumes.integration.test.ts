@@ -104,7 +104,7 @@ for (const [name, settings, group] of systems) {
       const { code, stderr } = await status();
       expect(code).toBe(4);
       expect(stderr).toContain('the data directory of ironkeel-2 is outdated');
-      expect(stderr).toContain('Restart ironkeel-1 or ironkeel-2 on the data directory with which it last voted');
+      expect(stderr).toContain('Restart each of them on the data directory with which it last voted');
       // The first newer volume may not be enough: the survivor may still hold a request to readmit its predecessor.
       await remount([1], 'old', 'new');
       await remount([2], 'old', 'new');

@@ -74,7 +74,7 @@ const sameBound = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
 export const withWholeTags = <R extends Pick<RangeLoad, 'lo' | 'cuts'>>(range: R): R => {
   const cuts: Cut[] = [];
   for (const { key, below } of range.cuts) {
-    const bound = bytesOfKey(boundBefore(textOfKey(key)));
+    const bound = key.subarray(0, bytesOfKey(boundBefore(textOfKey(key))).length);
     if (Buffer.compare(bound, cuts.at(-1)?.key ?? range.lo) > 0) cuts.push({ key: bound, below });
   }
   return { ...range, cuts };
