@@ -14,10 +14,14 @@ afterEach(() => vi.restoreAllMocks());
 
 const diverging = async (engine: string) => (await systemNamed(engine)).simulated('diverging');
 
-const firstViolation = async (engine: string) => {
-  const system = await diverging(engine);
+const healthy = async (engine: string, module: string) =>
+  (await systemNamed(engine)).simulated(fileURLToPath(new URL(module, import.meta.url)));
+
+/** Some seeds draw an earlier protocol version, which confirms nothing. */
+const firstViolation = async (system: Awaited<ReturnType<typeof diverging>>, steps: number) => {
+  const options = { steps, nodes: 3, drawChecks: true };
   for (let seed = 1; seed <= 40; seed++) {
-    const { found } = await simulate(system, runOf(seed, ['loss'], { steps: 800, nodes: 3, drawChecks: true }));
+    const { found } = await simulate(system, runOf(seed, [], options));
     if (found !== undefined) return found;
   }
   return undefined;
@@ -41,13 +45,14 @@ it.each([
 describe('the runs fail', () => {
   it('if results leave unconfirmed', async () => {
     vi.spyOn(HeldResults.prototype, 'mark').mockImplementation(() => undefined);
-    expect(await firstViolation('ironrsm')).toMatchObject({ rule: 'no acknowledged result is lost or changed' });
+    const found = await firstViolation(await diverging('ironrsm'), 400);
+    expect(found).toMatchObject({ rule: 'no acknowledged result is lost or changed' });
   });
 
-  it('if a healthy service is stalled', async () => {
+  it('if results are never confirmed', async () => {
     vi.spyOn(Tally.prototype, 'count').mockImplementation(() => undefined);
-    const options = runOf(1, [], { steps: 50, nodes: 3, drawChecks: true });
-    expect((await simulate(await diverging('raft'), options)).found).toMatchObject({ code: 'NO_PROGRESS' });
+    const found = await firstViolation(await diverging('ironrsm'), 50);
+    expect(found).toMatchObject({ code: 'NO_PROGRESS' });
   });
 
   const write = (request: string, text: string, mark?: string) => ({ request, text, mark });
@@ -70,7 +75,7 @@ it.each([
   ),
 ])('on %s, the healthy service %s is neither stopped nor stalled', { timeout: 1_800_000 }, async (engine, module) => {
   const marks = vi.spyOn(HeldResults.prototype, 'mark');
-  const system = await (await systemNamed(engine)).simulated(fileURLToPath(new URL(module, import.meta.url)));
+  const system = await healthy(engine, module);
   const options = { steps: 600, reboots: true, drawChecks: true, parameters: { confirmResults: 1 } };
   await goodRuns(system, sized(3, 50), faultNames, options);
   expect(marks).toHaveBeenCalled();

@@ -1,4 +1,6 @@
-/** Correct steps of Raft that a simulation rarely reaches. Each node runs its monitor, which must refuse none of them. */
+/**
+ * Correct steps of Raft that a simulation rarely reaches. Each node runs its monitor, which must refuse none of them.
+ */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Monitor } from '../../src/refinement/monitor/monitor.js';
 import { endPoint } from '../../src/spec/endpoint.js';
