@@ -2778,6 +2778,7 @@ type Guarded = {
   readonly position: number;
 } | {
   readonly asks: "change";
+  readonly removes: EndPoint | null;
 } | {
   readonly asks: "vote";
   readonly life: number;
