@@ -68,7 +68,7 @@ it('refuses to supply a batch whose bytes have changed since its execution', () 
 
 it('refuses a reply that the execution did not give to that client', () => {
   const sends = execution.sends.map((packet) => ({ ...packet, target: peer }));
-  expect(refusalOf({ ...execution, sends })).toContain('was not executed');
+  expect(refusalOf({ ...execution, sends })).toContain('follows neither from an execution');
 });
 
 it('refuses an old state under a new position, and a piece of another state', () => {

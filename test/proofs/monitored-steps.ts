@@ -43,11 +43,12 @@ export const monitoredSteps = async <T extends SystemTypes>(
 ): Promise<MonitoredSteps<T>> => {
   const taken = new Map<Transition<T>, T['constants']>();
   for (const run of runs) await simulateMonitored(system, run, (step, { constants }) => taken.set(step, constants));
+  const constantsOf = new Map([...taken].map(([{ after }, constants]) => [after, constants]));
   const { monitor: link, protocol } = system.parts;
   const refusalOf: MonitoredSteps<T>['refusalOf'] = (transition, alter) => {
     const monitor = new Monitor(
       link as MonitorLink<T>,
-      taken.get(transition),
+      constantsOf.get(transition.after),
       transition.host,
       transition.before,
       undefined,

@@ -206,7 +206,7 @@ it("a group's link refuses a packet or a state that no entry has produced", asyn
   const steps = await monitoredSteps(ironkvReplicated, [{ seed: 1, faults: [] }]);
   const taken = steps.find((one) => one.step.tag === 'apply' && sending('reply')(one));
   const sends = taken.sends.map((packet) => ({ ...packet, target: stranger }));
-  expect(steps.refusalOf(taken, () => ({ sends }))).toContain('no applied entry has sent');
+  expect(steps.refusalOf(taken, () => ({ sends }))).toContain('no applied entry or read has sent');
   const after = { ...taken.after, machine: { ...taken.after.machine } };
   expect(steps.refusalOf(taken, () => ({ after }))).toContain('not the result of applying');
 });

@@ -1,5 +1,6 @@
 /** The answers that a replica computes from its executed state, without the log. */
 import { applicationTime, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
+import { reportReading } from './execution-report.js';
 import { isMember } from './members.js';
 import type { Read, ServiceReplica } from './state.js';
 
@@ -27,12 +28,8 @@ const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
 export const readAnswer = (
   s: ServiceReplica,
   { reader, number, value }: Pick<Read, 'reader' | 'number' | 'value'>,
-): Message<'answer'> => ({
-  tag: 'answer',
-  reader,
-  number,
-  value: readOf(s, value),
-});
+): Message<'answer'> =>
+  reportReading({ tag: 'answer', reader, number, value: readOf(s, value) }, { from: s.executor.machine, asked: value });
 
 /** The answer to a `statusRequest`. */
 export const statusOf = (

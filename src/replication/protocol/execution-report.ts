@@ -19,3 +19,20 @@ export const reportExecution = (executor: Executor, report: ExecutionReport): vo
 
 /** `undefined` unless `executor` is the very result of an execution. */
 export const executionOf = (executor: Executor): ExecutionReport | undefined => reports.get(executor);
+
+/** The input of one read. */
+export interface ReadingReport {
+  readonly from: Machine;
+  readonly asked: Uint8Array;
+}
+
+const readings = new WeakMap<object, ReadingReport>();
+
+/** Records the read that resulted in `answer`, and returns `answer`. */
+export const reportReading = <A extends object>(answer: A, report: ReadingReport): A => {
+  readings.set(answer, report);
+  return answer;
+};
+
+/** `undefined` unless `answer` is the very result of a read. */
+export const readingOf = (answer: object): ReadingReport | undefined => readings.get(answer);

@@ -4,44 +4,20 @@
  */
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { Packet } from '../../spec/packet.js';
 import { executionOf } from '../protocol/execution-report.js';
-import { doneOf, encodeSessionParts } from '../protocol/sessions.js';
+import { encodeSessionParts } from '../protocol/sessions.js';
 import type { Executor, Outbound, ServiceReplica } from '../protocol/state.js';
 import { type Message, versionOf } from '../shared/messages.js';
 import { type ByteParts, sliceOfParts } from '../shared/session-parts.js';
 import { supplyScaleMax } from '../shared/streaming.js';
-
-/** A protocol step of any engine. */
-interface ServiceStep {
-  readonly before: ServiceReplica;
-  readonly step: object;
-  readonly after: ServiceReplica;
-  readonly sends: readonly Packet<{ readonly tag: string }>[];
-}
+import { checkAnswers, isReceivedRead, type ServiceStep } from './monitored-answers.js';
+import { WaitingReads } from './monitored-reads.js';
 
 /** The bytes whose execution led from `was` to `is`. */
 export const executedBatch = (was: Executor, is: Executor): Uint8Array => {
   const report = executionOf(is);
   if (report?.from !== was.machine) throw new Error('the replicated state is not the result of executing one batch');
   return report.batch;
-};
-
-const isCached = ({ constants, executor }: ServiceReplica, { session, seqno, value }: Message<'reply'>): boolean => {
-  const done = doneOf(executor.machine.sessions, session, seqno, constants.configuration.parameters.sessionWindow);
-  return done?.session === session && done.reply !== null && equalBytes(done.reply, value);
-};
-
-/** A reply must come from this step's execution, for the same client, or be the stored reply of an earlier one. */
-export const checkReplies = ({ before, after, sends }: ServiceStep): void => {
-  const answers = after.executor === before.executor ? undefined : executionOf(after.executor)?.answers;
-  for (let i = 0; i < sends.length; i++) {
-    const { target, message } = sends[i] as ServiceStep['sends'][number];
-    if (message.tag !== 'reply' || (answers?.[i]?.message === message && answers[i]?.client === target)) continue;
-    const isAnswer = answers?.some((answer) => answer.message === message && answer.client === target) === true;
-    if (!isAnswer && (answers !== undefined || !isCached(after, message as Message<'reply'>)))
-      throw new Error('a reply is for a request that was not executed');
-  }
 };
 
 /** Whether these are the sessions and the application's state of `s`. */
@@ -101,4 +77,4 @@ export const checkTransfer = (taken: ServiceStep): void => {
 };
 
 /** For the link of an engine's monitor. Each check throws to refuse the step. */
-export const serviceMonitoring = { checkReplies, executedBatch, isStateOf };
+export const serviceMonitoring = { checkAnswers, executedBatch, isReceivedRead, isStateOf, WaitingReads };

@@ -1,25 +1,13 @@
 /** The monitor of a replica of the system `raft`. This file is trusted. */
-import type { MonitorLink, Transition } from '../../../src/refinement/index.js';
+import type { MonitorLink } from '../../../src/refinement/index.js';
+import type { Read } from '../../../src/replication/protocol/index.js';
 import { serviceMonitoring } from '../../../src/replication/refinement/index.js';
 import { raftMonitor } from '../proof/monitor.js';
 import { raftProtocol } from '../protocol/engine.js';
 import type { Entry } from '../shared/messages.js';
 import type { ReplicaTypes } from './replica-types.js';
 
-const { checkReplies, executedBatch, isStateOf } = serviceMonitoring;
-
-const answered = (transition: Transition<ReplicaTypes>): number => {
-  checkReplies(transition);
-  const { queue } = transition.before.reads;
-  let count = 0;
-  for (const { target, message: m } of transition.sends) {
-    if (m.tag !== 'answer') continue;
-    const read = queue.items.get(queue.first + count++);
-    if (read?.client !== target || read.reader !== m.reader || read.number !== m.number)
-      throw new Error('an answer is not for the oldest waiting read');
-  }
-  return count;
-};
+const { checkAnswers, executedBatch, isReceivedRead, isStateOf } = serviceMonitoring;
 
 /** Raft's monitor, with the replicated service as its front. */
 export const replicaMonitor: MonitorLink<ReplicaTypes> = raftMonitor<ReplicaTypes>(raftProtocol, {
@@ -28,7 +16,7 @@ export const replicaMonitor: MonitorLink<ReplicaTypes> = raftMonitor<ReplicaType
     const { term, stamp, members } = raft.log.entries.get(executor.opsComplete + 1) as Entry;
     return { term, stamp, data: executedBatch(executor, after.executor), members };
   },
-  answered,
-  reads: (s) => s.reads.queue,
+  answered: checkAnswers,
+  reads: { of: (s) => s.reads.queue, isReceived: (read, transition) => isReceivedRead(read as Read, transition) },
   isCaptured: (s, snapshot) => isStateOf(s, snapshot, snapshot.app),
 });

@@ -83,6 +83,9 @@ export interface Application {
 /** For the monitor, by the resulting machine. It is not part of the state. */
 export const applications = new WeakMap<GroupMachine, Application>();
 
+/** For the monitor: the inner step that has answered a read, by the first packet of the answer. */
+export const readings = new WeakMap<object, InnerStep>();
+
 const witnessIn = (text: string): unknown => {
   try {
     return E.getOrElseW(() => undefined)(fromPlain(JSON.parse(text)));
@@ -178,8 +181,9 @@ export const readAnswered = (
   state: unknown,
   { source, message, time }: { readonly source: EndPoint; readonly message: InnerMessage; readonly time: number },
   witness: unknown = null,
+  onStep?: (step: InnerStep) => void,
 ): readonly Packet<InnerMessage>[] | undefined => {
-  const run = new InnerRun(inner, me, state, time);
+  const run = new InnerRun(inner, me, state, time, onStep);
   run.take(source, message, witness);
   return run.state === state && run.sends.every(({ target }) => target === source) ? run.sends : undefined;
 };

@@ -25,6 +25,7 @@ import {
   type InnerStep,
   planFor,
   readAnswered,
+  readings,
   wantsEntry,
 } from './entries.js';
 
@@ -188,10 +189,14 @@ class Front<S extends GroupFront> {
     if (read === undefined) return undefined;
     const { machine } = s;
     const atTime = read.time >= machine.time ? read : { ...read, time: machine.time };
-    const replies = readAnswered(this.#inner, s.group.address, machine.inner, atTime, witness);
+    const steps: InnerStep[] = [];
+    const replies = readAnswered(this.#inner, s.group.address, machine.inner, atTime, witness, (one) =>
+      steps.push(one),
+    );
     if (replies === undefined) return undefined;
     const { wrap } = this.#inner.envelope;
     const sends = replies.map(({ target, message }) => ({ source: s.me, target, message: wrap(message) }));
+    if (sends[0] !== undefined) readings.set(sends[0], steps[0] as InnerStep);
     return { state: { ...s, reads: dropped(s.reads, 1) }, sends };
   }
 

@@ -1,10 +1,8 @@
 /** The monitor of a group's member: Raft's own, and inside it that of the replicated host. This file is trusted. */
-import type { ActionStep } from '../../../../src/protocol/index.js';
 import { type HostTypes, type MonitorLink, monitorAround, type Transition } from '../../../../src/refinement/index.js';
 import { raftMonitor } from '../../proof/monitor.js';
-import { type Application, applications, type Inner, type InnerStep } from '../../protocol/groups/entries.js';
+import { type Application, applications, type Inner, type InnerStep, readings } from '../../protocol/groups/entries.js';
 import type { WaitingRead } from '../../protocol/groups/front.js';
-import type { InnerMessage } from '../../shared/groups/messages.js';
 import type { ReplicatedTypes } from './types.js';
 
 type Step = Transition<ReplicatedTypes>;
@@ -18,19 +16,30 @@ const applicationIn = ({ before, after }: Step): Application => {
   return application;
 };
 
-const stepsIn = (transition: Step): readonly InnerStep[] =>
-  transition.after.machine === transition.before.machine ? noSteps : applicationIn(transition).steps;
+/** A read bypasses the log. Its step must have taken the oldest read, no earlier than the log's time. */
+const readSteps = ({ before: { reads, machine }, sends }: Step): readonly InnerStep[] => {
+  if (sends[0] === undefined) return noSteps;
+  const { source, message, time } = reads.items.get(reads.first) as WaitingRead;
+  const taken = readings.get(sends[0]);
+  if (taken === undefined || taken.before !== machine.inner || taken.after !== machine.inner)
+    throw new Error('an answer is not the result of its read on the applied state');
+  const { packet, timeMs = Infinity } = taken.step;
+  if (packet?.source !== source || packet.message !== message || timeMs < Math.max(time, machine.time))
+    throw new Error('an answer is not for the oldest waiting read');
+  return [taken];
+};
 
-const oldestRead = ({ before: { reads } }: Step): WaitingRead => reads.items.get(reads.first) as WaitingRead;
+const stepsIn = (transition: Step): readonly InnerStep[] => {
+  if (transition.step.tag === 'answerRead') return readSteps(transition);
+  return transition.after.machine === transition.before.machine ? noSteps : applicationIn(transition).steps;
+};
+
+const isReceived = ({ envelope }: Inner, { source, message }: WaitingRead, { step }: Step): boolean =>
+  step.packet?.source === source && envelope.unwrap(step.packet.message) === message;
 
 /** A packet of the replicated host may leave only if this step's entry sent it, or if it answers the oldest read. */
 const answered = ({ envelope }: Inner, transition: Step): number => {
   const { step, sends } = transition;
-  if (step.tag === 'answerRead') {
-    const { source } = oldestRead(transition);
-    if (sends.some(({ target }) => target !== source)) throw new Error('an answer is not for the oldest waiting read');
-    return 1;
-  }
   const steps = step.tag === 'install' ? noSteps : stepsIn(transition);
   let at = 0;
   let sent = 0;
@@ -41,26 +50,11 @@ const answered = ({ envelope }: Inner, transition: Step): number => {
     for (; ; sent++) {
       for (; at < steps.length && sent >= (steps[at] as InnerStep).sends.length; sent = 0) at++;
       const packet = steps[at]?.sends[sent];
-      if (packet === undefined) throw new Error(`no applied entry has sent this ${carried.tag} to ${to}`);
+      if (packet === undefined) throw new Error(`no applied entry or read has sent this ${carried.tag} to ${to}`);
       if (packet.message === carried && packet.target === to) break;
     }
   }
-  return 0;
-};
-
-/** A read bypasses the log. For the inner monitor, it is a step that changes nothing and sends what really leaves. */
-const readStep = ({ envelope, protocol }: Inner, transition: Step): InnerStep => {
-  const { group, machine } = transition.before;
-  const host = group.address;
-  const { source, message, time } = oldestRead(transition);
-  const packet = { source, target: host, message };
-  const step = { tag: protocol.namesFor(packet)[0], packet, timeMs: time } as ActionStep<InnerMessage>;
-  const sends = transition.sends.map(({ target, message: m }) => ({
-    source: host,
-    target,
-    message: envelope.unwrap(m) as InnerMessage,
-  }));
-  return { host, before: machine.inner, step, after: machine.inner, sends };
+  return step.tag === 'answerRead' ? 1 : 0;
 };
 
 /** The monitor of a member of `protocol`. `link` is the monitor of the replicated system, if that has one. */
@@ -73,7 +67,7 @@ export const groupMonitor = (
     machine: (s) => s.machine,
     applied: (transition) => applicationIn(transition).entry,
     answered: (transition) => answered(inner, transition),
-    reads: (s) => s.reads,
+    reads: { of: (s) => s.reads, isReceived: (read, transition) => isReceived(inner, read as WaitingRead, transition) },
   });
   if (link === undefined) return own;
   return monitorAround(own, {
@@ -81,9 +75,6 @@ export const groupMonitor = (
     constants: (constants) => constants.inner,
     me: (_, s) => s.group.address,
     state: (s) => s.machine.inner,
-    steps: (transition) => {
-      if (transition.step.tag === 'install') return undefined;
-      return transition.step.tag === 'answerRead' ? [readStep(inner, transition)] : stepsIn(transition);
-    },
+    steps: (transition) => (transition.step.tag === 'install' ? undefined : stepsIn(transition)),
   });
 };
