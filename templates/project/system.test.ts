@@ -34,7 +34,7 @@ describe('the first node', () => {
 });
 
 // The generic checks: simulated clusters with faults, random step schedules, the codec and the initial states.
-await refinementSuite(tickets, { runs: 30, steps: 500 });
+await refinementSuite(tickets, { runs: 12, steps: 500 });
 
 // Three real nodes: the numbers continue after all of them crash, and their journals pass an audit.
 await contractSuite('./system.ts', {

@@ -24,7 +24,10 @@ beforeAll(async () => {
   blocks = blocksIn(readFileSync(join(project(), 'README.md'), 'utf8'));
   ports = await freePorts(3);
   outside.usePorts(join(project(), 'cluster.yaml'), ports);
-  for (const line of commandsOf('queue')) expect(await outside.run(line, 'queue')).toMatchObject({ code: 0 });
+  for (const line of commandsOf('queue')) {
+    const { code, said } = await outside.run(line, 'queue');
+    expect(code, said).toBe(0);
+  }
 });
 
 afterAll(() => {
