@@ -39,6 +39,7 @@ import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
 import type { MetricsPort } from './metrics-port.js';
+import { firstVersionAgreed } from './new-cluster.js';
 import { trustedNetwork } from './trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
@@ -307,8 +308,12 @@ export class NodeServer {
     if (port !== undefined) await this.#openGateway(port);
     const served = this.#node && (await this.#etcd?.serve(this.#node));
     if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
-    if (this.#ending || this.#stopping) return;
-    if (this.#node !== undefined) this.#observer?.enter(this.#node);
+    const isEnding = (): boolean => this.#ending || this.#stopping;
+    if (this.#node !== undefined && !isEnding()) {
+      this.#observer?.enter(this.#node);
+      await firstVersionAgreed(this.#node, isEnding);
+    }
+    if (isEnding()) return;
     const { address } = node;
     const { cluster, application } = config;
     this.#log('info', 'ready', {

@@ -63,6 +63,14 @@ it('a new cluster confirms its very first reply', async () => {
   await cluster.outvoted('a');
 });
 
+it('a new cluster answers if a node is killed as soon as it is ready', async () => {
+  const cluster = await tills('ironrsm');
+  for (const id of 'abc') cluster.start(id, cluster.usual);
+  await cluster.nodes.c.printed('"event":"ready"');
+  await cluster.stop('c', 'SIGKILL');
+  expect(await cluster.ask('sell bread')).toBe('100');
+});
+
 it.each(['raft', ...campaignOnly('ironrsm')])(
   'on %s, two replicas that differ say so, and the third decides when it returns',
   async (engine) => {

@@ -7,8 +7,8 @@ import { HeldResults } from '../../src/node/confirmation/held-results.js';
 import { Tally } from '../../src/node/confirmation/tally.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { oneHistory } from '../../src/replication/checks/simulation/ledger.js';
-import { campaignOnly, sized } from '../campaign-size.js';
-import { goodRuns, runOf } from '../transformers/runs.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -64,6 +64,12 @@ describe('the runs fail', () => {
   ])('for %s', (_, replies) => {
     expect([oneHistory(replies.slice(1))._tag, oneHistory(replies)._tag]).toEqual(['Right', 'Left']);
   });
+});
+
+it.runIf(isCampaign)("a run of a user's service fails if its results are never confirmed", async () => {
+  vi.spyOn(Tally.prototype, 'count').mockImplementation(() => undefined);
+  const system = await healthy('ironrsm', '../../examples/jobs/jobs-v2.ts');
+  expect(await firstFound(system, ['reboot'], { steps: 100, reboots: true })).toMatchObject({ code: 'NO_PROGRESS' });
 });
 
 it.each([
