@@ -4,6 +4,7 @@ import { readAnswer } from '../../src/replication/protocol/answers.js';
 import { itemsOf, queueOf } from '../../src/replication/protocol/queue.js';
 import { WaitingReads } from '../../src/replication/refinement/monitored-reads.js';
 import { endPoint } from '../../src/spec/endpoint.js';
+import { textOfSession } from '../../systems/ironkv/shared/messages.js';
 import { ironkv } from '../../systems/ironkv/system.js';
 import { ironkvReplicated } from '../../systems/ironkv-replicated/index.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
@@ -165,7 +166,18 @@ describe("IronKV's link refuses", () => {
   it('a write after its deadline, or without a record', () => {
     expect(altered(asking(write(), { until: 0 }), {})).toContain('may have given up');
     const after = { ...write().after, sessions: write().before.sessions };
-    expect(steps.refusalOf(write(), () => ({ after }))).toContain('is not recorded');
+    expect(steps.refusalOf(write(), () => ({ after }))).toMatch(/is not recorded|out of turn/);
+  });
+
+  it("an ordered request before its turn, and the loss of an earlier write's record", () => {
+    const { session, seqno } = write().step.packet.message;
+    const early = asking(write(), { ordered: true, seqno: seqno + 2 });
+    expect(altered(early, { seqno: seqno + 2 })).toContain('out of turn');
+    const { before, after } = write();
+    const entry = after.sessions.get(textOfSession(session));
+    const records = [...entry.records.filter((one) => one.seqno !== seqno), { ...entry.records[0], seqno: seqno + 9 }];
+    const sessions = before.sessions.set(textOfSession(session), { ...entry, next: seqno, records });
+    expect(steps.refusalOf({ ...write(), before: { ...before, sessions } }, () => ({}))).toContain('is not recorded');
   });
 
   it('a session number that may be issued twice', () => {

@@ -207,6 +207,9 @@ it("a group's link refuses a packet or a state that no entry has produced", asyn
   const taken = steps.find((one) => one.step.tag === 'apply' && sending('reply')(one));
   const sends = taken.sends.map((packet) => ({ ...packet, target: stranger }));
   expect(steps.refusalOf(taken, () => ({ sends }))).toContain('no applied entry or read has sent');
+  const relaying = steps.find(sending('relay'));
+  const relays = relaying.sends.map((packet) => ({ ...packet, message: { ...packet.message, from: stranger } }));
+  expect(steps.refusalOf(relaying, () => ({ sends: relays.slice(0, 1) }))).toContain('no applied entry or read');
   const after = { ...taken.after, machine: { ...taken.after.machine } };
   expect(steps.refusalOf(taken, () => ({ after }))).toContain('not the result of applying');
 });

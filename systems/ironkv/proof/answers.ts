@@ -6,15 +6,18 @@ import type { Transition } from '../../../src/refinement/host/transition.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { type HostState, ironkvProtocol, ownerOf, type SessionEntry } from '../protocol/protocol.js';
 import type { KvTypes } from '../refinement/types.js';
-import { isRead, longestIn, textOfKey } from '../shared/commands.js';
+import { isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import { hostsMax, type KvMessage, type Message, textOfSession, type WriteRecord } from '../shared/messages.js';
 
 type Step = Transition<KvTypes>;
 type Request = Message<'request'>;
 type Answer = Message<'reply' | 'refused' | 'redirect'>;
 
-const recordIn = (entry: SessionEntry | undefined, seqno: number): WriteRecord | undefined => {
-  const records = entry?.records ?? [];
+type Known = Pick<SessionEntry, 'floor' | 'next' | 'records'>;
+
+const unknown: Known = { floor: 0, next: 0, records: [] };
+
+const recordIn = ({ records }: Known, seqno: number): WriteRecord | undefined => {
   let i = records.length - 1;
   while (i >= 0 && (records[i] as WriteRecord).seqno > seqno) i--;
   return i >= 0 && records[i]?.seqno === seqno ? records[i] : undefined;
@@ -59,6 +62,23 @@ const checkOpened = ({ before, step, after }: Step, { target, message: m }: Pack
     throw new Error('an opened session is not a new one for the client that asked');
 };
 
+/** An execution takes its turn and forgets no record that a retry may need. `written` is the outcome of a write. */
+const checkSession = (
+  { seqno, floor, ordered }: Request,
+  was: Known,
+  is: Known,
+  written: Outcome | undefined,
+): void => {
+  const isRetriedRead = written === undefined && seqno + 1 === was.next;
+  const isInTurn = seqno === was.next || (seqno === floor && seqno > was.next) || isRetriedRead;
+  if (ordered && !(isInTurn && is.next === seqno + 1)) throw new Error('an ordered request is executed out of turn');
+  let dropped = 0;
+  while ((was.records[dropped]?.seqno ?? Infinity) < is.floor) dropped++;
+  const count = was.records.length - dropped + (written === undefined ? 0 : 1);
+  if (is.floor < was.floor || is.records.length !== count || (written && recordIn(is, seqno)?.outcome !== written))
+    throw new Error('the reply to a write is not recorded');
+};
+
 /** Checks a packet that leaves. Returns the request if the packet is the reply to its execution in this step. */
 export const executedFor = (transition: Step, packet: Packet<KvMessage>): Request | undefined => {
   const { before, after } = transition;
@@ -66,11 +86,12 @@ export const executedFor = (transition: Step, packet: Packet<KvMessage>): Reques
   if (m.tag === 'opened') checkOpened(transition, packet as Packet<typeof m>);
   if (m.tag !== 'reply' && m.tag !== 'refused' && m.tag !== 'redirect') return undefined;
   const asked = requestOf(transition, packet as Packet<Answer>);
-  const session = isRead(asked.command) ? undefined : textOfSession(asked.session);
-  const entry = session === undefined ? undefined : before.sessions.get(session);
-  const record = recordIn(entry, asked.seqno);
+  const writes = !isRead(asked.command);
+  const session = writes || asked.ordered ? textOfSession(asked.session) : undefined;
+  const entry = session === undefined ? unknown : (before.sessions.get(session) ?? unknown);
+  const record = writes ? recordIn(entry, asked.seqno) : undefined;
   // Below the floor, an executed write has no record either.
-  const isNew = record === undefined && asked.seqno >= (entry?.floor ?? 0);
+  const isNew = record === undefined && asked.seqno >= entry.floor;
   if (m.tag === 'refused') {
     if (!isTrue(before, asked, m, isNew)) throw new Error(`a request is refused with ${m.reason}, which is not true`);
   } else if (m.tag === 'redirect') {
@@ -81,9 +102,8 @@ export const executedFor = (transition: Step, packet: Packet<KvMessage>): Reques
   } else {
     if (session === undefined) return asked;
     if (!isNew || m.time >= asked.until || isExpired(before, asked))
-      throw new Error('a write is executed after its client may have given up');
-    if (recordIn(after.sessions.get(session), asked.seqno)?.outcome !== m.outcome)
-      throw new Error('the reply to a write is not recorded');
+      throw new Error('a request is executed after its client may have given up');
+    checkSession(asked, entry, after.sessions.get(session) ?? unknown, writes ? m.outcome : undefined);
     return asked;
   }
   return undefined;

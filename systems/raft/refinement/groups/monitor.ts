@@ -51,7 +51,7 @@ const answered = ({ envelope }: Inner, transition: Step): number => {
       for (; at < steps.length && sent >= (steps[at] as InnerStep).sends.length; sent = 0) at++;
       const packet = steps[at]?.sends[sent];
       if (packet === undefined) throw new Error(`no applied entry or read has sent this ${carried.tag} to ${to}`);
-      if (packet.message === carried && packet.target === to) break;
+      if (packet.message === carried && packet.target === to && (m.tag !== 'relay' || m.from === packet.source)) break;
     }
   }
   return step.tag === 'answerRead' ? 1 : 0;
