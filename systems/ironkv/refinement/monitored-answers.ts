@@ -5,9 +5,9 @@
 import type { Transition } from '../../../src/refinement/host/transition.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { type HostState, ironkvProtocol, ownerOf, type SessionEntry } from '../protocol/protocol.js';
-import type { KvTypes } from '../refinement/types.js';
 import { isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import { hostsMax, type KvMessage, type Message, textOfSession, type WriteRecord } from '../shared/messages.js';
+import type { KvTypes } from './types.js';
 
 type Step = Transition<KvTypes>;
 type Request = Message<'request'>;
