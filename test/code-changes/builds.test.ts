@@ -129,6 +129,8 @@ describe('a build', () => {
       '2',
       '13456',
     ]);
+    // The node has missed the switch to build 3, and two later builds were rolled back.
+    expect(neededAfter([1, 3, 1, 4, 1], 1, 5)).toBe('1345');
   });
 });
 

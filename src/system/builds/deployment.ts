@@ -39,7 +39,13 @@ export interface DeploymentRecord {
   readonly switches?: number;
 }
 
-const recentMax = 4;
+const recentMax = { builds: 4, starts: 16 } as const;
+
+/** A rollback adds no build, so it must not displace one to which a lagging node has yet to switch. */
+const latestOf = (starts: readonly number[]): readonly number[] => {
+  const changes = starts.filter((id, i) => id !== starts[i - 1]).slice(-recentMax.starts);
+  return changes.filter((_, i) => new Set(changes.slice(i)).size <= recentMax.builds);
+};
 
 /** One process's view. Its host, its judge and its WAL replay share it. */
 export class Deployment {
@@ -133,7 +139,7 @@ export class Deployment {
     if (build === own && !keepsInputs) delete standIns[switches];
     else if (isForced) standIns[switches] = own;
     else if (executing === unstoredBuild) standIns[switches] = this.unnamed ?? own;
-    const recent = [...this.record.recent, own].filter((id, i, all) => id !== all[i - 1]).slice(-recentMax);
+    const recent = latestOf([...this.record.recent, own]);
     const known = Math.max(switches, this.peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
     const first = Math.max(0, recent.indexOf(this.originalOf(executing)));
