@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defineCommand, exitCodes, type ServiceTool, type ToolContext, UsageError } from '../../src/harness/index.js';
 import { codecOf, E, type EndPoint } from '../../src/host/index.js';
-import { askStatus, openAdministrator } from '../../src/replication/index.js';
+import { administratorRefusal, askStatus, openAdministrator } from '../../src/replication/index.js';
 import { ballotSpan } from '../../src/replication/shared/index.js';
 import { serviceTools } from '../../src/replication/tools/index.js';
 import { raftSchema } from './shared/replica.js';
@@ -58,6 +58,7 @@ const transferLeadership = defineCommand({
       throw new UsageError(
         `There is no node "${flags.to}": choose from ${config.nodes.map(({ id }) => id).join(', ')}.`,
       );
+    const refusal = await administratorRefusal(config);
     const opened = await openAdministrator(config);
     if (E.isLeft(opened)) throw new UsageError(`Leadership was not transferred: ${opened.left}.`);
     const transport = opened.right;
@@ -67,6 +68,7 @@ const transferLeadership = defineCommand({
     try {
       for (; performance.now() < untilMs; await sleep(pollMs)) {
         const leader = await leadershipIn(context);
+        if (leader === undefined && refusal !== undefined) break;
         if (leader === undefined) continue;
         const { address, term, members } = leader;
         first ??= address;
@@ -76,12 +78,15 @@ const transferLeadership = defineCommand({
           throw new UsageError(
             `${to === null ? 'No other node is' : `Node ${flags.to} is not`} a voting member: add it first.`,
           );
+        if (refusal !== undefined) break;
         transport.send(address, encode({ tag: 'transferLeadership', term, to }));
         transport.flush();
       }
     } finally {
       await transport.close();
     }
+    if (refusal !== undefined)
+      return { exitCode: exitCodes.inconclusive, text: `Leadership was not transferred: ${refusal}.` };
     const why =
       first === undefined
         ? 'no node reports that it leads'

@@ -126,7 +126,9 @@ it("an IronKV host moves ranges only for a client with an administrator's key", 
   await bench.serveAll(config, ['a', 'b']);
   const shard = (...flags: readonly string[]) =>
     bench.run('client', '--config', config, '--timeout', '2000', ...flags, 'shard', 'a', 'z', 'b');
-  expect(await shard()).toMatchObject({ code: 2, stderr: expect.stringContaining('Pass --key') });
+  const refused = await shard('--json');
+  expect(refused).toMatchObject({ code: 4, stderr: expect.stringContaining('keys.administrators') });
+  expect(lastJson(refused.stdout)).toMatchObject({ ok: false, operation: 'shard', error: 'TIMEOUT' });
   expect(await shard('--key', join(bench.folder, 'ops.key'))).toMatchObject({ code: 0, stderr: '' });
 });
 

@@ -1,6 +1,9 @@
 /** The systems `raft` and `vard` as an operator uses them, on real processes. */
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { loadAsClient } from '../../src/cli/client-flags.js';
+import { openAdministrator } from '../../src/replication/index.js';
+import { E } from '../../src/spec/prelude.js';
 import { Bench, lastJson, type Running } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -37,8 +40,8 @@ it('checks the key before it transfers leadership', async () => {
   const keyAt = (name: string): string => join(bench.folder, `${name}.key`);
   const newKey = async (name: string): Promise<string> =>
     (await bench.run('keys', 'new', keyAt(name))).stdout.trim().slice('key: '.length);
-  const [key, ops, web] = await Promise.all(['a', 'ops', 'web'].map(newKey));
-  const [administrator, port] = await bench.ports(2);
+  const [ops, web, ...keys] = await Promise.all(['ops', 'web', 'a', 'b'].map(newKey));
+  const [administrator, ...ports] = await bench.ports(3);
   const config = bench.file(
     'keys.yaml',
     JSON.stringify({
@@ -47,14 +50,21 @@ it('checks the key before it transfers leadership', async () => {
       application: 'kv',
       administrators: [`127.0.0.1:${administrator}`],
       keys: { administrators: { ops }, clients: { web } },
-      nodes: [{ id: 'a', address: `127.0.0.1:${port}`, key }],
+      nodes: ['a', 'b'].map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}`, key: keys[i] })),
     }),
   );
-  const own = ['--node', 'a', '--data-dir', join(bench.folder, 'a'), '--key', keyAt('a')];
-  await bench.start('serve', '--config', config, ...own).printed('"event":"ready"');
+  const serve = (id: string): Running =>
+    bench.start('serve', '--config', config, '--node', id, '--data-dir', join(bench.folder, id), '--key', keyAt(id));
+  await Promise.all(['a', 'b'].map((id) => serve(id).printed('"event":"ready"')));
   expect(await ask(config, 'transfer-leadership', '--to', 'a', '--key', keyAt('ops'))).toMatchObject({ leader: 'a' });
-  expect(await bench.run('transfer-leadership', '--config', config, '--to', 'a', '--key', keyAt('web'))).toMatchObject({
-    code: 2,
+  // The exit codes are those of 0.6.0, which waited for the timeout.
+  const asClient = ['transfer-leadership', '--config', config, '--timeout', '600000', '--key', keyAt('web')];
+  expect(await bench.run(...asClient, '--to', 'b')).toMatchObject({
+    code: 4,
     stderr: expect.stringContaining('keys.administrators'),
   });
+  expect((await bench.run(...asClient, '--to', 'a')).code).toBe(0);
+  const opened = await openAdministrator((await loadAsClient({ config, key: keyAt('web') })).config);
+  expect(E.isRight(opened)).toBe(true);
+  if (E.isRight(opened)) await opened.right.close();
 }, 300_000);

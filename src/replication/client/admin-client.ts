@@ -8,7 +8,6 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
-import { administratorRefusal } from '../../system/define/tools/refused-key.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
 import { fateOf, membershipIn, orderFor } from './admin-commands.js';
 
@@ -16,8 +15,6 @@ import { fateOf, membershipIn, orderFor } from './admin-commands.js';
 const pollMs = 50;
 /** The timeout of one poll. */
 const lookMs = 1000;
-/** How long silent replicas delay the check of a key. */
-const keyCheckMs = 3000;
 
 type Status = Message<'status'>;
 
@@ -65,7 +62,10 @@ const ask: MembershipAdmin['ask'] = async (config, timeoutMs) => {
   return told === undefined ? E.left(nobody) : E.right(told);
 };
 
-const bindAdministrator = async (config: ClusterConfig): Promise<E.Either<string, Transport<ServiceMessage>>> => {
+/** Opens a socket at one of the addresses from which replicas accept admin commands. */
+export const openAdministrator = async (
+  config: ClusterConfig,
+): Promise<E.Either<string, Transport<ServiceMessage>>> => {
   const { administrators = [] } = config;
   const reasons: string[] = [];
   for (const me of administrators) {
@@ -78,14 +78,6 @@ const bindAdministrator = async (config: ClusterConfig): Promise<E.Either<string
       ? 'the cluster configuration has no "administrators", the addresses from which replicas accept admin commands. Add an address of this machine, and send SIGHUP to each replica'
       : `no address under "administrators" is available on this machine: ${reasons.join('; ')}`,
   );
-};
-
-/** Opens a socket at one of the addresses from which replicas accept admin commands, unless they refuse the key. */
-export const openAdministrator = async (
-  config: ClusterConfig,
-): Promise<E.Either<string, Transport<ServiceMessage>>> => {
-  const refusal = await administratorRefusal(config, { timeout: keyCheckMs });
-  return refusal === undefined ? bindAdministrator(config) : E.left(refusal);
 };
 
 const overtaken = 'other changes were made concurrently, and this one is not in effect. Repeat the command';
@@ -125,7 +117,7 @@ const watched = async (
 };
 
 const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) => {
-  const transport = await bindAdministrator(config);
+  const transport = await openAdministrator(config);
   if (E.isLeft(transport)) return transport;
   try {
     return await watched(transport.right, config, told, change, timeoutMs);

@@ -7,7 +7,7 @@ import { type ToolResult, withClient } from '../../../src/system/define/tools/an
 import type { ToolContext } from '../../../src/system/define/tools/context.js';
 import type { ClientOperations, OperationContext } from '../../../src/system/define/tools/operations.js';
 import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../../../src/system/define/tools/refused-key.js';
+import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
 import type { StoreClient, StoreTool } from '../../../src/system/define/tools/store.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
@@ -33,13 +33,8 @@ export const store: StoreTool = {
   exitCodes: { Failed: exitCodes.usage },
 };
 
-/** Throws a `UsageError` if the nodes refuse admin commands from this key. Silent nodes delay it by a few seconds. */
-export const assertMayAdminister = (config: ClusterConfig): Promise<void> =>
-  assertAdministratorKey(config, { timeout: 3000 });
-
-/** Opens an admin client. Throws a `UsageError` if its key is refused, or no administrator address is available. */
+/** Opens an admin client. Throws a `UsageError` if no administrator address is available on this machine. */
 export const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
-  await assertMayAdminister(config);
   const administrator = await kv.Administrator.open(clientOptionsFor(config));
   if (E.isLeft(administrator)) throw new UsageError(`Cannot send admin commands: ${administrator.left}.`);
   return administrator.right;
@@ -72,6 +67,14 @@ const shardErrorName = (error: kv.ShardError): string => {
   return error.tag === 'RecipientSilent' ? 'RECIPIENT_SILENT' : 'TIMEOUT';
 };
 
+/** The result if the nodes refuse the key. Scripts know it as a timeout, because the hosts ignore such a command. */
+const keyFailure = async (config: ClusterConfig): Promise<ToolResult | undefined> => {
+  const refusal = await administratorRefusal(config);
+  if (refusal === undefined) return undefined;
+  const message = `nothing was changed: ${refusal}`;
+  return { exitCode: exitCodes.inconclusive, text: message, fields: { error: 'TIMEOUT', message } };
+};
+
 const shard = async ({
   config,
   args: [, high, host = ''],
@@ -80,6 +83,9 @@ const shard = async ({
 }: OperationContext): Promise<ToolResult> => {
   const recipient = hostNamed(config, host);
   const order = { lo: bytes(0), hi: high === '' ? null : bytes(1), recipient };
+  const isRange = order.hi === null || Buffer.compare(order.lo, order.hi) < 0;
+  const failure = isRange ? await keyFailure(config) : undefined;
+  if (failure !== undefined) return failure;
   const administrator = await openAdministrator(config);
   const result = await administrator.shard(order, timeoutMs);
   await administrator.close();
@@ -94,6 +100,8 @@ const shard = async ({
 
 const takeBack = async ({ config, args: [host = ''] }: OperationContext): Promise<ToolResult> => {
   const recipient = hostNamed(config, host);
+  const failure = await keyFailure(config);
+  if (failure !== undefined) return failure;
   const administrator = await openAdministrator(config);
   const hosts = await administrator.takeBack(recipient);
   await administrator.close();

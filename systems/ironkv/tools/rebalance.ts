@@ -6,6 +6,7 @@ import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
 import type { ToolResult } from '../../../src/system/define/tools/answer.js';
 import { type CommandContext, defineCommand } from '../../../src/system/define/tools/commands.js';
 import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
+import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
 import type { Administrator } from '../client/administrator.js';
 import type { Observation } from '../client/balance/by-load.js';
 import { carryOut } from '../client/balance/carry-out.js';
@@ -58,11 +59,12 @@ const measure = async (
 const noMoves = `No move would improve the balance enough.
 Keys move once an owner's fill is 10 percentage points from the mean, or its load is uneven. To move a range now, run ironkeel client shard LO HI OWNER.`;
 
-/** Measures and plans. Also makes the moves if `administrator` is given. */
+/** Measures and plans. Also makes the moves if `administrator` is given, unless there is a `refusal` of its key. */
 const planAndMove = async (
   { config, flags: { periods, timeout }, print, warn }: CommandContext<typeof flags>,
   surveyor: Surveyor,
   administrator: Administrator | undefined,
+  refusal: string | undefined,
 ): Promise<ToolResult> => {
   const exitCode = exitCodes.inconclusive;
   const measured = await measure(surveyor, periodMsOf(config), periods);
@@ -80,7 +82,10 @@ const planAndMove = async (
     return { text: `Nothing was moved, because ${shortage}.`, fields: { ...fields, why: shortage } };
   print(proposals.length === 0 ? noMoves : `\n${moveTable(proposals)}`);
   if (administrator === undefined) return { fields };
-  const { applied, why } = await carryOut(moves, measured.right, { administrator, surveyor, timeoutMs: () => timeout });
+  const { applied, why } =
+    refusal !== undefined && moves.length > 0
+      ? { applied: 0, why: refusal }
+      : await carryOut(moves, measured.right, { administrator, surveyor, timeoutMs: () => timeout });
   print(`Completed ${applied} of ${moves.length} moves.`);
   return why === undefined
     ? { fields: { ...fields, applied } }
@@ -106,9 +111,11 @@ export const rebalance = defineCommand({
     try {
       const times = { periodMs: periodMsOf(config), periods: given.periods, timeoutMs: given.timeout };
       if (given.watch) return await watch({ ...context, ...times, surveyor });
-      // Measuring is slow, so fail first if the caller cannot send admin commands.
+      // Measuring is slow, so say first if the caller cannot send admin commands. A plan without moves needs none.
+      const refusal = given.apply ? await administratorRefusal(config) : undefined;
+      if (refusal !== undefined) context.warn(`no move can be made: ${refusal}.`);
       if (given.apply) administrator = await openAdministrator(config);
-      return await planAndMove(context, surveyor, administrator);
+      return await planAndMove(context, surveyor, administrator, refusal);
     } finally {
       await Promise.all([administrator?.close(), surveyor.close()]);
     }

@@ -18,6 +18,9 @@ const retryMs = 200;
 /** While a new key is rolled out, some nodes refuse it and others accept it. This is the time for those to answer. */
 const acceptanceMs = 1000;
 
+/** How long silent nodes delay a command that has no timeout for this check. */
+const silenceMs = 3000;
+
 /** Whether a node refuses the key from `source`, and none accepts it; `undefined` if no socket can be opened there. */
 const isRefused = async (config: ClusterConfig, timeoutMs: number, source?: EndPoint): Promise<boolean | undefined> => {
   if (config.keys === undefined) return false;
@@ -63,13 +66,9 @@ export const assertClientKey = async (config: ClusterConfig, flags: KeyFlags): P
   );
 };
 
-/** Why the nodes do not accept the key from the address that admin commands will use; `undefined` if none refuses. */
-export const administratorRefusal = async (
-  config: ClusterConfig,
-  flags: KeyFlags & { readonly timeout: number },
-): Promise<string | undefined> => {
+const refusalOf = async (config: ClusterConfig, flags: KeyFlags, timeoutMs: number): Promise<string | undefined> => {
   for (const source of config.administrators ?? []) {
-    const refused = await isRefused(config, flags.timeout, source);
+    const refused = await isRefused(config, timeoutMs, source);
     if (refused === false) return undefined;
     if (refused === true)
       return `the nodes do not accept admin commands from ${keyWords(config, flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators"`;
@@ -77,11 +76,18 @@ export const administratorRefusal = async (
   return undefined;
 };
 
-/** Throws a `UsageError` with the `administratorRefusal`, if there is one. */
+/**
+ * Why the nodes do not accept admin commands from this program's key; `undefined` if none refuses within three seconds.
+ * It binds an administrator's address meanwhile, so call it before opening an admin client.
+ */
+export const administratorRefusal = (config: ClusterConfig): Promise<string | undefined> =>
+  refusalOf(config, {}, silenceMs);
+
+/** Throws a `UsageError` if the nodes do not accept the key from the address that admin commands will use. */
 export const assertAdministratorKey = async (
   config: ClusterConfig,
   flags: KeyFlags & { readonly timeout: number },
 ): Promise<void> => {
-  const refusal = await administratorRefusal(config, flags);
+  const refusal = await refusalOf(config, flags, flags.timeout);
   if (refusal !== undefined) throw new UsageError(`Nothing was changed: ${refusal}.`);
 };
