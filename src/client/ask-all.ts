@@ -11,6 +11,8 @@ export interface Question<M, A> {
   readonly answerIn: (message: M) => A | undefined;
   /** The nodes that have left, according to an answer. They are no longer awaited. */
   readonly goneBy?: (answer: A) => readonly EndPoint[];
+  /** Ends the wait early, once the answers so far suffice. */
+  readonly isEnough?: (answers: ReadonlyMap<EndPoint, A>) => boolean;
   readonly timeoutMs: number;
 }
 
@@ -27,7 +29,7 @@ export type AskingTransport<M> = Pick<Transport<M>, 'inbox' | 'send' | 'flush' |
 export const askAll = async <M, A>(
   transport: AskingTransport<M>,
   codec: Codec<M>,
-  { targets, message, answerIn, goneBy, timeoutMs }: Question<M, A>,
+  { targets, message, answerIn, goneBy, isEnough, timeoutMs }: Question<M, A>,
 ): Promise<ReadonlyMap<EndPoint, A>> => {
   const answers = new Map<EndPoint, A>();
   const awaited = new Set(targets);
@@ -56,7 +58,7 @@ export const askAll = async <M, A>(
         answers.set(source, answer);
         for (const done of [source, ...(goneBy?.(answer) ?? [])]) awaited.delete(done);
       }
-      if (awaited.size === 0) finish();
+      if (awaited.size === 0 || isEnough?.(answers) === true) finish();
     });
     round(timeoutMs);
   });

@@ -2,6 +2,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { commandFailure } from '../../systems/ironkv/client/outcome.js';
+import { openClientTransport } from '../../systems/ironkv/client/port.js';
+import { pagesUntil } from '../../systems/ironkv/client/status.js';
 import { bytes } from './host-cluster.js';
 import { LoopbackCluster } from './loopback-cluster.js';
 
@@ -41,3 +44,19 @@ test('a transaction gives up at its timeout or for a later ordered request, and 
   await expect.poll(() => cluster.hostAt(0).table.size, patiently).toBe(keys.length);
   expect(await client.all(both, { timeoutMs: 30_000 })).toEqual(E.right(true));
 }, 60_000);
+
+test.each([1, 64])('a split tag fails, and only its owners need to answer (%i ranges a page)', async (perPage) => {
+  const cluster = await LoopbackCluster.start(3, { rangesPerStatusMax: perPage });
+  onTestFinished(() => cluster.stop());
+  const [first, recipient] = cluster.configuration.hosts as [EndPoint, EndPoint];
+  await (await cluster.administrator()).shard({ lo: bytes('{t}3'), hi: bytes('{t}5'), recipient }, 30_000);
+  const client = await cluster.client();
+  const apart = [set('{t}0'), set('{t}4')] as const;
+  expect(await client.all(apart, { timeoutMs: 30_000 })).toEqual(E.left(commandFailure('KEYS_APART')));
+  await cluster.started[2]?.node.close();
+  const opened = await openClientTransport(cluster.options);
+  if (E.isLeft(opened)) throw new Error(opened.left);
+  onTestFinished(() => opened.right.close());
+  const forever = { from: bytes('{t}'), timeoutMs: 2 ** 30 };
+  expect((await pagesUntil(opened.right, [first], forever, (pages) => pages.has(recipient))).has(recipient)).toBe(true);
+});

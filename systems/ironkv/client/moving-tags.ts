@@ -3,24 +3,32 @@
  * while, and their hosts answer `KEYS_APART` just as for keys that will never be together.
  */
 import { eventLoop } from '../../../src/network/event-loop.js';
+import type { Transport } from '../../../src/network/transport.js';
 import { E } from '../../../src/spec/prelude.js';
-import { textOfKey } from '../shared/commands.js';
+import { bytesOfKey, textOfKey } from '../shared/commands.js';
+import type { KvMessage } from '../shared/messages.js';
 import { boundAfter } from '../shared/tags.js';
 import { covers, movesUnderWay, ownedParts } from './coverage.js';
-import type { ClientOptions } from './port.js';
-import { askStatus, type HostStatus } from './status.js';
+import { type ClientOptions, openClientTransport } from './port.js';
+import { type HostStatus, type Pages, pagesUntil, statusOver } from './status.js';
 
-/** Whether the tag with this prefix has several owners, and no move is about to change that. */
-export const staysSplit = (statuses: readonly HostStatus[], prefix: string): boolean => {
+/** Only the owners of a tag's keys can move them, so the other hosts' statuses do not matter once these are known. */
+const stateOf = (statuses: readonly HostStatus[], prefix: string): 'whole' | 'split' | 'moving' | 'unknown' => {
   const end = boundAfter(prefix);
-  const parts = ownedParts(statuses, prefix, end);
-  // Hosts answer at different moments. A gap or an overlap means that a piece was in transit meanwhile.
-  const isAtRest = covers(parts, prefix, end) && parts.every(({ lo }, i) => i === 0 || lo === parts[i - 1]?.hi);
   const isMoving = movesUnderWay(statuses).some(
     ({ next, hi }) => next !== null && textOfKey(next) < end && (hi === null || textOfKey(hi) > prefix),
   );
-  return isAtRest && !isMoving && new Set(parts.map(({ owner }) => owner)).size > 1;
+  if (isMoving) return 'moving';
+  const parts = ownedParts(statuses, prefix, end);
+  // Hosts answer at different moments. A gap or an overlap means that a piece was in transit meanwhile.
+  const isAtRest = covers(parts, prefix, end) && parts.every(({ lo }, i) => i === 0 || lo === parts[i - 1]?.hi);
+  if (!isAtRest) return 'unknown';
+  return new Set(parts.map(({ owner }) => owner)).size > 1 ? 'split' : 'whole';
 };
+
+/** Whether the tag with this prefix has several owners, and no move is about to change that. */
+export const staysSplit = (statuses: readonly HostStatus[], prefix: string): boolean =>
+  stateOf(statuses, prefix) === 'split';
 
 /** Resolves to whether a transaction on the tag with this prefix may succeed if it is repeated. */
 export type TagProbe = (prefix: string) => Promise<boolean>;
@@ -28,24 +36,39 @@ export type TagProbe = (prefix: string) => Promise<boolean>;
 /** A group needs time to elect a leader. */
 const statusTimeoutMs = { hosts: 1000, groups: 3000 };
 
-/** How long transactions that wait for a move share one round of statuses. */
+/** How long the transactions on one tag share the answer of a probe. */
 const sharedMs = 100;
+
+const statusesIn = (pages: Pages): readonly HostStatus[] =>
+  [...pages].map(([address, answer]) => ({ address, answer, standing: undefined }));
+
+/** It waits only for the tag's owners, so that a host which is down does not delay the failure of a transaction. */
+const isSplitOver = async (
+  transport: Transport<KvMessage>,
+  cluster: ClientOptions,
+  prefix: string,
+): Promise<boolean> => {
+  const timeoutMs = statusTimeoutMs[cluster.groups === undefined ? 'hosts' : 'groups'];
+  const isKnown = (pages: Pages): boolean => stateOf(statusesIn(pages), prefix) !== 'unknown';
+  const pages = await pagesUntil(transport, cluster.hosts, { from: bytesOfKey(prefix), timeoutMs }, isKnown);
+  const needsMorePages =
+    !isKnown(pages) && [...pages.values()].some(({ next }) => next !== null && textOfKey(next) < boundAfter(prefix));
+  return staysSplit(needsMorePages ? await statusOver(transport, cluster.hosts, timeoutMs) : statusesIn(pages), prefix);
+};
 
 /** A probe that asks the hosts through a socket of its own. */
 export const tagProbeOf = (cluster: ClientOptions): TagProbe => {
-  let round: Promise<readonly HostStatus[] | undefined> | undefined;
-  let expiresMs = Infinity;
-  const ask = async (): Promise<readonly HostStatus[] | undefined> => {
-    expiresMs = Infinity;
-    const asked = await askStatus(cluster, statusTimeoutMs[cluster.groups === undefined ? 'hosts' : 'groups']);
-    const statuses = E.isRight(asked) ? asked.right : undefined;
-    expiresMs = movesUnderWay(statuses ?? []).length > 0 ? eventLoop.nowMs() + sharedMs : -Infinity;
-    return statuses;
+  const rounds = new Map<string, Promise<boolean>>();
+  const ask = async (prefix: string): Promise<boolean> => {
+    const opened = await openClientTransport(cluster);
+    if (E.isLeft(opened)) return false;
+    return !(await isSplitOver(opened.right, cluster, prefix).finally(() => opened.right.close()));
   };
-  return async (prefix) => {
-    if (round === undefined || eventLoop.nowMs() > expiresMs) round = ask();
-    const statuses = await round;
-    return statuses !== undefined && !staysSplit(statuses, prefix);
+  return (prefix) => {
+    const round =
+      rounds.get(prefix) ?? ask(prefix).finally(() => setTimeout(() => rounds.delete(prefix), sharedMs).unref());
+    rounds.set(prefix, round);
+    return round;
   };
 };
 

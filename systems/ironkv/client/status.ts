@@ -1,6 +1,6 @@
 /** Fetches the hosts' status: their maps, page by page, and the load on the ranges that they own. */
 import { randomInt } from 'node:crypto';
-import { askAll } from '../../../src/client/ask-all.js';
+import { askAll, type Question } from '../../../src/client/ask-all.js';
 import type { Transport } from '../../../src/network/transport.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -40,6 +40,18 @@ export interface HostStatus {
 
 const lowestKey = new Uint8Array();
 
+/** One page of each host's status. */
+export type Pages = ReadonlyMap<EndPoint, Message<'status'>>;
+
+const pageQuestion = (
+  from: Uint8Array,
+  nonce: number,
+): Omit<Question<KvMessage, Message<'status'>>, 'targets' | 'timeoutMs'> => ({
+  message: { tag: 'statusRequest', nonce, from },
+  answerIn: (message) => (message.tag === 'status' && message.nonce === nonce ? message : undefined),
+  goneBy: ({ hosts }) => hosts.flatMap(({ address, standing }) => (standing === 'left' ? [address] : [])),
+});
+
 /** Requests one page from each target. The nonce filters out stale replies to earlier requests from the same port. */
 export const askPage = (
   transport: Transport<KvMessage>,
@@ -47,14 +59,7 @@ export const askPage = (
   from: Uint8Array,
   timeoutMs: number,
   nonce: number = randomInt(2 ** 32),
-): Promise<ReadonlyMap<EndPoint, Message<'status'>>> =>
-  askAll<KvMessage, Message<'status'>>(transport, kvCodec, {
-    targets,
-    message: { tag: 'statusRequest', nonce, from },
-    answerIn: (message) => (message.tag === 'status' && message.nonce === nonce ? message : undefined),
-    goneBy: ({ hosts }) => hosts.flatMap(({ address, standing }) => (standing === 'left' ? [address] : [])),
-    timeoutMs,
-  });
+): Promise<Pages> => askAll(transport, kvCodec, { ...pageQuestion(from, nonce), targets, timeoutMs });
 
 /** Whether a host answers within `timeoutMs`, with retries. Nothing else may read from `transport` meanwhile. */
 export const doesAnswer = async (
@@ -92,6 +97,26 @@ const rosterIn = (answers: Iterable<Pick<HostAnswer, 'hosts'>>): readonly HostEn
   let newest: readonly HostEntry[] = [];
   for (const { hosts } of answers) if (progressOf(hosts) > progressOf(newest)) newest = hosts;
   return newest;
+};
+
+/** Requests one page from `hosts` and the other hosts that they list, but waits only until the pages are enough. */
+export const pagesUntil = async (
+  transport: Transport<KvMessage>,
+  hosts: readonly EndPoint[],
+  { from, timeoutMs }: { readonly from: Uint8Array; readonly timeoutMs: number },
+  isEnough: (pages: Pages) => boolean,
+): Promise<Pages> => {
+  const ask = (targets: readonly EndPoint[], until: typeof isEnough): Promise<Pages> =>
+    askAll(transport, kvCodec, { ...pageQuestion(from, randomInt(2 ** 32)), targets, timeoutMs, isEnough: until });
+  const runningIn = (pages: Pages): readonly HostEntry[] =>
+    rosterIn(pages.values()).filter(({ standing }) => standing !== 'left');
+  const listsOthers = (pages: Pages): boolean => runningIn(pages).some(({ address }) => !hosts.includes(address));
+  const first = await ask(hosts, (pages) => isEnough(pages) || listsOthers(pages));
+  if (isEnough(first) || !listsOthers(first)) return first;
+  const running = runningIn(first);
+  for (const { address, key } of running) if (key !== '') transport.know(address, key);
+  const addresses = running.map(({ address }) => address);
+  return ask(addresses, isEnough);
 };
 
 /** Renumbers the hosts in a report from roster indices to positions in `asked`. */
