@@ -55,12 +55,22 @@ it('a tag is joined, waited for and restored whole, and a dead group is explaine
   await expect.poll(() => redis.mset(pairs.flat()).catch(String), patiently).toBe('OK');
   const transaction = () => redis.multi().set('{t}10', 'w').set('{t}29', 'w').exec().then(String, String);
 
-  for (const words of ['rebalance --watch', 'client take-back g1'])
-    expect(await as('web', words)).toMatchObject({ code: 2, stderr: expect.stringContaining('keys.administrators') });
+  const refusal = expect.stringContaining('keys.administrators');
+  for (const [words, code] of [
+    ['rebalance --watch', 2],
+    ['client take-back g1', 4],
+    ['rebalance --apply --periods 1', 0],
+  ] as const)
+    expect(await as('web', words)).toMatchObject({ code, stderr: refusal });
 
   expect((await as('ops', 'client shard {t} {t}11 g1')).code).toBe(0);
   expect(await transaction()).toContain('ERR KEYS_APART');
   expect(lastJson((await as('ops', 'status --json')).stdout).splitTags).toEqual(['{t}']);
+  const watcher = bench.start('rebalance', '--watch', '--config', config, '--key', at('ops.key'));
+  await watcher.printed('the tag "{t}" has several owners');
+  await end([watcher], 'SIGKILL');
+  const unapplied = await as('web', 'rebalance --apply --periods 1 --json');
+  expect([unapplied.code, lastJson(unapplied.stdout)]).toMatchObject([4, { applied: 0, why: refusal }]);
   expect((await as('ops', 'rebalance --apply --periods 1')).stdout).toMatch(/g1 +g0 .* tag\n/);
   expect(await transaction()).toContain('OK');
 
@@ -76,7 +86,7 @@ it('a tag is joined, waited for and restored whole, and a dead group is explaine
   await end(nodes.slice(1), 'SIGKILL');
   expect(await as('ops', 'group remove g1')).toMatchObject({
     code: 2,
-    stderr: expect.stringContaining('loses no key'),
+    stderr: expect.stringMatching(/The other groups own every key.*loses no key/),
   });
   expect((await as('ops', `snapshot save --lose g1 --timeout 1000 ${at('rest')}`)).code).toBe(0);
   expect(await restore(configOf('one', ['a']), 'rest', '--lose', 'g1')).toMatchObject({

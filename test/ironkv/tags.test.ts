@@ -1,5 +1,6 @@
 /** What clients and the planner conclude about tags and key counts. */
 import { expect, test } from 'vitest';
+import { OwnCuts } from '../../systems/ironkv/client/balance/by-tag.js';
 import type { Owner } from '../../systems/ironkv/client/balance/owners.js';
 import { planFor } from '../../systems/ironkv/client/balance/plan.js';
 import { keysAmong } from '../../systems/ironkv/client/key-count.js';
@@ -49,11 +50,24 @@ const movesOf = (...owners: readonly Owner[]): readonly string[] =>
 
 test('a split tag goes to the owner with room that needs the fewest bytes', () => {
   expect(movesOf(owner(0, '', '{t}3', 100), owner(1, '{t}3', null, 300))).toEqual(['tag {t} {t}3 h1']);
-  expect(movesOf(owner(0, '', '{t}3', 600), owner(1, '{t}3', null, 300))).toEqual(['tag {t}3 {t~ h0']);
+  expect(movesOf(owner(0, '', '{t}3', 400), owner(1, '{t}3', null, 300))).toEqual(['tag {t}3 {t~ h0']);
 });
 
-test('a tag that fits no owner is named, and one with a silent owner waits', () => {
-  const { moves, oversized } = planFor([owner(0, '', '{t}3', 600), owner(1, '{t}3', null, 600)]);
+test('a watcher joins only the tags that its own moves have cut', () => {
+  const owners = [owner(0, '', '{t}3', 100), owner(1, '{t}3', null, 100)];
+  const cuts = new OwnCuts();
+  cuts.add({ lo: '{t}3', hi: null });
+  expect(cuts.splitTagsAmong(owners, true)).toEqual({ own: [], foreign: ['{t}'] });
+  expect(planFor(owners, undefined, []).moves).toEqual([]);
+  cuts.add({ lo: '{t}', hi: null });
+  cuts.splitTagsAmong(owners.slice(1), false);
+  expect(cuts.splitTagsAmong(owners, true)).toEqual({ own: ['{t}'], foreign: [] });
+  cuts.splitTagsAmong([owner(0, '', null, 200)], true);
+  expect(cuts.splitTagsAmong(owners, true).own).toEqual([]);
+});
+
+test('a tag that fits no owner below 80% is named, and one with a silent owner waits', () => {
+  const { moves, oversized } = planFor([owner(0, '', '{t}3', 450), owner(1, '{t}3', null, 450)]);
   expect([moves, oversized]).toEqual([[], [expect.stringContaining('the tag "{t}" stays split between h0 and h1')]]);
   expect(movesOf(owner(0, '', '{t}2', 100), owner(1, '{t}3', null, 100))).toEqual([]);
 });

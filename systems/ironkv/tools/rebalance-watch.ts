@@ -4,13 +4,14 @@ import { monotonicNowMs } from '../../../src/host/real-time.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { CommandContext } from '../../../src/system/define/tools/commands.js';
 import { UsageError } from '../../../src/system/define/tools/outcome.js';
+import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
 import { Administrator } from '../client/administrator.js';
 import type { Observation } from '../client/balance/by-load.js';
-import { carryOut } from '../client/balance/carry-out.js';
+import { OwnCuts } from '../client/balance/by-tag.js';
+import { type Applied, carryOut } from '../client/balance/carry-out.js';
 import type { Move } from '../client/balance/owners.js';
-import { planFor } from '../client/balance/plan.js';
+import { planFor, splitTagWords } from '../client/balance/plan.js';
 import { moving, type Survey, type Surveyor } from '../client/balance/surveyor.js';
-import { assertMayAdminister } from './client.js';
 import { clientOptionsFor } from './client-options.js';
 import { gapsIn, movedLine } from './plan-words.js';
 
@@ -56,13 +57,14 @@ const loadWindow = ({ periodMs, periods }: WatchOptions): ((survey: Survey) => r
 };
 
 /** Makes the moves, and returns what stopped them, if anything. */
-const move = async (moves: readonly Move[], basis: Survey, options: WatchOptions): Promise<string | undefined> => {
+const move = async (moves: readonly Move[], basis: Survey, options: WatchOptions): Promise<Applied> => {
   const { surveyor, timeoutMs, print } = options;
   const administrator = await takeTurn(options);
-  if (administrator === undefined) return 'waiting for the last address under "administrators", which is in use';
+  if (administrator === undefined)
+    return { applied: 0, why: 'waiting for the last address under "administrators", which is in use', isStale: true };
   const onMoved = (made: Move): void => print(`${new Date().toISOString()} ${movedLine(made)}`);
   try {
-    return (await carryOut(moves, basis, { administrator, surveyor, timeoutMs: () => timeoutMs, onMoved })).why;
+    return await carryOut(moves, basis, { administrator, surveyor, timeoutMs: () => timeoutMs, onMoved });
   } finally {
     await administrator.close();
   }
@@ -71,10 +73,12 @@ const move = async (moves: readonly Move[], basis: Survey, options: WatchOptions
 /** Keeps the cluster balanced until the process ends. Throws a `UsageError` if it cannot send admin commands. */
 export const watch = async (options: WatchOptions): Promise<never> => {
   const { config, surveyor, print, warn } = options;
-  await assertMayAdminister(config);
+  const refusal = await administratorRefusal(config);
+  if (refusal !== undefined) throw new UsageError(`Cannot send admin commands: ${refusal}.`);
   await (await takeTurn(options))?.close();
   print(`Keeping "${config.cluster}" balanced. Press Ctrl-C to stop.`);
   const observe = loadWindow(options);
+  const cuts = new OwnCuts();
   for (let known = new Set<string>(); ; await sleep(pollMs)) {
     const current = new Set<string>();
     // A problem is reported once while it lasts, even if its sizes change.
@@ -87,9 +91,17 @@ export const watch = async (options: WatchOptions): Promise<never> => {
     const survey = await surveyor.survey();
     if (E.isLeft(survey)) report(survey.left);
     else {
-      const plan = planFor(survey.right.owners, { observations: observe(survey.right), mustBeSteady: true });
-      for (const problem of [...gapsIn(survey.right), ...plan.oversized, plan.shortage]) report(problem);
-      if (plan.moves.length > 0) report(await move(plan.moves, survey.right, options));
+      const { owners, silent } = survey.right;
+      const { own, foreign } = cuts.splitTagsAmong(owners, silent.length === 0);
+      const plan = planFor(owners, { observations: observe(survey.right), mustBeSteady: true }, own);
+      for (const problem of [...gapsIn(survey.right), ...foreign.map(splitTagWords), ...plan.oversized, plan.shortage])
+        report(problem);
+      if (plan.moves.length > 0) {
+        const { applied, why, isStale } = await move(plan.moves, survey.right, options);
+        const failed = isStale === true ? undefined : plan.moves[applied];
+        if (failed !== undefined) cuts.add(failed);
+        report(why);
+      }
     }
     known = current;
   }

@@ -1,6 +1,6 @@
 /** Plans the moves that join the tags which several owners share, as after a cancelled move. */
-import { boundAfter, splitTagsOf } from '../../shared/tags.js';
-import { freeOf, type Move, type Owner, overlap, type Part, roomOf, sumOf } from './owners.js';
+import { boundAfter, splitTagsOf, tagAround } from '../../shared/tags.js';
+import { type Move, type Owner, overlap, type Part, roomOf, type Span, sumOf } from './owners.js';
 
 /** A tag for which no owner has room. `bytes` is an upper bound. */
 export interface UnjoinedTag {
@@ -28,23 +28,48 @@ const fragmentsOf = (owners: readonly Owner[], prefix: string): readonly Fragmen
     .sort((a, b) => (a.lo < b.lo ? -1 : 1));
 };
 
+const startsOf = (owners: readonly Owner[]): readonly { readonly lo: string; readonly host: number }[] =>
+  owners.flatMap(({ host, parts }) => parts.map(({ lo }) => ({ lo, host }))).sort((a, b) => (a.lo < b.lo ? -1 : 1));
+
+/**
+ * Tells a watcher which split tags its own failed moves have cut. The hosts do not record who made a bound, so any
+ * other one may be an operator's, which an unattended process must not undo.
+ */
+export class OwnCuts {
+  #failed: readonly Span[] = [];
+
+  /** Notes a move that was ordered, but did not complete. */
+  add({ lo, hi }: Span): void {
+    if (!this.#failed.some((span) => span.lo === lo && span.hi === hi)) this.#failed = [...this.#failed, { lo, hi }];
+  }
+
+  /** The prefixes of the split tags. If `isComplete`, no owner is missing, and the moves that left no cut are dropped. */
+  splitTagsAmong(owners: readonly Owner[], isComplete: boolean): Record<'own' | 'foreign', readonly string[]> {
+    const starts = startsOf(owners);
+    const bounds = starts.filter(({ host }, i) => host !== starts[i - 1]?.host).map(({ lo }) => lo);
+    const cutBy = ({ lo, hi }: Span): readonly string[] =>
+      bounds.flatMap((bound) => (lo < bound && (hi === null || bound < hi) ? (tagAround(bound) ?? []) : []));
+    if (isComplete) this.#failed = this.#failed.filter((span) => cutBy(span).length > 0);
+    const own = new Set(this.#failed.flatMap(cutBy));
+    return { own: [...own], foreign: isComplete ? splitTagsOf(starts).filter((prefix) => !own.has(prefix)) : [] };
+  }
+}
+
 /** Each tag goes to the owner with room that needs the fewest bytes. A tag with a silent owner has to wait. */
 export const planByTag = (
   owners: readonly Owner[],
+  prefixes: readonly string[] = splitTagsOf(startsOf(owners)),
 ): { readonly moves: readonly Move[]; readonly unjoined: readonly UnjoinedTag[] } => {
-  const starts = owners.flatMap(({ host, parts }) => parts.map(({ lo }) => ({ lo, host })));
   const moves: Move[] = [];
   const unjoined: UnjoinedTag[] = [];
-  for (const prefix of splitTagsOf(starts.sort((a, b) => (a.lo < b.lo ? -1 : 1)))) {
+  for (const prefix of prefixes) {
     const fragments = fragmentsOf(owners, prefix);
     const hasGap = fragments.some(({ lo }, i) => lo !== (fragments[i - 1]?.hi ?? prefix));
     if (hasGap || fragments.at(-1)?.hi !== boundAfter(prefix)) continue;
     const neededBy = (to: Owner): number => sumOf(fragments, ({ from, bytes }) => (from === to ? 0 : bytes));
     const plannedFor = (to: Owner): number => sumOf(moves, (move) => (move.to === to ? move.bytes : 0));
     const candidates = owners.toSorted((a, b) => neededBy(a) - neededBy(b));
-    const within = (room: typeof roomOf): Owner | undefined =>
-      candidates.find((owner) => plannedFor(owner) + neededBy(owner) <= room(owner));
-    const to = within(roomOf) ?? within(freeOf);
+    const to = candidates.find((owner) => plannedFor(owner) + neededBy(owner) <= roomOf(owner));
     if (to !== undefined)
       moves.push(...fragments.filter(({ from }) => from !== to).map((one): Move => ({ ...one, to, reason: 'tag' })));
     else {

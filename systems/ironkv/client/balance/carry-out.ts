@@ -40,7 +40,7 @@ const obstacleTo = (move: Move, { owners }: Survey): string | undefined => {
   if (owners.some((owner) => owner !== from && owner.parts.some((part) => overlap(part, move)))) return moving;
   // Clients may have added to the range during the plan's earlier moves.
   const bytesNow = sumOf(from.parts, (part) => (contains(move, part) ? part.bytes : 0));
-  const room = move.reason === 'removal' || move.reason === 'tag' ? freeOf(to) : roomOf(to);
+  const room = move.reason === 'removal' ? freeOf(to) : roomOf(to);
   return to.isLeaving || Math.max(move.bytes, bytesNow) > room
     ? `${to.name} no longer has room for the next move`
     : undefined;

@@ -36,7 +36,7 @@ export interface Move extends Part {
   readonly reason: 'size' | 'load' | 'removal' | 'tag';
 }
 
-/** No move fills its recipient above this share of its quota, unless a removal or a tag needs it. */
+/** No move fills its recipient above this share of its quota, unless a removal needs it. */
 export const fillMax = 0.8;
 
 /** How far an owner's fill may differ from the cluster's before data moves. */

@@ -56,10 +56,14 @@ export const removalShortage = (leaver: Owner, others: readonly Owner[]): string
 };
 
 const unjoinedWords = ({ prefix, owners, bytes }: UnjoinedTag): string =>
-  `the tag "${keyText(bytesOfKey(prefix))}" stays split between ${owners.map(({ name }) => name).join(' and ')}, because it takes up to ${byteWords(bytes)} and no owner has room for it. Raise --max-memory or delete keys`;
+  `the tag "${keyText(bytesOfKey(prefix))}" stays split between ${owners.map(({ name }) => name).join(' and ')}, because it takes up to ${byteWords(bytes)} and no owner has room for it below ${cap} of its quota. Raise --max-memory or delete keys`;
 
-const planAmong = (members: readonly Owner[], loads: Loads): Plan => {
-  const tags = planByTag(members);
+/** The warning about a split tag that a watcher leaves alone. */
+export const splitTagWords = (prefix: string): string =>
+  `the tag "${keyText(bytesOfKey(prefix))}" has several owners, so its transactions can fail. To join it, run ironkeel rebalance --apply`;
+
+const planAmong = (members: readonly Owner[], loads: Loads, joinable: readonly string[] | undefined): Plan => {
+  const tags = planByTag(members, joinable);
   const unjoined = tags.unjoined.map(unjoinedWords);
   if (tags.moves.length > 0) return { moves: tags.moves, oversized: unjoined };
   const measured = members.filter(({ isMeasured }) => isMeasured);
@@ -79,12 +83,15 @@ const planAmong = (members: readonly Owner[], loads: Loads): Plan => {
   };
 };
 
-/** A pure function of the reports, so two rebalancers that see the same cluster request the same moves. */
-export const planFor = (owners: readonly Owner[], loads: Loads = noLoads): Plan => {
+/**
+ * A pure function of the reports, so two rebalancers that see the same cluster request the same moves. `joinable` has
+ * the prefixes of the split tags to join; by default all.
+ */
+export const planFor = (owners: readonly Owner[], loads: Loads = noLoads, joinable?: readonly string[]): Plan => {
   const members = owners.filter(({ isLeaving }) => !isLeaving);
   const leaver = owners.find(({ isLeaving, parts }) => isLeaving && parts.length > 0);
-  if (leaver === undefined) return planAmong(members, loads);
+  if (leaver === undefined) return planAmong(members, loads, joinable);
   const moves = planRemoval(leaver, members);
   if (moves !== undefined) return { moves, oversized: [] };
-  return { ...planAmong(members, loads), shortage: removalShortage(leaver, members) };
+  return { ...planAmong(members, loads, joinable), shortage: removalShortage(leaver, members) };
 };
