@@ -104,10 +104,22 @@ for (const [name, settings, group] of systems) {
       const { code, stderr } = await status();
       expect(code).toBe(4);
       expect(stderr).toContain('the data directory of ironkeel-2 is outdated');
-      expect(stderr).toContain('Restart each of them on the data directory with which it last voted');
-      // The first newer volume may not be enough: the survivor may still hold a request to readmit its predecessor.
+      expect(stderr).toContain('Restart ironkeel-1 or ironkeel-2 on the data directory with which it last voted');
+      // One newer volume restores the quorum, which then readmits the other node.
       await remount([1], 'old', 'new');
-      await remount([2], 'old', 'new');
+      await serves();
+    },
+    240_000,
+  );
+
+  it.runIf(isCampaign)(
+    `${name} serves again once one original volume returns after two empty starts`,
+    async () => {
+      const { remount, readyz, serves, refuses } = await pods(settings, group);
+      await remount([1, 2], 'original');
+      await expect.poll(() => readyz(0), patiently).toContain('is new or outdated');
+      await refuses();
+      await remount([1], 'empty', 'original');
       await serves();
     },
     240_000,

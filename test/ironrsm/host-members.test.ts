@@ -48,6 +48,16 @@ describe('a replica that restarted without its state', () => {
     expect(messagesOf('1a', lone.take(0, heartbeat(ballot(9, 1))).sent)).toEqual([]);
   });
 
+  test('asks to be admitted only once it has heard from a quorum, so that its request cannot outlive it', () => {
+    const lone = returned();
+    lone.take(0, supply(0, [batchOf({ tag: 'upgrade', version: 7 })], 1));
+    const asksAfter = (voter: number, ms: number): boolean | undefined => {
+      lone.take(voter, heartbeat(ballot(1, 0), { opsComplete: 1 }));
+      return messagesOf('join', lone.at(ms).sent)[0]?.isBehind;
+    };
+    expect([asksAfter(0, 50), asksAfter(0, 100), asksAfter(2, 150)]).toEqual([true, true, false]);
+  });
+
   test('participates once it has executed the change that readmits it', () => {
     const lone = returned();
     lone.take(0, supply(0, [batchOf(open()), batchOf(replace(1, 7))], 2));

@@ -221,7 +221,7 @@ it('IronRSM admits a new incarnation only once it has caught up', async () => {
     run(500);
     return health(target)?.configuration;
   };
-  expect([configurationAfter({ isBehind: true }), configurationAfter({})]).toEqual([1, 2]);
+  expect([{ isBehind: true }, {}, { isBehind: false }].map(configurationAfter)).toEqual([1, 1, 2]);
 });
 
 it.each(['ironrsm', 'raft'])('%s holds a long reply once, also after a transfer', async (engine) => {

@@ -18,7 +18,7 @@ import {
   type TransferMessage,
   wireMax,
 } from '../shared/messages.js';
-import { streamingVersion } from '../shared/streaming.js';
+import { explicitJoinVersion, streamingVersion } from '../shared/streaming.js';
 import type { ServiceAction } from './action.js';
 import { ApplicationFailure } from './application-failure.js';
 import { Cluster } from './cluster.js';
@@ -82,7 +82,9 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         return this.#onClose(source, message);
       // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
       case 'join':
-        return message.isBehind === true ? undefined : this.members.requestOf(source, message);
+        return (message.isBehind ?? this.members.version >= explicitJoinVersion)
+          ? undefined
+          : this.members.requestOf(source, message);
       case 'change':
         return this.members.orderOf(source, message);
       case 'upgrade':
@@ -168,7 +170,9 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   askToJoin(isBehind = false): void {
     const { current, life, outsiders } = this.members;
     const join = { tag: 'join', configuration: current.configuration, life } as const;
-    const message = isBehind && this.members.version >= streamingVersion ? { ...join, isBehind } : join;
+    const { version } = this.members;
+    const hasField = version >= explicitJoinVersion || (isBehind && version >= streamingVersion);
+    const message = hasField ? { ...join, isBehind } : join;
     this.scope.sendToOthers(message);
     for (const outsider of outsiders) if (outsider !== this.cluster.me) this.scope.send(outsider, message);
   }

@@ -15,6 +15,7 @@ import {
   type ServiceMessage,
   versionOf,
 } from '../shared/messages.js';
+import { explicitJoinVersion } from '../shared/streaming.js';
 import { answerAgain, endedAnswer, refusal } from './machine.js';
 import { changed } from './membership.js';
 import { doneOf, slotOf } from './sessions.js';
@@ -100,7 +101,10 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
       return admitClose(s, source, m);
     // Not simulated: Raft promotes a server without a join request; IronRSM needs one.
     case 'join':
-      return m.isBehind === true ? ignored : { request: joinRequest(s, source, m) };
+      // Without the field, the sender has not executed the switch to that version.
+      return (m.isBehind ?? versionOf(membershipOf(s)) >= explicitJoinVersion)
+        ? ignored
+        : { request: joinRequest(s, source, m) };
     case 'change':
       return { request: changeRequest(s, source, m) };
     case 'upgrade':

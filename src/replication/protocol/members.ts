@@ -3,7 +3,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { type ServiceMessage, versionOf } from '../shared/messages.js';
-import { streamingVersion } from '../shared/streaming.js';
+import { explicitJoinVersion, streamingVersion } from '../shared/streaming.js';
 import { indexIn, membershipOf, packetTo, type ServiceReplica } from './state.js';
 
 /** Whether this incarnation of the replica is a voting member of its current configuration. */
@@ -35,10 +35,12 @@ export const isOutsider = (s: ServiceReplica, address: EndPoint): boolean => out
 export const askingToJoin = (s: ServiceReplica, isBehind = false): readonly Packet<ServiceMessage>[] => {
   const { configuration, members } = membershipOf(s);
   const all = [...members.map(({ address }) => address), ...outsiders(s)];
-  const waits = isBehind && versionOf(membershipOf(s)) >= streamingVersion;
+  const isStated = versionOf(membershipOf(s)) >= (isBehind ? streamingVersion : explicitJoinVersion);
   return all
     .filter((address) => address !== s.constants.me)
-    .map((address) => packetTo(s, address, { tag: 'join', configuration, life: s.life, ...(waits && { isBehind }) }));
+    .map((address) =>
+      packetTo(s, address, { tag: 'join', configuration, life: s.life, ...(isStated && { isBehind }) }),
+    );
 };
 
 /**

@@ -103,7 +103,7 @@ export type ServiceMessage =
       readonly tag: 'join';
       readonly configuration: number;
       readonly life: number;
-      /** From version 5 on: the sender is still catching up, and must not become a voter yet. */
+      /** From version 5 on: the sender must not become a voter yet. From version 7 on, its absence means the same. */
       readonly isBehind?: boolean;
     }
   | {

@@ -7,6 +7,9 @@ export const streamingVersion = 5;
 /** The first protocol version in which the receivers of a large built-in store share one snapshot. */
 export const sharedSnapshotVersion = 6;
 
+/** The first protocol version in which a `join` counts only if it says that its sender is not behind. */
+export const explicitJoinVersion = 7;
+
 /** A sender stays at most this many times `pieceBytesMax` ahead. One step may have to build that much. */
 export const windowPieces = 8;
 

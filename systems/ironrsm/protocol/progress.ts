@@ -1,7 +1,8 @@
 /** The steps of a replica that sees no progress, and its heartbeats (README.md, "heartbeat", "checkProgress"). */
+import { explicitJoinVersion } from '../../../src/replication/shared/streaming.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import { ballotOrd, type RsmMessage } from '../shared/messages.js';
+import { ballotOrd, type RsmMessage, versionOf } from '../shared/messages.js';
 import { askedAhead, inboundChecked } from './catch-up.js';
 import { askingToJoin, isMember } from './configurations.js';
 import { holdersOfMissing } from './learner.js';
@@ -11,7 +12,9 @@ import {
   type Effect,
   indexIn,
   indexOf,
+  membershipOf,
   packetTo,
+  quorumOf,
   type Replica,
   timersWith,
   toAll,
@@ -41,11 +44,19 @@ const isBehind = ({ transfer, acceptor: { checkpoints }, executor }: Replica): b
   (transfer.source !== null &&
     (checkpoints.every((n) => n === 0) || checkpoints.some((n) => n > executor.opsComplete)));
 
+/**
+ * Whether a non-member has yet to hear from a quorum of its configuration. Without one, the leader could only vote for
+ * the `replace`. That vote would outlive this incarnation, and depose the voter whose return restores the quorum.
+ */
+const awaitsQuorum = (s: Replica): boolean =>
+  versionOf(membershipOf(s)) >= explicitJoinVersion &&
+  s.acceptor.checkpoints.filter((opsComplete) => opsComplete > 0).length < quorumOf(s);
+
 export const heartbeat = (s: Replica, now: number): Effect => {
   const nextHeartbeatMs = add(now, s.constants.configuration.parameters.heartbeatPeriodMs);
   return {
     state: withRoles(s, { timers: timersWith(s.timers, { nextHeartbeatMs }) }),
-    sends: isMember(s) ? toAll(s, heartbeatOf(s)) : askingToJoin(s, isBehind(s)),
+    sends: isMember(s) ? toAll(s, heartbeatOf(s)) : askingToJoin(s, isBehind(s) || awaitsQuorum(s)),
   };
 };
 

@@ -19,11 +19,10 @@ const adviceFor = (nodes: readonly NodeView[], lacksQuorum: boolean): readonly s
       ? 'a backup'
       : `the data of ${voters.join(' and ')}, which ironkeel snapshot save --data-dir reads`;
   const first = down.length === 0 ? 'Restart' : `Start ${down.join(' and ')}, or restart`;
-  const each = waiting.length === 1 ? waiting.join('') : 'each of them';
   const otherwise = down.length === 0 ? 'If that is gone' : 'If neither is possible';
   return [
     ...findings,
-    `${waiting.join(' and ')} cannot rejoin without a quorum. ${first} ${each} on the data directory with which it last voted. ${otherwise}, restore a new cluster from ${source} (docs/guides/recover-from-disk-damage.md)`,
+    `${waiting.join(' and ')} cannot rejoin without a quorum. ${first} ${waiting.join(' or ')} on the data directory with which it last voted. ${otherwise}, restore a new cluster from ${source} (docs/guides/recover-from-disk-damage.md)`,
   ];
 };
 
