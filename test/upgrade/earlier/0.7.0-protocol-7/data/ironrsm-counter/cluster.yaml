@@ -11,5 +11,5 @@ parameters:
   retransmitPeriodMs: 300
 nodes:
   - id: a
-    address: 127.0.0.1:32601
-    key: pR6KljLCXkQxZ4ukixFS1Uj5PnK3t1UIE3txBNmMQlE=
+    address: 127.0.0.1:10979
+    key: kktfwW3m/GvJSuF4bS/7QGDpIB5OTdDbB44++XsurBo=

@@ -10,14 +10,14 @@ parameters:
   viewTimeoutMs: 1500
   retransmitPeriodMs: 300
 administrators:
-  - 127.0.0.1:15795
+  - 127.0.0.1:12729
 nodes:
   - id: a
-    address: 127.0.0.1:14906
+    address: 127.0.0.1:13657
   - id: b
-    address: 127.0.0.1:18665
+    address: 127.0.0.1:25133
   - id: c
-    address: 127.0.0.1:27760
+    address: 127.0.0.1:25397
   - id: d
-    address: 127.0.0.1:29338
+    address: 127.0.0.1:30607
     joined: true
