@@ -78,11 +78,13 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
         (error) => (error as Error).message,
       );
       if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);
+      const declared = service.requests.get(name);
       const result = await request.run({
         ...context,
         args: [line.right],
         bytes: () => Buffer.from(line.right),
         hex: false,
+        isRead: declared?.isRead === true && !declared.isTimed,
       });
       if (result.failure !== undefined) return result;
       const reply = language.resultIn(name, result.text ?? '');

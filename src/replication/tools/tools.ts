@@ -2,12 +2,14 @@
 import type { BenchTool } from '../../system/define/tools/bench.js';
 import type { SystemTools } from '../../system/define/tools/tools.js';
 import { defaultServiceParameters } from '../shared/configuration.js';
-import { operations, store } from './client.js';
+import { operationsFor, store } from './client.js';
 
 /** Describes an engine to `serviceTools`. */
 export interface EngineTools extends Pick<BenchTool, 'judge'> {
   /** Its name in `ironkeel bench compare`. */
   readonly label: string;
+  /** `false` if it answers every read with `null`. `connect` then uses the log at once, and saves a round trip. */
+  readonly answersReads?: boolean;
   /** Short timeouts, so that leaders change often in `ironkeel plants --everywhere`. */
   readonly parameters?: Readonly<Record<string, number>>;
 }
@@ -20,8 +22,9 @@ export const serviceTools = ({
   label,
   parameters,
   judge,
+  answersReads = true,
 }: EngineTools): Required<Pick<SystemTools, 'operations' | 'store' | 'bench' | 'service'>> => ({
-  operations,
+  operations: operationsFor(answersReads),
   store,
   bench: {
     flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets', '--nodes', '--keys'],

@@ -13,6 +13,8 @@ export interface OperationContext extends ToolContext {
   readonly hex: boolean;
   /** Whether `--absent` was given. */
   readonly absent: boolean;
+  /** For an engine's operation `request`: the service declares the request as a read that does not use the time. */
+  readonly isRead?: boolean;
 }
 
 /** An operation, as in `ironkeel client --config FILE NAME ARGS...`. */
