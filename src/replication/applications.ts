@@ -9,20 +9,14 @@ import { importApart } from '../system/modules/modules.js';
 import { isService } from '../system/service/api.js';
 import { compatiblePiece, serviceApplication } from './service/application.js';
 import type { AnyApplication, Application } from './shared/application.js';
-import { counter } from './shared/applications/counter.js';
-import { kv } from './shared/applications/kv.js';
+import { applications } from './shared/applications/built-in.js';
 import { heldToContract } from './shared/contract.js';
 import { streamingVersion } from './shared/streaming.js';
 
-/** The built-in applications, by name. Tests check their contract, so it is not checked on each request. */
-export const applications: Readonly<Record<string, AnyApplication>> = { kv, counter };
+export { applications, isBuiltIn } from './shared/applications/built-in.js';
 
 /** The name of the built-in application that is not in `applications`, because it loads on use. */
 export const etcdApplication = 'etcd';
-
-/** Whether the application ships with Ironkeel. No user's module may have a name that is in `applications`. */
-export const isBuiltIn = (app: AnyApplication): boolean =>
-  app.isBuiltIn === true || Object.hasOwn(applications, app.name);
 
 /** For an application that defines no `piece` and `join`. */
 const inPieces: Pick<AnyApplication, 'piece' | 'join'> = {

@@ -5,11 +5,15 @@ import type { CopiedBatches } from '../../spec/copied-batches.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { AnyApplication, StoredCopies } from '../shared/application.js';
 import type { Cluster } from './cluster.js';
+import { ComparisonSchedule } from './comparison-schedule.js';
 import { Provenance } from './provenance.js';
 import { majorityVerdictOn, type Report, verdictOn } from './verdict.js';
 
-/** The log's time between two comparisons. */
-const periodMs = 100;
+/** The first protocol version in which comparisons follow the load. */
+const quietVersion = 7;
+
+/** After this long without a batch, a replica compares the batches since the last comparison. */
+const idleMsMin = 1000;
 
 /** How long a replica whose state a stored copy computed waits for further digests, before it stops. */
 const heartbeatsWaitedMax = 10;
@@ -61,6 +65,13 @@ interface PendingComparison {
   readonly isConfirmed: boolean;
 }
 
+/** What a replica needs in order to compare less often while it is quiet. */
+interface QuietParts {
+  readonly isBuiltIn: boolean;
+  /** The replica's own clock. */
+  readonly nowMs: () => number;
+}
+
 /** What is known of one comparison. */
 interface Round {
   readonly reports: Map<EndPoint, Report>;
@@ -82,8 +93,10 @@ export class Comparison {
   readonly #rounds = new Map<number, Round>();
   /** A comparison that stops this replica, unless a digest that is still missing clears it. */
   #doubt: { readonly opn: number; readonly round: Round; heartbeats: number } | undefined;
-  /** The period of the log's time in which the last comparison started, or a state was installed. */
-  #turn = 0;
+  readonly #quiet: QuietParts | undefined;
+  readonly #schedule = new ComparisonSchedule();
+  /** The state after the last batch and the time of that batch, if it began no comparison and none may follow soon. */
+  #uncompared: { readonly state: ComparedState; readonly atMs: number } | undefined;
   #replies = 0;
   /** False after a state transfer, because `#replies` then misses some replies since the last comparison. */
   #isComplete = true;
@@ -96,7 +109,9 @@ export class Comparison {
     comparedPart: AnyApplication['comparedPart'] = (app) => app,
     copies?: StoredCopies,
     historyOf?: AnyApplication['historyOf'],
+    quiet?: QuietParts,
   ) {
+    this.#quiet = quiet;
     this.#historyOf = historyOf;
     this.#provenance = copies && new Provenance(copies);
     this.#comparedPart = comparedPart;
@@ -105,7 +120,7 @@ export class Comparison {
 
   /** Adds a reply to the digest, so that a wrong reply is detected even if its part of the state is not sampled. */
   replied(reply: Uint8Array): void {
-    this.#replies = bothDigests(this.#replies, valueDigest(reply, this.#turn));
+    this.#replies = bothDigests(this.#replies, valueDigest(reply, this.#schedule.interval));
   }
 
   /**
@@ -115,14 +130,21 @@ export class Comparison {
    */
   executed(state: ComparedState, before: unknown = state.app): void {
     this.#provenance?.executed(state.opsComplete, before, state.app);
-    const turn = Math.floor(state.time / periodMs);
-    if (turn > this.#turn) this.#begin(state, turn);
+    const quiet = this.#mayBeQuiet(state) ? this.#quiet : undefined;
+    const turn = this.#schedule.turnAfter(state.time, state.sessions.uses, quiet !== undefined);
+    this.#uncompared = quiet && turn === undefined ? { state, atMs: quiet.nowMs() } : undefined;
+    if (turn !== undefined) {
+      this.#begin(state, turn);
+      this.#replies = 0;
+      this.#isComplete = true;
+    }
     this.#isIdle = false;
     this.#advance(this.#cluster.sizes.digestEntriesMax);
   }
 
   /** Called at each heartbeat. Finishes the digest if no batch has executed since the last. Throws `StateDiffers`. */
   heartbeat(): void {
+    this.#compareLastBatches();
     if (this.#isIdle) this.#advance(Infinity);
     this.#isIdle = true;
     // Not simulated: no run has a stored copy that differs from its build.
@@ -139,7 +161,8 @@ export class Comparison {
   installed(time: number, recoveredOpn?: number): void {
     if (recoveredOpn === undefined) this.#provenance?.inherited();
     else this.#provenance?.recovered(recoveredOpn);
-    this.#turn = Math.floor(time / periodMs);
+    this.#schedule.installed(time);
+    this.#uncompared = undefined;
     this.#isComplete = false;
   }
 
@@ -150,6 +173,23 @@ export class Comparison {
     round.reports.set(replica, report);
     this.#judge(report.opn, round);
     this.#conclude(report.opn, round);
+  }
+
+  /** Without confirmed results, only these digests can stop a user's code that replies differently on one machine. */
+  #mayBeQuiet({ members, app }: ComparedState): boolean {
+    if ((members?.version ?? 1) < quietVersion) return false;
+    return this.#quiet?.isBuiltIn === true || this.#historyOf?.(app) !== undefined;
+  }
+
+  /**
+   * Idle replicas rest at the same batch. A peer may get the next batch just before it would begin this comparison, so
+   * the next scheduled digest covers these replies again.
+   */
+  #compareLastBatches(): void {
+    const last = this.#uncompared;
+    if (last === undefined || (this.#quiet?.nowMs() ?? 0) - last.atMs < idleMsMin) return;
+    this.#uncompared = undefined;
+    this.#begin(last.state, this.#schedule.interval);
   }
 
   #roundAt(opn: number): Round {
@@ -173,9 +213,6 @@ export class Comparison {
         copied: isConfirmed ? undefined : this.#provenance?.copied,
         isConfirmed,
       };
-    this.#turn = turn;
-    this.#replies = 0;
-    this.#isComplete = true;
   }
 
   #advance(entriesMax: number): void {
