@@ -5,6 +5,7 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
+  fsync,
   lstatSync,
   openSync,
   readdirSync,
@@ -25,6 +26,8 @@ export interface Disk {
   makeFolder(path: string): void;
   /** Makes a directory's entries durable (fsync). */
   syncFolder(path: string): void;
+  /** Like `syncFolder`, but asynchronous. Without it, the sync blocks. */
+  syncFolderLater?(path: string, done: (error: NodeJS.ErrnoException | null) => void): void;
   /** Opens a file to read it (`r`), to create or truncate it (`w`), or to create it exclusively (`wx`). */
   open(path: string, how: 'r' | 'w' | 'wx'): number;
   /** The file's size in bytes. */
@@ -94,12 +97,28 @@ const exists = (path: string): boolean => {
   }
 };
 
+const syncSystemFolderLater: NonNullable<Disk['syncFolderLater']> = (path, done) => {
+  let folder: number;
+  try {
+    folder = openSync(path, 'r');
+  } catch (error) {
+    done(error as NodeJS.ErrnoException);
+    return;
+  }
+  fsync(folder, (error) => {
+    close(folder, () => undefined);
+    done(error);
+  });
+};
+
 /** The disk of this machine. */
 export const systemDisk: Disk = {
   exists,
   names: (folder) => readdirSync(folder),
   makeFolder: (path) => makeFolder(path, syncFolder),
   syncFolder,
+  // Windows cannot sync a directory.
+  ...(process.platform !== 'win32' && { syncFolderLater: syncSystemFolderLater }),
   open: (path, how) => openSync(path, how, privateFileMode),
   size: (file) => fstatSync(file).size,
   read: readSync,
@@ -110,6 +129,25 @@ export const systemDisk: Disk = {
   close: closeFile,
   rename: renameSync,
   remove: removeFile,
+};
+
+/** Syncs a directory, in the background if `disk` can. May call back before it returns. */
+export const syncFolderLater = (
+  disk: Disk,
+  path: string,
+  done: (error: NodeJS.ErrnoException | null) => void,
+): void => {
+  if (disk.syncFolderLater !== undefined) {
+    disk.syncFolderLater(path, done);
+    return;
+  }
+  let failure: NodeJS.ErrnoException | null = null;
+  try {
+    disk.syncFolder(path);
+  } catch (error) {
+    failure = error as NodeJS.ErrnoException;
+  }
+  done(failure);
 };
 
 /** Writes all of `bytes` at `position` of a file that `systemDisk` opened. */

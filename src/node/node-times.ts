@@ -11,10 +11,17 @@ export interface NodeTimes {
   readonly judge: Durations;
   /** A disk sync. */
   readonly sync: Durations;
+  /** One counter that other threads can read. It is odd while a write or a sync blocks the node's thread. */
+  readonly diskCalls?: Int32Array;
 }
 
 /** Empty measurements. */
-export const newNodeTimes = (): NodeTimes => ({ step: new Durations(), judge: new Durations(), sync: new Durations() });
+export const newNodeTimes = (): Required<NodeTimes> => ({
+  step: new Durations(),
+  judge: new Durations(),
+  sync: new Durations(),
+  diskCalls: new Int32Array(new SharedArrayBuffer(4)),
+});
 
 /** `host`, each of whose steps adds to `times`. */
 export const timedHost = <M, W>(host: Host<M, W>, times: Durations): Host<M, W> => ({
@@ -36,10 +43,28 @@ export const timed =
     return done;
   };
 
-/** The real disk, with the duration of each sync added to `times`. */
-export const timedDisk = (times: Durations): typeof systemDisk => ({
+/** `call`, which adds one to `counter` before and after it runs. */
+const counted =
+  <A extends readonly unknown[], B>(call: (...args: A) => B, counter: Int32Array) =>
+  (...args: A): B => {
+    Atomics.add(counter, 0, 1);
+    try {
+      return call(...args);
+    } finally {
+      Atomics.add(counter, 0, 1);
+    }
+  };
+
+/** The real disk, which updates `sync` and `diskCalls`. */
+export const timedDisk = ({ sync: times, diskCalls = new Int32Array(1) }: NodeTimes): typeof systemDisk => ({
   ...systemDisk,
-  sync: timed(systemDisk.sync, times),
+  open: counted(systemDisk.open, diskCalls),
+  write: counted(systemDisk.write, diskCalls),
+  preallocate: counted(systemDisk.preallocate, diskCalls),
+  rename: counted(systemDisk.rename, diskCalls),
+  remove: counted(systemDisk.remove, diskCalls),
+  syncFolder: counted(systemDisk.syncFolder, diskCalls),
+  sync: counted(timed(systemDisk.sync, times), diskCalls),
   syncLater: (file, done) => {
     const sinceMs = performance.now();
     systemDisk.syncLater(file, (error) => {

@@ -1,11 +1,12 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
-import { E } from '../spec/prelude.js';
+import { joinAddress } from '../spec/endpoint.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 import type { Log } from '../system/monitoring/events.js';
 import { listenAddress } from './host-names.js';
 import type { Measured } from './metrics.js';
-import type { MetricsPort } from './metrics-port.js';
+import type { OpenPort } from './metrics-port.js';
+import { logSettings } from './process-log.js';
 
 /** Parses `--metrics`. */
 export const metricsAddress = (text: string): GatewayAddress => {
@@ -20,13 +21,33 @@ export const openMetricsPort = async (
   measured: Measured,
   connectionsMax: number,
   log: Log,
-): Promise<MetricsPort> => {
-  // Loaded on use: these modules are a sixth of what a node loads, and loading dominates the time of a restart.
-  const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
-  const pages = { unready: () => measured.observer.unreadyForClients(), metrics: () => metricsOf(measured) };
+): Promise<OpenPort> => {
   const address = await listenAddress(metricsAddress(flag), '--metrics', log);
-  const taken = await MetricsPort.take(address, pages, connectionsMax);
-  if (E.isLeft(taken)) throw new UsageError(`The metrics server cannot start: ${taken.left}.`);
-  log('info', 'metrics', { port: taken.right.port });
-  return taken.right;
+  // Loaded on use: these modules are a sixth of what a node loads, and loading dominates the time of a restart.
+  const [{ answerOf, MetricsPort }, { takeOnThread }] = await Promise.all([
+    import('./metrics-port.js'),
+    import('./metrics-thread/thread.js'),
+  ]);
+  const { observer, dataDir } = measured;
+  const metrics = async () => (await import('./metrics.js')).metricsOf(measured);
+  const answerTo = (path: string) => answerOf({ unready: () => observer.unreadyForClients(), metrics }, path);
+  const takeHere = () => MetricsPort.take(address, answerTo, connectionsMax);
+  const warn = ({ name, message, code }: NodeJS.ErrnoException): void =>
+    log('warn', 'runtimeWarning', { message: `the thread of the metrics port failed: ${message}`, name, code });
+  const settings = { address, connectionsMax, diskCalls: observer.times.diskCalls, log: logSettings() };
+  // A program that embeds the node may forbid threads, or its bundle may lack the thread's file.
+  const fallBack = (error: Error) => {
+    warn(error);
+    return takeHere();
+  };
+  const [taken] = await Promise.all([
+    dataDir === undefined ? takeHere() : takeOnThread(settings, answerTo, warn).catch(fallBack),
+    import('./metrics.js'),
+  ]);
+  if (typeof taken === 'string')
+    throw new UsageError(
+      `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`,
+    );
+  log('info', 'metrics', { port: taken.port });
+  return taken;
 };

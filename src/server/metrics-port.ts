@@ -2,8 +2,6 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { GatewayAddress } from '../ports/address.js';
-import { joinAddress } from '../spec/endpoint.js';
-import { E } from '../spec/prelude.js';
 
 /** Supplies the content of the endpoints. */
 export interface MetricsSource {
@@ -12,13 +10,13 @@ export interface MetricsSource {
   metrics(): Promise<{ readonly text: string; readonly contentType: string }>;
 }
 
-interface Answer {
+export interface Answer {
   readonly status: number;
   readonly text: string;
   readonly contentType?: string;
 }
 
-const answerTo = async (path: string, told: MetricsSource): Promise<Answer> => {
+const pageAt = async (path: string, told: MetricsSource): Promise<Answer> => {
   switch (path) {
     // Any response shows that the process is alive.
     case '/livez':
@@ -33,6 +31,10 @@ const answerTo = async (path: string, told: MetricsSource): Promise<Answer> => {
       return { status: 404, text: 'not found: use /livez, /readyz or /metrics\n' };
   }
 };
+
+/** The response to a GET of `path`. A failure to collect metrics must not crash the node, so it never rejects. */
+export const answerOf = (told: MetricsSource, path: string): Promise<Answer> =>
+  pageAt(path, told).catch((error: unknown) => ({ status: 500, text: `${String(error)}\n` }));
 
 /** The time limit for receiving a request, so that slow clients cannot hold connections open. */
 const requestMsMax = 5_000;
@@ -50,6 +52,9 @@ const limitConnections = (server: Server, connectionsMax: number): void => {
   });
 };
 
+/** A metrics server, on any thread. */
+export type OpenPort = Pick<MetricsPort, 'port' | 'close'>;
+
 /** A running metrics server. */
 export class MetricsPort {
   readonly #server: Server;
@@ -58,25 +63,21 @@ export class MetricsPort {
     this.#server = server;
   }
 
-  /** Starts listening. `Left` is an error message. */
+  /** Starts listening. Returns the error's code if that fails. */
   static async take(
     { host, port }: GatewayAddress,
-    told: MetricsSource,
+    answerTo: (path: string) => Promise<Answer>,
     connectionsMax: number,
-  ): Promise<E.Either<string, MetricsPort>> {
+  ): Promise<MetricsPort | string> {
     const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, maxHeaderSize: 8 * 1024 };
     const server = createServer(limits, (request, response) => {
       const isQuestion = request.method === 'GET' || request.method === 'HEAD';
       const refused: Answer = { status: 405, text: 'only GET and HEAD are supported\n' };
-      const answered = isQuestion ? answerTo((request.url ?? '').split('?', 1)[0] ?? '', told) : refused;
-      // A failure to collect metrics must not crash the node.
-      const failed = (error: unknown): Answer => ({ status: 500, text: `${String(error)}\n` });
-      void Promise.resolve(answered)
-        .catch(failed)
-        .then(({ status, text, contentType = 'text/plain; charset=utf-8' }) => {
-          response.writeHead(status, { 'content-type': contentType });
-          response.end(text);
-        });
+      const answered = isQuestion ? answerTo((request.url ?? '').split('?', 1)[0] ?? '') : refused;
+      void Promise.resolve(answered).then(({ status, text, contentType = 'text/plain; charset=utf-8' }) => {
+        response.writeHead(status, { 'content-type': contentType });
+        response.end(text);
+      });
     });
     limitConnections(server, connectionsMax);
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
@@ -84,9 +85,7 @@ export class MetricsPort {
       server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
-    if (error !== undefined)
-      return E.left(`cannot listen on ${joinAddress(host, port)} (${error.code ?? error.message})`);
-    return E.right(new MetricsPort(server));
+    return error === undefined ? new MetricsPort(server) : (error.code ?? error.message);
   }
 
   get port(): number {

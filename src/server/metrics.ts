@@ -156,8 +156,9 @@ const addResults = (figures: Figures, { observer }: Measured, status: ObservedNo
       figures.add('results_differ_batch', help, Math.max(1, batch), { peer: observer.nameOf(peer), request });
 };
 
-const addStorage = (figures: Figures, { observer, dataDir }: Measured): void => {
+const addStorage = (figures: Figures, { observer, dataDir }: Measured, pendingMs = 0): void => {
   if (dataDir === undefined) return;
+  figures.add('sync_pending_seconds', 'Age of the write-ahead log sync in flight, or 0', pendingMs / 1000);
   const rejoins = observer.eventCounts.get('storageSetAside') ?? 0;
   figures.add('storage_rejoins_total', 'Times that the node replaced damaged or rolled-back storage', rejoins);
   const bytes = observer.storageBytes();
@@ -198,7 +199,7 @@ export const metricsOf = async (measured: Measured) => {
   addVersions(figures, measured, observed);
   addMonitor(figures, observed?.monitor);
   addResults(figures, measured, observed?.confirmation);
-  addStorage(figures, measured);
+  addStorage(figures, measured, observed?.syncs?.pendingMs);
   for (const [event, count] of observer.eventCounts)
     figures.add('events_total', 'Log events by name, whatever the log level', count, { event });
   figures.durations('step_seconds', 'Duration of a host step', times.step);

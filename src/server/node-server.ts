@@ -38,7 +38,7 @@ import { openGatewayPort } from './gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
-import type { MetricsPort } from './metrics-port.js';
+import type { OpenPort } from './metrics-port.js';
 import { firstVersionAgreed } from './new-cluster.js';
 import { trustedNetwork } from './trust.js';
 
@@ -84,7 +84,7 @@ export class NodeServer {
   #gateway: RespGateway | undefined;
   #etcd: EtcdPort | undefined;
   #observer: NodeObserver | undefined;
-  #metrics: MetricsPort | undefined;
+  #metrics: OpenPort | undefined;
   #joinProgress: JoinProgress | undefined;
   #stopping = false;
   #ending = false;

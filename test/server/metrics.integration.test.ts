@@ -1,4 +1,6 @@
 import { once } from 'node:events';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, logLines } from '../cli/command-line.js';
 
@@ -60,6 +62,39 @@ describe('a node with --metrics', () => {
     const { text } = await get(metricsPortOf(node.stderr), '/metrics');
     expect(text).toMatch(/^# HELP ironkeel_command_seconds .*etcd/m);
     expect(figureIn(text, 'ironkeel_command_seconds_count')).toBe(1);
+  });
+
+  it('answers and logs while a sync blocks its thread or hangs in the background, and then recovers', async () => {
+    const [blocks, hangs] = [join(bench.folder, 'blocks'), join(bench.folder, 'hangs')];
+    const hook = `const fs = require('node:fs');
+      fs.fdatasyncSync = () => {
+        while (fs.existsSync(${JSON.stringify(blocks)})) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+      };
+      const later = (done) => (fs.existsSync(${JSON.stringify(hangs)}) ? setTimeout(later, 20, done) : done(null));
+      fs.fdatasync = (_, done) => process.nextTick(later, done);
+      require('node:module').syncBuiltinESMExports();`;
+    const env = { NODE_OPTIONS: `--require=${bench.file('hook.cjs', hook)}` };
+    const flags = ['--node', 'a', '--data-dir', join(bench.folder, 'a'), '--metrics', '0'];
+    const node = bench.startWith({ env }, ['serve', '--config', await bench.cluster(1), ...flags]);
+    await node.printed('"event":"ready"');
+    const port = metricsPortOf(node.stderr);
+    const pendingSeconds = async () => figureIn((await get(port, '/metrics')).text, 'ironkeel_sync_pending_seconds');
+    writeFileSync(blocks, '');
+    await node.printed('"event":"diskStalled"');
+    expect([(await get(port, '/livez')).status, (await get(port, '/readyz')).status]).toEqual([200, 503]);
+    expect(await pendingSeconds()).toBeGreaterThanOrEqual(1);
+    // After a slow sync, the next one runs in the background.
+    writeFileSync(hangs, '');
+    rmSync(blocks);
+    await node.printed('"event":"slowSync"');
+    const stalls = () => node.stderr.split('"event":"diskStalled"').length - 1;
+    await expect.poll(stalls, { timeout: 60_000 }).toBe(2);
+    expect(await pendingSeconds()).toBeGreaterThanOrEqual(1);
+    rmSync(hangs);
+    await expect.poll(pendingSeconds, { timeout: 60_000 }).toBeLessThan(1);
+    expect((await get(port, '/readyz')).status).toBe(200);
+    node.child.kill('SIGTERM');
+    expect((await node.ended).code).toBe(0);
   });
 
   it("exports IronKV's ranges", async () => {

@@ -44,6 +44,27 @@ it('has the files as they were at its start, although the node changes them and 
   for (const [name, bytes] of Object.entries(files)) expect(readFileSync(join(target, name)).equals(bytes)).toBe(true);
 });
 
+it('repeats its request while the node is busy with its WAL', async () => {
+  const { directory } = connected('127.0.0.1:9', () => false);
+  const logs = ['busy', Buffer.from('log')] as const;
+  let asked = 0;
+  const transport = {
+    sendAside: (_: unknown, bytes: Uint8Array) => copy.receive(bytes),
+    keyHeardFrom: () => undefined,
+  };
+  const server = new CopyServer(
+    transport,
+    () => ({ nodes: [] }),
+    directory,
+    () => logs[asked++],
+  );
+  onTestFinished(() => server.close());
+  const copy = new NodeCopy((bytes) => server.receive(endPoint('127.0.0.1:9'), bytes), 60_000, 'openLog');
+  expect([await copy.open(), asked]).toEqual([undefined, 2]);
+  await copy.download(join(directory, 'copy'));
+  expect(readFileSync(join(directory, 'copy', 'log.snapshot'), 'utf8')).toBe('log');
+});
+
 it('fails if the node stops halfway', async () => {
   const { copy, directory } = connected('127.0.0.1:9', (count) => count > 20);
   writeFileSync(join(directory, 'state.1.1'), randomBytes(100_000));

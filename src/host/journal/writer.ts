@@ -33,6 +33,7 @@ import {
   stateDigestNumber,
   writeDigest,
 } from './format.js';
+import { SyncSequence, type SyncSteps } from './sync-sequence.js';
 
 /** Thrown when a journal cannot be written. The message has the path and the OS error. */
 export class JournalWriteError extends Error {
@@ -114,6 +115,11 @@ export class JournalWriter<W> {
   /** The numbers of action records in this file, by the record itself and by its text. */
   #numbers = new WeakMap<object, number>();
   #numbersByText = new Map<string, number>();
+  #isSyncing = false;
+  /** The file operations that must precede the next write. */
+  #rotation: SyncSequence | undefined;
+  #rotationFailure: JournalWriteError | undefined;
+  readonly #awaitingRotation: ((error: JournalWriteError | undefined) => void)[] = [];
 
   constructor(options: JournalWriterOptions<W>) {
     const { disk, directory, identity, actionText, fileBytesMax, heldBytesMax, durable } = options;
@@ -136,7 +142,7 @@ export class JournalWriter<W> {
       throw because(directory, error);
     }
     noDigest.copy(this.#buffer, 0);
-    this.#openFile();
+    this.#finishNow(new SyncSequence(this.#disk, this.#createFile(this.#nextHeader(1), 0)));
   }
 
   /** The size of the current file, including the write buffer. */
@@ -157,6 +163,7 @@ export class JournalWriter<W> {
     if (this.#fileBytes + this.#end >= this.#fileBytesMax) this.#rotate(record.step);
     this.#lastStep = record.step;
     const sends = this.#appendStep(record, released ? blockKinds.step : blockKinds.queuedStep);
+    if (this.#rotation !== undefined && !released) return;
     if ((released && sends) || this.#end > this.#heldBytesMax) this.flush();
   }
 
@@ -177,6 +184,7 @@ export class JournalWriter<W> {
    * the buffered steps.
    */
   end(why: string): void {
+    this.suspend();
     this.#mark(blockKinds.ended, this.#lastStep, Buffer.from(why));
     try {
       this.flush();
@@ -194,6 +202,7 @@ export class JournalWriter<W> {
 
   /** Writes all buffered data to the operating system, without syncing. */
   flush(): void {
+    if (this.#rotation !== undefined) this.#finishNow(this.#rotation);
     try {
       writeAll(this.#disk, this.#handle, this.#buffer, digestBytes, this.#end);
     } catch (error) {
@@ -208,9 +217,13 @@ export class JournalWriter<W> {
   /**
    * Makes everything appended so far durable, then calls `done`. If the sync fails, `done` gets a `JournalWriteError`
    * and the file's content is unknown. Calls must not overlap. With `waits`, it blocks and calls `done` before it
-   * returns.
+   * returns, unless it `isRotating`.
    */
   sync(done: (error: JournalWriteError | undefined) => void, waits = false): void {
+    if (this.#rotation !== undefined) {
+      this.#syncAfterRotation(done);
+      return;
+    }
     // This mark lets recovery distinguish corruption in synced blocks from a tail torn by a power failure.
     if (this.#durableBlock > this.#markedBlock)
       this.#mark(blockKinds.durable, this.#durableBlock, Buffer.from(this.#salt));
@@ -218,17 +231,19 @@ export class JournalWriter<W> {
     this.flush();
     if (this.#durable && this.#fileBytes >= this.#zerosEnd) this.#preallocate();
     const file = this.#file;
+    const path = this.#path;
     const block = this.#block;
     const synced = (error: NodeJS.ErrnoException | null): void => {
       // A rotation may close the file while this sync is pending. That is safe, because it syncs the file first.
       const isClosed = error?.code === 'EBADF' && file !== this.#file;
-      if (error !== null && !isClosed) {
-        done(because(this.#path, error));
-        return;
-      }
-      this.#durableBlock = block;
-      done(undefined);
+      const failure = error !== null && !isClosed ? because(path, error) : undefined;
+      this.#isSyncing = false;
+      if (failure === undefined) this.#durableBlock = block;
+      else this.#rotation?.fail(error as Error);
+      if (this.#rotation !== undefined) this.#continueRotation(this.#rotation);
+      done(failure);
     };
+    this.#isSyncing = true;
     if (waits) synced(this.#syncNow());
     else this.#disk.syncLater(this.#handle, synced);
   }
@@ -259,22 +274,85 @@ export class JournalWriter<W> {
     return this.#file;
   }
 
+  /**
+   * Like `turnPage`, but syncs in the background. Until the new file is durable, steps that are not `released` stay in
+   * memory, `sync` waits, and `flush` blocks to complete the rotation. Do not call it while `isRotating`.
+   */
+  turnPageLater(step: number): number {
+    const rotation = this.#beginRotation(step + 1);
+    this.#rotation = rotation;
+    // Of two overlapping syncs of a file, only one reports a failed write. The other would let the rotation continue.
+    if (!this.#isSyncing) this.#continueRotation(rotation);
+    return this.#file;
+  }
+
+  /** Whether the rotation of `turnPageLater` is in flight, or has failed. */
+  get isRotating(): boolean {
+    return this.#rotation !== undefined;
+  }
+
+  /** Calls back once the current file and its name are durable, or cannot be. That may be before it returns. */
+  afterRotation(done: (error: JournalWriteError | undefined) => void): void {
+    if (this.#rotation === undefined || this.#rotationFailure !== undefined) done(this.#rotationFailure);
+    else this.#awaitingRotation.push(done);
+  }
+
+  /** Stops a rotation in the background, so that no file appears after the node has released its directory. */
+  suspend(): void {
+    this.#rotation?.suspend();
+  }
+
+  #continueRotation(rotation: SyncSequence): void {
+    rotation.finishLater((error) => {
+      if (error === undefined) this.#rotation = undefined;
+      else this.#rotationFailure = because(this.#path, error);
+      for (const done of this.#awaitingRotation.splice(0)) done(this.#rotationFailure);
+    });
+  }
+
+  #syncAfterRotation(done: (error: JournalWriteError | undefined) => void): void {
+    this.afterRotation((failure) => {
+      if (failure !== undefined) {
+        done(failure);
+        return;
+      }
+      try {
+        this.sync(done);
+      } catch (error) {
+        if (!(error instanceof JournalWriteError)) throw error;
+        done(error);
+      }
+    });
+  }
+
   #rotate(firstStep: number): void {
-    this.#mark(blockKinds.rotated, firstStep - 1);
-    this.flush();
+    this.#finishNow(this.#beginRotation(firstStep));
+  }
+
+  #finishNow(sequence: SyncSequence): void {
     try {
-      if (this.#durable) this.#disk.sync(this.#handle);
-      this.#disk.close(this.#handle);
+      sequence.finishNow();
     } catch (error) {
       throw because(this.#path, error);
     }
-    this.#openFile(firstStep);
   }
 
-  #openFile(firstStep = 1): void {
+  /** Ends the current file. Later blocks continue the next file's header, which the result has yet to write. */
+  #beginRotation(firstStep: number): SyncSequence {
+    this.#mark(blockKinds.rotated, firstStep - 1);
+    this.flush();
+    return new SyncSequence(this.#disk, this.#replaceFile(this.#nextHeader(firstStep), this.#block));
+  }
+
+  /** Recovery takes a torn block for damage if a later file exists, so the old file must be durable first. */
+  *#replaceFile(header: Buffer, lastBlock: number): SyncSteps {
+    if (this.#durable) yield this.#handle;
+    this.#disk.close(this.#handle);
+    yield* this.#createFile(header, lastBlock);
+  }
+
+  #nextHeader(firstStep: number): Buffer {
     this.#file++;
-    const { node, incarnation } = this.#identity;
-    this.#path = join(this.#directory, journalFileName(node, incarnation, this.#file));
     const common = commonDigest(this.#identity);
     this.#salt = randomBytes(9).toString('base64');
     const place = {
@@ -284,24 +362,25 @@ export class JournalWriter<W> {
       ...(this.#durable && { salt: this.#salt }),
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
-    try {
-      // Never overwrite a file: it may be the journal of an earlier incarnation.
-      this.#handle = this.#disk.open(this.#path, 'wx');
-      writeAll(this.#disk, this.#handle, header, 0, header.length);
-      if (this.#durable) {
-        this.#disk.sync(this.#handle);
-        this.#disk.syncFolder(this.#directory);
-        // Force a `durable` mark at the next sync, to record that this header was synced.
-        this.#durableBlock = this.#block;
-        this.#markedBlock = -1;
-      }
-    } catch (error) {
-      throw because(this.#path, error);
-    }
     this.#fileBytes = header.length;
     this.#zerosEnd = 0;
     header.copy(this.#buffer, 0, header.length - digestBytes);
     this.#forgetNumbers();
+    return header;
+  }
+
+  *#createFile(header: Buffer, lastBlock: number): SyncSteps {
+    const { node, incarnation } = this.#identity;
+    this.#path = join(this.#directory, journalFileName(node, incarnation, this.#file));
+    // Never overwrite a file: it may be the journal of an earlier incarnation.
+    this.#handle = this.#disk.open(this.#path, 'wx');
+    writeAll(this.#disk, this.#handle, header, 0, header.length);
+    if (!this.#durable) return;
+    yield this.#handle;
+    yield this.#directory;
+    // Force a `durable` mark at the next sync, to record that this header was synced.
+    this.#durableBlock = lastBlock;
+    this.#markedBlock = -1;
   }
 
   #forgetNumbers(): void {

@@ -48,8 +48,8 @@ const idleMsMax = 60_000;
  */
 const [readsPerTurn, waitingReadsMax] = [4, 256];
 
-/** See `logSnapshotOf`. */
-type LogSource = (directory: string) => Buffer | undefined;
+/** See `logSnapshotOf`. With `busy`, the node stays silent, and the client repeats its request. */
+type LogSource = (directory: string) => Buffer | 'busy' | undefined;
 
 /** Answers `ironkeel snapshot save --config`, and joining nodes. */
 export class CopyServer {
@@ -72,16 +72,17 @@ export class CopyServer {
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = copyMessageIn(bytes);
     if (message?.tag === 'open' && message.padding.length === paddingBytes && !this.#awaitsLookup(source))
-      this.#reportingErrors(source, message.nonce, () =>
-        this.#send(source, this.#open(source, message.nonce, 'open', message.padding[0] === prefersLog)),
-      );
+      this.#reportingErrors(source, message.nonce, () => {
+        const answer = this.#open(source, message.nonce, 'open', message.padding[0] === prefersLog);
+        if (answer !== undefined) this.#send(source, answer);
+      });
     if (message?.tag === 'askOrigin' && message.padding.length === originPaddingBytes)
       this.#reportingErrors(source, message.nonce, () => this.#describeOrigin(source, message.nonce));
     if (message?.tag === 'openOrigin' && message.padding.length === paddingBytes)
       this.#reportingErrors(source, message.nonce, () => {
         const answer = this.#open(source, message.nonce, 'openOrigin');
         // A refusal is final, but the node gets its turn after `member add`, or when a backup ends.
-        if (answer.tag === 'opened') this.#send(source, answer);
+        if (answer?.tag === 'opened') this.#send(source, answer);
       });
     if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
     const session = this.#sessions.get(message.token);
@@ -132,7 +133,7 @@ export class CopyServer {
     return 'a backup needs --key with a key that is listed under keys.administrators';
   }
 
-  #open(source: EndPoint, nonce: number, kind: CopyKind, wantsLog = false): CopyMessage {
+  #open(source: EndPoint, nonce: number, kind: CopyKind, wantsLog = false): CopyMessage | undefined {
     const refusal = (why: string): CopyMessage => ({ tag: 'refused', nonce, why });
     const objection = this.#objectionTo(source, kind);
     if (objection !== undefined) return refusal(objection);
@@ -142,6 +143,7 @@ export class CopyServer {
       if (this.#sessions.size >= sessionsMax)
         return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
       const log = wantsLog ? this.#logIn?.(this.#directory) : undefined;
+      if (log === 'busy') return undefined;
       const files = log === undefined ? new FrozenFiles(this.#directory, kind) : frozenLog(log);
       const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
       session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry, waiting: [], answered: 0 };

@@ -21,6 +21,7 @@ export interface EventFields {
   clientClosed: Described;
   connectionLimit: Described & { connectionsMax: number };
   differs: Described & { other: string | undefined; terms: readonly string[] };
+  diskStalled: Described & { ms: number };
   excluded: Described;
   groupOfTwo: Described;
   hostName: Described & { what: string; host: string };
@@ -77,6 +78,7 @@ export interface EventFields {
   serviceWaiting: Described & { active: number; supported: number; for: readonly string[] };
   sessionExpired: Described & { requests: number };
   noRestore: Described;
+  slowSync: Described & { ms: number };
   specWarning: Described;
   stateNotWritten: Described;
   codeChanged: Described;

@@ -14,6 +14,7 @@ import type { ReportedEvent, ReportedState } from '../admin/reports/report.js';
 import type { ReportSource } from '../admin/reports/report-server.js';
 import type { ClusterConfig } from '../config/cluster-file.js';
 import type { ServedNode } from '../real-node/serve.js';
+import { stallWords, unreadyStallMsMin } from './disk-watch.js';
 import { eventWords } from './event-words.js';
 import type { EventName, LogLevel, NodeEvent, NodeEvents } from './events.js';
 import { reportedResults, whyNoResults } from './result-watch.js';
@@ -131,7 +132,8 @@ export class NodeObserver {
   unready(): string | undefined {
     if (this.#phase === 'stopping') return 'the node is stopping';
     if (this.#node === undefined) return this.#parts.waitingFor();
-    const { health, peers } = this.#node.observed();
+    const { health, peers, syncs } = this.#node.observed();
+    if (syncs !== undefined && syncs.pendingMs >= unreadyStallMsMin) return stallWords(syncs.pendingMs);
     const { members = [], quorum = 0, behind, applied } = health ?? {};
     const found = quorumOf(this.#parts.me, health, peers);
     if (!found.isReached)

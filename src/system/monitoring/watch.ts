@@ -5,8 +5,10 @@ import { nonVoterWords, type Quorum, quorumOf } from '../../bootstrap/quorum.js'
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { SyncStatus } from '../../storage/sync-status.js';
 import type { ServedNode } from '../real-node/serve.js';
 import { onRequestFailure } from '../service/failures.js';
+import { watchStalls } from './disk-watch.js';
 import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
 import { watchResults } from './result-watch.js';
@@ -32,12 +34,14 @@ export class NodeWatch {
   readonly #log: Log;
   readonly #nameOf: (address: EndPoint) => string;
   readonly #timer: NodeJS.Timeout;
+  readonly #compareStall: ReturnType<typeof watchStalls>;
   readonly #compareQuota: ReturnType<typeof watchQuota>;
   readonly #compareService: ReturnType<typeof watchService>;
   readonly #compareResults: ReturnType<typeof watchResults>;
   readonly #compareTransfers: ReturnType<typeof watchTransfers>;
   readonly #stopFailures: () => void;
   #looks = 0;
+  #slowSyncs = 0;
   #looksWithoutQuorum = 0;
   #looksWithoutLeader = 0;
   #awaitsLeader = false;
@@ -52,6 +56,7 @@ export class NodeWatch {
     this.#log = log;
     this.#nameOf = nameOf;
     this.#compareTransfers = watchTransfers(log, nameOf);
+    this.#compareStall = watchStalls((fields) => log('warn', 'diskStalled', fields));
     this.#compareQuota = watchQuota(log, nameOf);
     this.#compareService = watchService(log, nameOf);
     this.#compareResults = watchResults(log, nameOf);
@@ -65,7 +70,8 @@ export class NodeWatch {
   /** Polls the node once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
-    const { health, peers, versions, quota, service, confirmation } = this.#node.observed();
+    const { health, peers, versions, quota, service, confirmation, syncs } = this.#node.observed();
+    if (syncs !== undefined) this.#compareSyncs(syncs);
     if (versions !== undefined) this.#compareVersions(versions);
     if (quota !== undefined) this.#compareQuota(quota);
     if (service !== undefined) this.#compareService(service);
@@ -87,6 +93,13 @@ export class NodeWatch {
   end(): void {
     clearInterval(this.#timer);
     this.#stopFailures();
+  }
+
+  #compareSyncs({ pendingMs, slowCount, lastSlowMs: ms }: SyncStatus): void {
+    if (slowCount > this.#slowSyncs)
+      this.#log('warn', 'slowSync', { message: `a sync of the write-ahead log took ${ms} ms`, ms });
+    this.#slowSyncs = slowCount;
+    this.#compareStall(pendingMs);
   }
 
   #compareVersions(now: VersionStatus): void {

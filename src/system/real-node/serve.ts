@@ -21,6 +21,7 @@ import type { Check } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
+import type { SyncStatus } from '../../storage/sync-status.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { isModulePath } from '../modules/modules.js';
 import type { Watched } from '../service/watch/watch-server.js';
@@ -93,6 +94,8 @@ export interface ObservedNode {
   readonly confirmation?: ConfirmationStatus | undefined;
   /** Absent if the system has no monitor. */
   readonly monitor?: MonitorStatus | undefined;
+  /** Absent for an in-memory node. */
+  readonly syncs?: SyncStatus | undefined;
 }
 
 const cpuMs = (): number => {
@@ -235,6 +238,7 @@ const servedNodeOf = <T extends HostTypes>(
         service: node.service,
         confirmation: node.confirmation,
         monitor: node.monitor,
+        syncs: node.syncs,
         peers,
         isUnderstudy: understudy !== undefined,
         understudy,

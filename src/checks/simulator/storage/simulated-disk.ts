@@ -111,6 +111,18 @@ export class SimulatedDisk implements Disk {
     });
   }
 
+  syncFolderLater(_: string, done: (error: NodeJS.ErrnoException | null) => void): void {
+    // This sync does not cover later changes.
+    const covered = new Set(this.#changes);
+    this.#later(done, () =>
+      this.#changing('syncFolder', () => {
+        this.#refuse('sync');
+        for (const change of this.#changes) if (covered.has(change)) rename(this.#onDisk, change);
+        this.#changes = this.#changes.filter((change) => !covered.has(change));
+      }),
+    );
+  }
+
   open(path: string, how: 'r' | 'w' | 'wx'): number {
     this.#mayFail('open');
     const file = ++this.#files;
@@ -189,9 +201,13 @@ export class SimulatedDisk implements Disk {
     const inode = this.#inode(file);
     // This sync does not cover later writes.
     const { length } = inode;
+    this.#later(done, () => this.#changing('sync', () => this.#bring(inode, length)));
+  }
+
+  #later(done: (error: NodeJS.ErrnoException | null) => void, sync: () => void): void {
     this.manners.afterSync(() => {
       try {
-        this.#changing('sync', () => this.#bring(inode, length));
+        sync();
       } catch (error) {
         done(error as NodeJS.ErrnoException);
         return;

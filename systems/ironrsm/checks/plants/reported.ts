@@ -14,7 +14,7 @@ export const reportedPlants: readonly RsmPlant[] = [
     seenIn: 'https://github.com/ClickHouse/ClickHouse/issues/116316',
     planted: 'the WAL',
     checks: ['DUR'],
-    patches: [{ file: 'src/host/journal/writer.js', find: 'this.#disk.syncFolder(this.#directory);', replace: '' }],
+    patches: [{ file: 'src/host/journal/writer.js', find: 'yield this.#directory;', replace: '' }],
     hunt: defaults,
   },
   {

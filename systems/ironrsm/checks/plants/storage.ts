@@ -40,7 +40,7 @@ const order: readonly RsmPlant[] = [
     patches: [
       {
         file: 'src/host/journal/writer.js',
-        find: 'if (this.#durable) this.#disk.sync(this.#handle); this.#disk.close(',
+        find: 'if (this.#durable) yield this.#handle; this.#disk.close(',
         replace: 'this.#disk.close(',
       },
     ],
@@ -141,7 +141,14 @@ const recovery: readonly RsmPlant[] = [
     seenIn: 'etcd 6368',
     planted: 'the data directory; in the original, a directory was not synced after a rename',
     checks: ['DUR'],
-    patches: [{ file: 'src/storage/node-store.js', find: 'this.#disk.syncFolder(directory);', replace: '' }],
+    patches: [
+      { file: 'src/storage/node-store.js', find: 'if (!isDurable) this.#disk.syncFolder(directory);', replace: '' },
+      {
+        file: 'src/storage/node-store.js',
+        find: 'syncFolderLater(this.#disk, directory,',
+        replace: '((synced) => synced(null))(',
+      },
+    ],
     hunt: crashes,
   },
   {
