@@ -43,7 +43,7 @@ export class OwnCuts {
     if (!this.#failed.some((span) => span.lo === lo && span.hi === hi)) this.#failed = [...this.#failed, { lo, hi }];
   }
 
-  /** The prefixes of the split tags. If `isComplete`, no owner is missing, and the moves that left no cut are dropped. */
+  /** The split tags, by prefix. If `isComplete`, no owner is missing, so the moves that left no cut are dropped. */
   splitTagsAmong(owners: readonly Owner[], isComplete: boolean): Record<'own' | 'foreign', readonly string[]> {
     const starts = startsOf(owners);
     const bounds = starts.filter(({ host }, i) => host !== starts[i - 1]?.host).map(({ lo }) => lo);
