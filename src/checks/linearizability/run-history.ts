@@ -64,12 +64,18 @@ export const judgeRecordedBy = <S, Op extends Call, Out extends Result>(
   { limits = runLimits, inTime = false }: RunJudgement = {},
 ): HistoryVerdict => {
   const history = recordedHistory(recorder, inTime);
-  return verdictOn(model.name, history, judgeHistory(model, history, limits));
+  return verdictOn(model.name, history, judgeHistory(model, history, limits), model);
 };
 
-const completedIn = ({ operations }: RecordedHistory): Record<string, number> => {
+type Aborts = Pick<CallModel<unknown, Call, Result>, 'isAbort'>;
+
+const completedIn = ({ operations }: RecordedHistory, aborts: Aborts): Record<string, number> => {
   const counts = new Map<string, number>();
-  for (const { call, answer } of operations) counts.set(call.op, (counts.get(call.op) ?? 0) + (answer ? 1 : 0));
+  for (const { call, answer } of operations) {
+    // A cluster that aborts every request is linearizable, and must not pass.
+    const isCompleted = answer !== undefined && aborts.isAbort?.(call, answer.result) !== true;
+    counts.set(call.op, (counts.get(call.op) ?? 0) + Number(isCompleted));
+  }
   // An invalid request has no name. Only unauthorized senders send one, and they wait for no reply.
   counts.delete('');
   return Object.fromEntries(counts);
@@ -79,10 +85,11 @@ const verdictOn = (
   model: string,
   history: RecordedHistory,
   judged: E.Either<UnreadableOperation, JudgedHistory>,
+  aborts: Aborts = {},
 ): HistoryVerdict => {
   if (E.isLeft(judged)) return violation({ model, operation: judged.left.index, why: judged.left.why });
   const { result } = judged.right;
-  if (result.answer === 'linearizable') return { ...result, model, completed: completedIn(history) };
+  if (result.answer === 'linearizable') return { ...result, model, completed: completedIn(history, aborts) };
   if (result.answer === 'unknown')
     return { answer: 'unknown', why: `the linearizability check ran out of ${result.limit}` };
   const { words } = judged.right;

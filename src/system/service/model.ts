@@ -17,15 +17,19 @@ const read: Model['read'] = (op, output) => (isFailure(output) ? E.left(output.e
 export const modelOf = (service: Definition): Model => {
   const { name, init, language, requests } = service;
   if (!service.linearizable) return { ...(uncheckedModel as Model), read };
+  const isAbort = ({ op }: Call, output: Result | undefined): boolean =>
+    output !== undefined && isError(output) && requests.get(op)?.aborts?.includes(output.error) === true;
   const shown = ({ op }: Call, output: Result): string =>
     isError(output) ? `error ${output.error}` : jsonOf(language.valueOf(op, output));
   return {
     name,
     init,
     step: (before, call, output) => {
+      if (isAbort(call, output)) return O.some(before);
       const { state, reply } = execute(service, before, language.requestOf(call));
       return output === undefined || equalValues(language.resultOf(call.op, reply), output) ? O.some(state) : O.none;
     },
+    isAbort,
     stateKey: plainText,
     operationKey: callKey,
     readOnly: ({ op }, output) => isError(output) || requests.get(op)?.isRead === true,

@@ -26,7 +26,7 @@ import {
 import { type Definition, definitionKey, definitionOf, execute, type RequestDefinition } from './definition.js';
 import { reportFailure } from './failures.js';
 import { assertFields } from './known-fields.js';
-import { errorLengthMax, Language } from './language.js';
+import { errorLengthMax, isFailure, Language } from './language.js';
 import type { Predicates } from './predicates.js';
 import { allowsRefusal, typeOf } from './shape.js';
 
@@ -59,6 +59,8 @@ interface Meaning<State, Args, Result, Context = never, Input = Args> {
   readonly read?: RequestFunction<State, Args, Context, Result | Refusal>;
   /** Arguments for simulated clients, if the service would refuse generated ones. */
   readonly examples?: readonly (Args | Input)[];
+  /** Errors that a cluster may give in any state, such as `'aborted'`. The request must then have had no effect. */
+  readonly aborts?: readonly string[];
 }
 
 /** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of three. */
@@ -109,10 +111,18 @@ interface Declared extends Meaning<unknown, Readonly<Record<string, unknown>>, u
 const ok = S.literal('ok');
 const identifier = /^[A-Za-z][\w-]*$/;
 
+/** An internal error is a bug, which no declaration may excuse. */
+const isAbort = (error: unknown): boolean =>
+  typeof error === 'string' && error !== '' && error.length <= errorLengthMax && !isFailure({ error });
+
 const requestOf = (tag: string, declared: Declared): RequestDefinition => {
   const place = `the request "${tag}"`;
-  const { args = {}, returns = ok, apply, read, examples = [], timed = false } = declared;
-  assertFields(place, declared, ['args', 'returns', 'apply', 'read', 'examples', 'timed']);
+  const { args = {}, returns = ok, apply, read, examples = [], timed = false, aborts = [] } = declared;
+  assertFields(place, declared, ['args', 'returns', 'apply', 'read', 'examples', 'timed', 'aborts']);
+  if (!Array.isArray(aborts) || !aborts.every(isAbort))
+    throw new ModuleFault(
+      `"aborts" of ${place} must be a list of errors, such as ['aborted'], of 1 to ${errorLengthMax} characters that do not begin with "internal error"`,
+    );
   if (typeof timed !== 'boolean') throw new ModuleFault(`"timed" of ${place} must be true or false`);
   if (typeof declared !== 'object' || typeof (apply ?? read) !== 'function' || (apply && read))
     throw new ModuleFault(`${place} needs exactly one of the functions "apply" and "read"`);
@@ -137,6 +147,7 @@ const requestOf = (tag: string, declared: Declared): RequestDefinition => {
     isRead: read !== undefined,
     isTimed: timed,
     examples,
+    aborts,
     apply: apply ?? reading,
   };
 };

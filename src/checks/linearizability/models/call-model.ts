@@ -13,6 +13,8 @@ export interface ReadCall<Op, Out> {
 export interface CallModel<S, Op extends Call, Out extends Result> extends Model<S, Op, Out> {
   /** Validates a call and its result (`undefined` if unknown). `Left` says why the model cannot accept them. */
   read(call: Call, result: Result | undefined): E.Either<string, ReadCall<Op, Out>>;
+  /** Whether the model accepts this result in every state. Such a request does not count as completed. */
+  isAbort?(call: Call, result: Result): boolean;
 }
 
 /**
