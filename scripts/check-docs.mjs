@@ -1,11 +1,11 @@
 /**
  * Checks the Markdown files under a directory (by default the checkout):
- * - TypeScript blocks type-check as modules next to their page.
+ * - TypeScript blocks type-check as modules next to their page, or in the directory that it names in a comment.
  * - Relative links, and pages named in source files, exist.
  * - Only the compatibility page contains commit hashes.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import ts from 'typescript';
 
 const root = resolve(process.argv[2] ?? '.');
@@ -114,9 +114,11 @@ for (const file of filesUnder(root, '.md')) {
   const blocks = blocksOf(lines);
   checkLinks(file, lines, blocks);
   checkCommitHashes(file, lines, blocks);
+  const beside = /^<!-- code blocks are beside (\S+) -->$/m.exec(lines.join('\n'))?.[1] ?? '.';
+  const stem = resolve(dirname(file), beside, basename(file));
   for (const { language, line, text } of blocks) {
     if (language !== 'ts') continue;
-    modules.set(`${file}.${line}.ts`, { file, line, text: `${text.join('\n')}\nexport {};\n` });
+    modules.set(`${stem}.${line}.ts`, { file, line, text: `${text.join('\n')}\nexport {};\n` });
   }
 }
 if (modules.size > 0) checkBlocks(modules);

@@ -20,10 +20,12 @@ export const liftedMonitor = <T extends HostTypes, OS extends Wrapped<T['state']
   return monitorAround<Lifted<T, OS, OM, OH>>(
     {
       protocol,
-      waitsForDisk: ({ inner }, target, message) => {
-        const carried = layer.unwrap(message());
-        return carried !== undefined && link.waitsForDisk?.(inner, target, () => carried) === true;
-      },
+      ...(link.waitsForDisk && {
+        waitsForDisk: ({ inner }, target, message) => {
+          const carried = layer.unwrap(message());
+          return carried !== undefined && link.waitsForDisk?.(inner, target, () => carried) === true;
+        },
+      }),
     },
     {
       link: link as unknown as MonitorLink<HostTypes>,

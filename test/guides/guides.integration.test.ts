@@ -13,6 +13,17 @@ const guide = (name: string): readonly Step[] => page(`docs/guides/${name}.md`);
 const localCluster = (): readonly Step[] =>
   guide('local-cluster').filter(({ heading }) => heading === 'Start the cluster');
 
+/** Stands for `ironkeel new` and `npm install`. */
+const monitoredProject: Step = {
+  place: 'the template',
+  heading: '',
+  varies: false,
+  command: `own=$(realpath node_modules/ironkeel)
+cp $own/templates/monitored/* $own/templates/project/tsconfig.json . && rm system.test.ts
+echo '{ "type": "module" }' >package.json
+ln -s $own/node_modules/@types node_modules && ln -s $own/node_modules/.bin/tsc bin`,
+};
+
 const missing = ['redis-cli', 'curl', 'openssl'].filter(
   (program) => spawnSync(program, ['--version']).error !== undefined,
 );
@@ -29,6 +40,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
   // test/proofs covers the section on liveness.
   'proving a protocol': () => guide('prove-a-protocol').filter(({ heading }) => heading !== 'Prove liveness'),
+  'giving a protocol a monitor': () => [monitoredProject, ...guide('monitor-a-protocol')],
   'validating a trace': () => guide('validate-a-trace'),
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
   'using host names': () => guide('host-names'),
@@ -46,6 +58,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
 const leftToCampaigns: Readonly<Record<string, string>> = {
   'evolving a service': 'test/service/versions',
   'proving a protocol': 'test/proofs',
+  'giving a protocol a monitor': 'test/proofs/skeleton',
   'using host names': 'test/cluster/host-names',
   'changing members': 'test/cluster/member',
 };

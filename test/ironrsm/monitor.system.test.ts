@@ -19,9 +19,12 @@ type Tidy = NonNullable<MonitorLink<RsmTypes>['tidy']>;
 
 /** Simulates replicas whose monitors call `afterStep` after each protocol step that they follow. */
 const simulateWith = (afterStep: Tidy, run: Partial<RunOptions> & { readonly seed: number }) => {
+  const followed = new WeakSet<object>();
   const tidy: Tidy = (transition, linked) => {
     ironrsmMonitor.tidy?.(transition, linked);
-    afterStep(transition, linked);
+    // The monitor of a trial adoption follows the same step a second time.
+    if (!followed.has(transition)) afterStep(transition, linked);
+    followed.add(transition);
   };
   const definition = { ...ironrsmSimulation.definition, monitor: { ...ironrsmMonitor, tidy } };
   const options = { tier: 'light', steps: 600, faults: faultNames, nodes: undefined, ...run } as const;

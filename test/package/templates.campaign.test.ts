@@ -26,6 +26,8 @@ describe.each([
     expect(dependenciesOf(outside, 'layers').ironkeel).toMatch(dependency);
     await expectSuccess(outside, 'npm install', 'layers');
     for (const template of otherTemplates) await createBeside(outside, 'layers', template);
+    const solver = `z3-solver@${dependenciesOf(outside, 'monitored')['z3-solver']}`;
+    await expectSuccess(outside, `npm install --no-save ${solver}`, 'layers');
   });
   afterAll(() => outside.clean());
 

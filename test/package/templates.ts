@@ -6,11 +6,17 @@ import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.
 import type { Outside } from './outside.js';
 
 /** What `client.js` prints on a new cluster. */
-const answers = { layers: '1\n', handlers: 'hello\n', replicated: '10\n', pluscal: '1\n' };
+const answers = {
+  layers: '1\n',
+  handlers: 'hello\n',
+  replicated: '10\n',
+  pluscal: '1\n',
+  monitored: "{ guest: 'first', seat: 12 }\n",
+};
 
 export type Template = keyof typeof answers;
 
-export const otherTemplates = ['handlers', 'replicated', 'pluscal'] as const;
+export const otherTemplates = ['handlers', 'replicated', 'pluscal', 'monitored'] as const;
 
 export const dependenciesOf = ({ folder }: Outside, project: string): Readonly<Record<string, string>> => {
   const { dependencies, devDependencies } = JSON.parse(readFileSync(join(folder, project, 'package.json'), 'utf8'));
@@ -22,10 +28,12 @@ export const expectSuccess = async (outside: Outside, line: string, folder?: str
   expect(code, `${line}\n${said}`).toBe(0);
 };
 
-/** Creates a project with the Ironkeel of `installed`. Both share their packages, which lack only a bundler. */
+/** Creates a project with the Ironkeel of `installed`. Both share their packages, which lack a bundler and a solver. */
 export const createBeside = async (outside: Outside, installed: string, template: Template): Promise<void> => {
   await expectSuccess(outside, `${installed}/node_modules/.bin/ironkeel new ${template} --template ${template}`);
-  expect({ ...dependenciesOf(outside, template), rolldown: undefined }).toEqual(dependenciesOf(outside, installed));
+  expect({ ...dependenciesOf(outside, template), rolldown: undefined, 'z3-solver': undefined }).toEqual(
+    dependenciesOf(outside, installed),
+  );
   symlinkSync(join(outside.folder, installed, 'node_modules'), join(outside.folder, template, 'node_modules'));
 };
 

@@ -11,7 +11,11 @@ const example = join(packageRoot, 'examples/election');
 
 it('each monitor that ships is what a proved module of its system compiles to', async () => {
   const monitored = new Set<string>();
-  for (const name of [...systemNames(), join(example, 'system.ts')]) {
+  for (const name of [
+    ...systemNames(),
+    join(example, 'system.ts'),
+    join(packageRoot, 'templates/monitored/system.ts'),
+  ]) {
     const { monitoredModules = [], proofs } = await systemNamed(name);
     for (const running of monitoredModules) {
       const path = (await proofs?.())?.find((module) => module.path.endsWith(`${running.name}.tla`))?.path as string;
@@ -25,7 +29,7 @@ it('each monitor that ships is what a proved module of its system compiles to', 
       monitored.add(running.name);
     }
   }
-  expect([...monitored].sort()).toEqual(['Election', 'Host', 'LockNode', 'Replica', 'Server']);
+  expect([...monitored].sort()).toEqual(['Booking', 'Election', 'Host', 'LockNode', 'Replica', 'Server']);
 });
 
 it("IronRSM's monitor indexes votes by slot, so that a step does not scan the log", () => {

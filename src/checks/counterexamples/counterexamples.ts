@@ -44,6 +44,7 @@ export type {
 } from './counterexample-results.js';
 
 import { monitorRefused } from '../../refinement/monitor/monitor.js';
+import { adoptionRefused } from '../../refinement/monitor/trial-adoptions.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { lacksLinks } from './hints.js';
 
@@ -190,6 +191,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (decisionCodes.includes(code))
       return { ...this.#system, checksDecisions: true, probesDecisions: rule.endsWith(probeSuffix) };
     if (code === monitorRefused) return { ...this.#system, isMonitored: true };
+    if (code === adoptionRefused) return { ...this.#system, isMonitored: true, triesAdoptions: true };
     const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;
     return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }

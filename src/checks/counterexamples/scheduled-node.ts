@@ -10,6 +10,7 @@ import { HostJudge, type Thoroughness } from '../../refinement/host/host-judge.j
 import { refineStep } from '../../refinement/host/macro-step.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import { linkFor, Monitor } from '../../refinement/monitor/monitor.js';
+import { TrialAdoptions, trialStepsMax } from '../../refinement/monitor/trial-adoptions.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -26,6 +27,8 @@ export interface ScheduledNodeParts<T extends HostTypes> {
   readonly lacksLinks?: boolean | undefined;
   /** Whether the node runs its monitor. After a restart, that adopts the node's state. */
   readonly isMonitored?: boolean | undefined;
+  /** Whether a further monitor adopts the state before each step, which covers every choice of the simulator. */
+  readonly triesAdoptions?: boolean | undefined;
   /** Called with every step. Execution is faster without it. */
   readonly onStep: ((step: WatchedStep<T['action']>) => void) | undefined;
   readonly onTransition: (transition: Transition<T>) => Check;
@@ -70,7 +73,12 @@ export class ScheduledNode<T extends HostTypes> {
     const { protocol } = definition.refinement;
     const link = parts.isMonitored === true ? linkFor(definition.monitor, protocol) : undefined;
     const monitor = link && new Monitor(link, constants, me, this.state, state === undefined ? 'initial' : undefined);
-    this.#judge.lastCheck = monitor && ((record, taken) => monitor.check(record.events, taken, definition.refinement));
+    const node = link && parts.triesAdoptions === true && { link, constants, me, consumes: protocol.consumes };
+    const trials = node ? new TrialAdoptions(node, () => trialStepsMax) : undefined;
+    this.#judge.lastCheck =
+      monitor &&
+      ((record, taken) =>
+        trials?.follow(taken, monitor.life) ?? monitor.check(record.events, taken, definition.refinement));
     const links = parts.lacksLinks ? undefined : replayingLinks(() => this.#hints);
     this.#loop = new MainLoop({
       host: this.#host,

@@ -109,6 +109,7 @@ export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
   readonly checksDecisions?: boolean;
   readonly probesDecisions?: boolean;
   readonly isMonitored?: boolean;
+  readonly triesAdoptions?: boolean;
   /** See `lacksLinks` in hints.ts. */
   readonly lacksLinks?: boolean;
 };
@@ -184,6 +185,7 @@ class Run<T extends SystemTypes> {
       constants,
       lacksLinks: this.#system.lacksLinks,
       isMonitored: this.#system.isMonitored,
+      triesAdoptions: this.#system.triesAdoptions,
       thoroughness: judged === 'everything' ? ('full' as const) : ('changed' as const),
       onStep:
         judged === 'everything' || options.onStep !== undefined

@@ -2,6 +2,7 @@
 
 import type { LinkedSteps } from '../../refinement/cluster/proved-module.js';
 import type { CheckKind, Violation } from '../../spec/check.js';
+import type { MonitorCoverage } from './checkers/monitor-coverage.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
 import type { FaultSelection, FaultsFired, PerFault } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
@@ -106,6 +107,8 @@ export interface RunResult {
   readonly completed?: Readonly<Record<string, number>>;
   /** How often each action of the protocol was taken. */
   readonly actions?: Readonly<Record<string, number>>;
+  /** Present if the system declares a monitor, unless the run's version or steering turns it off. */
+  readonly monitor?: MonitorCoverage;
   /** Present if the run had a `link`. */
   readonly linkCosts?: LinkCosts;
   readonly coverage?: Coverage | undefined;

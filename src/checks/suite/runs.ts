@@ -1,6 +1,7 @@
 /** A suite's simulated runs. They are executed once, and shared by the cases of all checks. */
 
 import { checkName } from '../../refinement/check-kind.js';
+import { adoptionRefused } from '../../refinement/monitor/trial-adoptions.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
@@ -27,6 +28,11 @@ const caseOf: Readonly<Record<CheckKind, string>> = {
   LIN: 'the client history is linearizable',
   LIVE: 'requests complete after the faults heal',
 };
+
+/** The case that fails if a trial adoption leads to a refusal. */
+export const adoptionCaseName = "the monitor's link can adopt the state of a running node";
+
+const caseNameOf = ({ code, check }: Found): string => (code === adoptionRefused ? adoptionCaseName : caseOf[check]);
 
 /** The settings and coverage goals of a suite's runs. */
 export interface RunsPlan extends SuiteBudget {
@@ -66,7 +72,7 @@ export class Runs {
   /** One case for each group of checks, and one for the goals. */
   cases(): readonly SuiteCase[] {
     return [
-      ...[...new Set(Object.values(caseOf))].map((name) => ({ name, run: () => this.#nothingFoundBy(name) })),
+      ...[...new Set(Object.values(caseOf))].map((name) => ({ name, run: () => this.nothingFoundBy(name) })),
       { name: 'the runs reach their coverage goals', run: () => this.#goalsReached() },
     ];
   }
@@ -129,10 +135,11 @@ export class Runs {
     return goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
   }
 
-  async #nothingFoundBy(name: string): Promise<void> {
+  /** Throws `SuiteFailure` if a run has a violation that belongs to the case `name`. */
+  async nothingFoundBy(name: string): Promise<void> {
     for (const result of await this.all()) {
       const { seed, found, inconclusive } = result;
-      if (found !== undefined && caseOf[found.check] === name) throw this.#failure(this.#optionsOf(result), found);
+      if (found !== undefined && caseNameOf(found) === name) throw this.#failure(this.#optionsOf(result), found);
       if (inconclusive !== undefined && name === caseOf.LIN)
         throw new SuiteFailure(`seed ${seed} is inconclusive: ${inconclusive}`);
     }

@@ -15,6 +15,7 @@ import { codecCase } from './codec-case.js';
 import { episodeCase } from './episode-case.js';
 import { IdleActions, idleCase } from './idle-case.js';
 import { initCase } from './init-case.js';
+import { monitorCase } from './monitor-case.js';
 import { type Regressions, readRegressions } from './regressions.js';
 import { Runs, type RunsPlan } from './runs.js';
 import { scheduleCase } from './schedule-case.js';
@@ -126,6 +127,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
       initCase(system, budget),
       ...codecCase(name, system.definition.refinement.codec, system.strangers, budget),
       ...runs.cases(),
+      ...(system.declaresMonitor === true || system.definition.monitor ? [monitorCase(name, runs)] : []),
       partsCase(parts, runs),
       idleCase(idle, runs),
       ...episodeCase(system, budget, searchStepsOf(options)),

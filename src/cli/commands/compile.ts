@@ -8,10 +8,12 @@ import { configBeside, readDeployment, withSpecErrors } from '../../registry/dep
 import { isSpecPath } from '../../system/config/cluster-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { describeMonitor, generateMonitor } from './compile/monitor.js';
+import { describeSkeleton, writeSkeleton } from './compile/skeleton.js';
 
 interface CompileFlags {
   readonly out?: string;
   readonly monitor?: boolean;
+  readonly skeleton?: boolean;
   readonly library?: readonly string[];
   readonly config?: string;
   readonly json?: boolean;
@@ -48,11 +50,17 @@ const compileMonitor = async (file: string, flags: CompileFlags): Promise<void> 
   write(dirname(path), path, code);
   const json = flags.json === true;
   if (!json) process.stdout.write(describeMonitor(path, monitor));
-  conclude({ command: 'compile', exitCode: exitCodes.ok, json, fields: { file: path, ...names } });
+  const skeleton =
+    flags.skeleton === true
+      ? await withSpecErrors(file, () => writeSkeleton(file, flags.library ?? [], path, monitor))
+      : undefined;
+  if (!json) process.stdout.write((skeleton ?? []).map(describeSkeleton).join(''));
+  conclude({ command: 'compile', exitCode: exitCodes.ok, json, fields: { file: path, ...names, skeleton } });
 };
 
 const compile = async (file: string, flags: CompileFlags): Promise<void> => {
   if (flags.monitor === true) return compileMonitor(file, flags);
+  if (flags.skeleton === true) throw new UsageError('--skeleton applies only to a monitor. Add --monitor.');
   if (flags.out === undefined) throw new UsageError('Name the directory for the generated file with --out.');
   if (flags.library !== undefined) throw new UsageError('--library applies only with --monitor. Remove it.');
   if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a spec with an "--mpcal" block.`);
@@ -82,6 +90,7 @@ export const registerCompile = (program: Command): void => {
     .argument('<file>', 'a .tla file with an --mpcal block, or a local module with --monitor')
     .option('--out <dir>', "directory for the generated file (required without --monitor; default: the module's)")
     .option('--monitor', 'write the monitor with which each node checks its steps against the module')
+    .option('--skeleton', "with --monitor: also write the monitor's link and a .cfg file, unless they exist")
     .option(
       '--library <dir>',
       'with --monitor: a directory with other modules (repeatable)',

@@ -16,6 +16,7 @@ interface NewFlags {
 const templates = {
   layers: { directory: 'project', system: './system.ts', summary: 'a spec, a protocol and host code' },
   handlers: { directory: 'handlers', system: './system.ts', summary: 'a protocol as event handlers' },
+  monitored: { directory: 'monitored', system: './system.ts', summary: 'a protocol with a proof that nodes check' },
   replicated: { directory: 'replicated', system: './system.ts', summary: 'sequential code that an engine replicates' },
   pluscal: { directory: 'pluscal', system: './Counter.tla', summary: 'a Modular PlusCal spec' },
 } as const;
@@ -48,11 +49,18 @@ const bundle = 'rolldown system.ts --file dist/service.mjs --platform node --ext
 const manifest = (name: string, ironkeel: string, template: Template): string => {
   const { system } = templates[template];
   const isBundled = template === 'replicated';
+  const isProved = template === 'monitored';
   const own = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as {
     readonly devDependencies: Readonly<Record<string, string>>;
     readonly overrides: Readonly<Record<string, string>>;
   };
-  const names = ['@types/node', ...(isBundled ? ['rolldown'] : []), 'typescript', 'vitest'];
+  const names = [
+    '@types/node',
+    ...(isBundled ? ['rolldown'] : []),
+    'typescript',
+    'vitest',
+    ...(isProved ? ['z3-solver'] : []),
+  ];
   const tools = names.map((tool) => [tool, own.devDependencies[tool]]);
   const manifestOf = {
     name,
@@ -60,7 +68,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
     private: true,
     type: 'module',
     scripts: {
-      test: 'tsc && vitest run',
+      test: `tsc && ${isProved ? `ironkeel prove ${system} && ` : ''}vitest run`,
       check: `ironkeel check ${system}`,
       simulate: `ironkeel simulate ${system}`,
       ...(isBundled && { bundle }),

@@ -6,6 +6,7 @@ import { joinSchemas } from '../../network/codec/join.js';
 import type { Schema } from '../../network/codec/schema.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type ActionTypes, type ClusterDescription, storedWithout } from '../../refinement/definition.js';
+import { idleMonitorOf } from '../../refinement/monitor/nesting.js';
 import { providedInvariant } from '../../refinement/objects/provided.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { SystemParts, TypedSystem } from '../../system/define/define-system.js';
@@ -181,6 +182,7 @@ const stackOf = (systems: Layers<TypedSystem<AnyLayer>>): TypedSystem<AnyStack> 
     ...nodeParts(layers),
     ...configurationParts(layers),
     ...storageParts(layers),
+    ...idleMonitorOf(lower),
     protocol: stackedProtocol(protocols, routes, actions),
     schema: joinSchemas(upper.schema, lowerSchema),
     ...((upper.host ?? lower.host) && { host: async () => (await import('./refinement.js')).stackedHost(layers) }),

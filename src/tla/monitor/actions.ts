@@ -3,10 +3,11 @@
  * and returns the action's name with the place and the text of the conjunct that is false.
  */
 import { basename } from 'node:path';
-import { argOf, type Local, type Term } from '../modules/terms.js';
+import { argOf, type Term } from '../modules/terms.js';
 import { placeOf } from '../syntax/source.js';
 import type { Effects, Write } from './effects.js';
 import type { Expressions } from './expressions.js';
+import { changeCode, type Update, updatedCode, updatesOf } from './functions.js';
 import type { Action } from './local-module.js';
 import { isBinder, nativeOf, opened } from './shapes.js';
 
@@ -34,14 +35,50 @@ const editOf = (to: Expressions, own: string, written: Term): Edit | undefined =
   return undefined;
 };
 
-const writeCode = (to: Expressions, { variable, except }: Write): { compute: string; store: string } => {
+/** The statements that compute a variable's new value without changing anything, and those that store it. */
+interface WriteCode {
+  readonly compute: string;
+  readonly store: string;
+}
+
+/** The updates of single values that a write of a sparse variable consists of, if it does. */
+const singleUpdates = (to: Expressions, { variable, updates }: Write): readonly Update[] | undefined => {
+  if (updates.every(({ path }) => path.length > 0)) return updates;
+  const [{ old, value }, other] = updates as [Update, Update?];
+  to.bind(old, { text: `S.${variable}`, sparse: variable });
+  const inner = updatesOf(value);
+  return other === undefined && to.sparseIn(inner.base) === variable ? inner.updates : undefined;
+};
+
+const sparseCode = (to: Expressions, variable: string, updates: readonly Update[]): WriteCode => {
+  const operands = `S.${variable}, ${variable}$new`;
+  const edits = updates.map(({ path: [key, ...path], ...update }) => {
+    const change = changeCode(to, { ...update, path });
+    return `${variable}$sparse.edit(${operands}, ${to.value(key as Term).text}, ${change});`;
+  });
+  return {
+    compute: [`const ${variable}$new = new Map();`, ...edits].join(' '),
+    store: `${variable}$sparse.store(${operands});`,
+  };
+};
+
+const writeCode = (to: Expressions, write: Write): WriteCode => {
+  const { variable, conjunct, updates } = write;
   const own = `S.${variable}`;
   const next = `${variable}$new`;
-  to.bind(except.patterns[0]?.locals[0] as Local, { text: own, isLive: true });
-  const edit = editOf(to, own, argOf(except, 2));
+  if (to.findings.sparse.has(variable)) {
+    const single = singleUpdates(to, write);
+    if (single !== undefined) return sparseCode(to, variable, single);
+    to.useWhole(variable, conjunct);
+  }
+  const [{ path, old, value }, other] = updates as [Update, Update?];
+  if (path.length > 0 || other !== undefined)
+    return { compute: `const ${next} = ${updatedCode(to, own, updates)};`, store: `${own} = ${next};` };
+  to.bind(old, { text: own, isLive: true });
+  const edit = editOf(to, own, value);
   if (edit === undefined) {
     // A table that comes from an argument or another variable has another owner.
-    const { text, kind } = to.value(argOf(except, 2));
+    const { text, kind } = to.value(value);
     return { compute: `const ${next} = ${kind === undefined ? `copy(${text})` : text};`, store: `${own} = ${next};` };
   }
   const added = edit.added.length === 1 ? edit.added[0] : `[${edit.added.map((array) => `...${array}`).join(', ')}]`;

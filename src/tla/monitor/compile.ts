@@ -5,15 +5,16 @@
 import { createHash } from 'node:crypto';
 import { withinStack } from '../model/spec.js';
 import { readSource } from '../modules/files.js';
-import { argOf, type Term } from '../modules/terms.js';
+import { argOf, type Term, type TermOf } from '../modules/terms.js';
 import type { Source } from '../syntax/source.js';
 import { actionCode, placeLine } from './actions.js';
 import { type Effects, effectsOf } from './effects.js';
-import { type ConstantUse, Expressions } from './expressions.js';
+import { type ConstantUse, Expressions, type Findings } from './expressions.js';
+import { boundOf } from './functions.js';
 import { type Action, type LocalModule, readLocalModule } from './local-module.js';
-import { prelude } from './prelude.js';
+import { functionPrelude, prelude } from './prelude.js';
 import { misshapen, notLocal } from './refusals.js';
-import { boundsOf } from './shapes.js';
+import { boundsOf, isBinder, opened } from './shapes.js';
 
 /** A generated monitor, and the names that its link uses. */
 export interface GeneratedMonitor {
@@ -38,6 +39,7 @@ const supplies: Readonly<Record<ConstantUse, readonly [test: (code: string) => s
   set: [(c) => `typeof ${c} === 'function'`, 'a function that tests membership'],
   function: [(c) => `typeof ${c} === 'function' || isRecord(${c})`, 'a function or a record'],
   quorums: [(c) => `typeof ${c}?.within === 'function'`, 'an object with the method within'],
+  elements: [(c) => `isSet(${c})`, 'an array of its elements'],
 };
 
 /** The first line of a generated file. */
@@ -74,16 +76,29 @@ const byChannel = (steps: readonly Step[], use: 'sends' | 'receives'): string =>
   return `{ ${[...channels].map((channel) => `${channel}: [${functionsOf(channel).join(', ')}]`).join(', ')} }`;
 };
 
-const generate = (module: LocalModule): GeneratedMonitor => {
+/** The lines that declare the node's variables. A sparse one starts empty, and its helper knows the initial values. */
+const variablesCode = (to: Expressions, { initial }: LocalModule): readonly string[] => {
+  const helpers: string[] = [];
+  const values = Array.from(initial, ([variable, ofNodes]) => {
+    to.begin(boundsOf(ofNodes)[0]?.local);
+    if (!to.findings.sparse.has(variable)) return `  ${variable}: copy(${to.value(argOf(ofNodes, -1)).text}),`;
+    const value = opened(argOf(ofNodes, -1)) as TermOf<'binder'>;
+    const { local, domain } = boundOf(value);
+    const x = to.bind(local);
+    const parts = `(${x}) => ${to.member(x, domain)}, (${x}) => ${to.value(argOf(value, -1)).text}`;
+    helpers.push(`const ${variable}$sparse = ${to.helper('sparse')}(${parts});`);
+    return `  ${variable}: {},`;
+  });
+  return [...helpers, 'const S = {', ...values, '};'];
+};
+
+const translate = (module: LocalModule, findings: Findings): GeneratedMonitor => {
   const { name, roles, initial } = module;
-  const to = new Expressions(roles);
+  const to = new Expressions(roles, findings);
   const all = module.actions.map((action): Step => ({ ...action, ...effectsOf(action, roles) }));
   const environment = environmentOf(all, module);
   const steps = all.filter(({ node }) => node !== undefined);
-  const values = Array.from(initial, ([variable, value]) => {
-    to.begin(boundsOf(value)[0]?.local);
-    return `  ${variable}: copy(${to.value(argOf(value, -1)).text}),`;
-  });
+  const variables = variablesCode(to, module);
   const functions = steps.flatMap((step) => actionCode(to, step, step, environment.get(step.receives)));
   const actions = steps.filter(({ sends, receives }) => (sends ?? receives) === undefined).map((step) => step.name);
   const checks = Array.from(to.constants, ([constant, use]) => {
@@ -92,10 +107,9 @@ const generate = (module: LocalModule): GeneratedMonitor => {
   });
   const create = [
     ...prelude,
+    ...(to.usesFunctions ? functionPrelude : []),
     ...checks,
-    'const S = {',
-    ...values,
-    '};',
+    ...variables,
     ...functions,
     'return {',
     '  variables: S,',
@@ -131,6 +145,21 @@ const generate = (module: LocalModule): GeneratedMonitor => {
     channels,
     actions,
   };
+};
+
+/** Translates the module until nothing new is found. At first no constant is listed, and every function is sparse. */
+const generate = (module: LocalModule): GeneratedMonitor => {
+  const findings: Findings = { listed: new Set(), sparse: new Map() };
+  for (const [variable, ofNodes] of module.initial) {
+    const value = opened(argOf(ofNodes, -1));
+    if (isBinder(value, 'function')) findings.sparse.set(variable, boundOf(value).domain);
+  }
+  const count = (): number => findings.listed.size - findings.sparse.size;
+  for (;;) {
+    const before = count();
+    const monitor = translate(module, findings);
+    if (count() === before) return monitor;
+  }
 };
 
 /** Compiles the module in a file or a `Source`. Throws a `TlaError` if it is not local or not supported. */

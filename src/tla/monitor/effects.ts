@@ -1,14 +1,16 @@
 /** Splits an action into its guards and its writes, and checks that it writes only what its node may write. */
-import { argOf, type Term, type TermOf } from '../modules/terms.js';
+import { argOf, type Term } from '../modules/terms.js';
+import { type Update, updatesOf } from './functions.js';
 import type { Action } from './local-module.js';
 import { misshapen, notLocal, type Role } from './refusals.js';
-import { bare, isBinder, isLocal, nativeOf, opened, partsOf, primeIn, variableOf } from './shapes.js';
+import { bare, isLocal, nativeOf, opened, partsOf, primeIn, variableOf } from './shapes.js';
 
-/** `v' = [v EXCEPT ![n] = e]` */
+/** `v' = [v EXCEPT ![n] = e, ![n][k] = e]` */
 export interface Write {
   readonly variable: string;
   readonly conjunct: Term;
-  readonly except: TermOf<'binder'>;
+  /** Their paths begin after the `[n]`. */
+  readonly updates: readonly Update[];
 }
 
 /** What an action requires and does. Assignments to ghosts are left out. */
@@ -49,13 +51,12 @@ const refusePrime = (term: Term, roles: Roles, where: string): void => {
 };
 
 const writeOf = ({ node }: Action, variable: string, conjunct: Term): Write => {
-  const except = opened(argOf(conjunct, 1));
-  if (!isBinder(except, 'except') || variableOf(argOf(except, 0)) !== variable)
+  const { base, updates } = updatesOf(argOf(conjunct, 1));
+  if (variableOf(base) !== variable)
     return notLocal(conjunct, 'local', `this may change ${variable} of any node; write [${variable} EXCEPT ![n] = e]`);
-  if (!isLocal(argOf(except, 1), node))
+  if (!updates.every(({ path }) => isLocal(path[0] as Term, node)))
     notLocal(conjunct, 'local', `this writes ${variable} of another node than the one that takes the action`);
-  if (except.args.length > 3) misshapen(conjunct, `this changes a part of ${variable}[n]; assign the whole of it`);
-  return { variable, conjunct, except };
+  return { variable, conjunct, updates: updates.map((update) => ({ ...update, path: update.path.slice(1) })) };
 };
 
 const addsArgument = ({ parameters }: Action, channel: string, value: Term): boolean => {

@@ -3,6 +3,8 @@
  * channel or a ghost, so this is also the check of what an action reads.
  */
 import { argOf, type Local, type Term, type TermOf } from '../modules/terms.js';
+import type { Code, Kind } from './code.js';
+import { functionCode, refuseInfinite } from './functions.js';
 import { misshapen, notLocal, propertyName, type Role, unsupported } from './refusals.js';
 import {
   type Bound,
@@ -10,6 +12,7 @@ import {
   constantOf,
   fieldsOf,
   isBinder,
+  isInfinite,
   isLocal,
   mentions,
   nativeOf,
@@ -19,21 +22,19 @@ import {
   variableOf,
 } from './shapes.js';
 
-type Kind = 'Boolean' | 'Integer' | 'String' | 'Record' | 'Set';
-
-/** A JavaScript expression that can be an operand without parentheses. */
-export interface Code {
-  readonly text: string;
-  /** If it is not known, the generated code checks it on use. */
-  readonly kind?: Kind;
-  /** Whether it may be the table of a variable, which later actions change in place. */
-  readonly isLive?: boolean;
-}
-
 /** What the link must supply for a constant. */
-export type ConstantUse = 'value' | 'set' | 'function' | 'quorums';
+export type ConstantUse = 'value' | 'set' | 'function' | 'quorums' | 'elements';
 
-const quorumForm = '\\E Q \\in Quorums : \\A a \\in Q : P, where P does not use Q';
+/** What a translation finds out about the whole module. If it adds to this, its code is void and must be made again. */
+export interface Findings {
+  /** The constant sets that the code enumerates. */
+  readonly listed: Set<string>;
+  /**
+   * The local variables that are functions and store only their changed values, each with its domain. The code may use
+   * only single values of these.
+   */
+  readonly sparse: Map<string, Term>;
+}
 
 const typeTests: Readonly<Record<string, (x: string) => string>> = {
   Nat: (x) => `(Number.isSafeInteger(${x}) && ${x} >= 0)`,
@@ -50,6 +51,9 @@ const isScalar = ({ kind }: Code): boolean => kind === 'Boolean' || kind === 'In
 export class Expressions {
   /** The constants that the code uses. */
   readonly constants = new Map<string, ConstantUse>();
+  /** Whether the code needs the helpers for functions. */
+  usesFunctions = false;
+  readonly findings: Findings;
   /** How often the code selects records by each field. */
   readonly #lookups = new Map<string, number>();
   readonly #quorumMembers = new Set<Local>();
@@ -58,8 +62,15 @@ export class Expressions {
   #node: Local | undefined;
   #names = 0;
 
-  constructor(roles: ReadonlyMap<string, Role>) {
+  constructor(roles: ReadonlyMap<string, Role>, findings: Findings = { listed: new Set(), sparse: new Map() }) {
     this.#roles = roles;
+    this.findings = findings;
+  }
+
+  /** The name of a helper for functions. */
+  helper(name: string): string {
+    this.usesFunctions = true;
+    return name;
   }
 
   /** The fields by which the code selects records, the best index first. */
@@ -95,6 +106,10 @@ export class Expressions {
     const term = opened(written);
     const test = (i: number): string => this.as('Boolean', argOf(term, i));
     if (constantOf(term) !== undefined) return { text: `defined(${this.#constant(term, 'value')})` };
+    const sparse = this.sparseIn(term);
+    if (sparse !== undefined) this.useWhole(sparse, written);
+    const built = functionCode(this, term);
+    if (built !== undefined) return built;
     switch (term.kind) {
       case 'value':
         if (typeof term.value === 'object') return { text: JSON.stringify(textOf(term)), kind: 'String' };
@@ -125,11 +140,42 @@ export class Expressions {
         return this.#index(term);
       case 'binder':
         if (term.form === 'filter') return table(this.select(term, true));
+        if (term.form === 'map') return table(this.#mapped(boundsOf(term), argOf(term, -1)));
         if (term.form !== 'exists' && term.form !== 'forall') return unsupported(term);
         return truth(this.#quantifier(term, boundsOf(term)));
       default:
         return unsupported(term);
     }
+  }
+
+  /** The name of the sparse variable `v`, if `written` stands for `v[n]`. */
+  sparseIn(written: Term): string | undefined {
+    const term = opened(written);
+    const isOwn = term.kind === 'index' && isLocal(argOf(term, 1), this.#node);
+    const inLocal = term.kind === 'local' ? this.#locals.get(term.local)?.sparse : undefined;
+    const variable = isOwn ? variableOf(argOf(term, 0)) : inLocal;
+    return this.findings.sparse.has(variable ?? '') ? variable : undefined;
+  }
+
+  /** Notes that `place` needs all values of a sparse variable, which must therefore store them. */
+  useWhole(variable: string, place: Term): void {
+    refuseInfinite(place, this.findings.sparse.get(variable) as Term);
+    this.findings.sparse.delete(variable);
+  }
+
+  /** The table of a set that is enumerated. */
+  listed(set: Term): string {
+    if (isInfinite(set)) misshapen(set, 'a monitor cannot enumerate an infinite set; use a finite one, such as 1..k');
+    const constant = constantOf(set);
+    if (constant !== undefined) this.findings.listed.add(constant);
+    return this.as('Set', set);
+  }
+
+  /** An array with the elements of `{e : x \in S, y \in T}`. */
+  #mapped([first, ...rest]: readonly Bound[], body: Term): string {
+    if (first === undefined) return `[${this.part(body)}]`;
+    const from = this.listed(first.domain);
+    return `${from}.toJSON().flatMap((${this.bind(first.local)}) => ${this.#mapped(rest, body)})`;
   }
 
   /** An array with the elements of a set. */
@@ -167,12 +213,23 @@ export class Expressions {
     if (native === '\\cap') return `(${inArg(0)} && ${inArg(1)})`;
     if (native === '\\') return `(${inArg(0)} && !${inArg(1)})`;
     if (native === 'SUBSET') return `(isSet(${x}) && ${this.#subset(x, argOf(term, 0))})`;
-    if (constantOf(term) !== undefined) return `asBoolean(apply(${this.#constant(term, 'set')}, ${x}))`;
+    if (native === 'DOMAIN') return `${this.helper('inDomain')}(${this.value(argOf(term, 0)).text}, ${x})`;
+    if (this.#isUnlisted(term)) return `asBoolean(apply(${this.#constant(term, 'set')}, ${x}))`;
+    if (term.kind === 'functionSet') {
+      const y = this.bind({ name: 'y', arity: 0 });
+      const test = `(${y}) => ${this.member(y, argOf(term, 1))}`;
+      return `${this.helper('isFunctionOn')}(${x}, ${this.listed(argOf(term, 0))}, ${test})`;
+    }
     if (term.kind !== 'recordSet') return `${this.as('Set', term)}.has(${x})`;
     const tests = fieldsOf(term).map(
       ([name, set]) => `${x}.${name} !== undefined && ${this.member(`${x}.${name}`, set)}`,
     );
     return `(fieldCount(${x}) === ${tests.length} && ${tests.join(' && ')})`;
+  }
+
+  #isUnlisted(set: Term): boolean {
+    const constant = constantOf(set);
+    return constant !== undefined && !this.findings.listed.has(constant);
   }
 
   #subset(subset: string, set: Term): string {
@@ -225,6 +282,12 @@ export class Expressions {
         return table(this.selectBy(term, name === '\\cap'));
       case 'Cardinality':
         return integer(`${this.as('Set', left)}.size`);
+      case 'DOMAIN':
+        return { text: `${this.helper('domainOf')}(${this.value(left).text})`, kind: 'Set' };
+      case '..':
+        return { text: `${this.helper('range')}(${operands(', ')})`, kind: 'Set' };
+      case 'BOOLEAN':
+        return table('[false, true]');
       default:
         return unsupported(term);
     }
@@ -242,21 +305,30 @@ export class Expressions {
       return isLocal(argOf(term, 1), this.#node)
         ? { text: `S.${variable}`, isLive: true }
         : notLocal(term, 'local', `this reads ${variable} of another node`);
+    const key = (): string => this.value(argOf(term, 1)).text;
+    const sparse = this.sparseIn(target);
+    if (sparse !== undefined) return { text: `${sparse}$sparse.at(S.${sparse}, ${key()})` };
     const record = this.as('Record', target);
-    const field = propertyName(term, textOf(argOf(term, 1)) ?? unsupported(term));
-    return { text: `(${record}.${field} ?? missing())` };
+    const field = textOf(argOf(term, 1));
+    if (field === undefined) return { text: `${this.helper('valueAt')}(${record}, ${key()})` };
+    return { text: `(${record}.${propertyName(term, field)} ?? missing())` };
   }
 
-  /** The link supplies a set as a predicate, which cannot be enumerated, so a constant may have only one use. */
-  #constant(written: Term, use: ConstantUse): string {
+  /** A set with only one use may be a predicate or a test for quorums. With several, the link lists its elements. */
+  #constant(written: Term, wanted: ConstantUse): string {
     const term = opened(written);
     if (term.kind === 'index')
       return `apply(${this.#constant(argOf(term, 0), 'function')}, ${this.value(argOf(term, 1)).text})`;
     const name = propertyName(term, constantOf(term) as string);
     if (term.args.length > 0) unsupported(term, `the constant operator ${name}`);
+    const use = wanted !== 'function' && this.findings.listed.has(name) ? 'elements' : wanted;
     const earlier = this.constants.get(name) ?? use;
-    if (earlier !== use)
-      misshapen(term, `the constant ${name} has two uses, "${earlier}" and "${use}"; declare a second constant`);
+    if (earlier !== use && [earlier, use].includes('function'))
+      misshapen(
+        term,
+        `the constant ${name} is both applied and used whole; declare a second constant for one of these`,
+      );
+    if (earlier !== use) this.findings.listed.add(name);
     this.constants.set(name, use);
     return `K.${name}`;
   }
@@ -264,29 +336,28 @@ export class Expressions {
   #quantifier(term: TermOf<'binder'>, [first, ...rest]: readonly Bound[]): string {
     const body = argOf(term, -1);
     if (first === undefined) return this.as('Boolean', body);
-    if (constantOf(first.domain) !== undefined) return this.#quorum(term);
+    const quorum = this.#isUnlisted(first.domain) ? this.#quorum(term) : undefined;
+    if (quorum !== undefined) return quorum;
     const isExists = term.form === 'exists';
     const not = isExists ? '' : '!';
-    const from = this.as('Set', first.domain);
+    const from = this.listed(first.domain);
     const test = `(${this.bind(first.local)}) => ${not}${this.#quantifier(term, rest)}`;
     return `(${not}${from}.some(${test}${rest.length === 0 ? this.#lookup(first.local, body, isExists) : ''}))`;
   }
 
   /** The link decides whether the members that satisfy `P` include a quorum, so no quorum is ever enumerated. */
-  #quorum(term: TermOf<'binder'>): string {
+  #quorum(term: TermOf<'binder'>): string | undefined {
     const [quorum, other] = boundsOf(term) as [Bound, Bound?];
     const all = opened(argOf(term, -1));
     const [member, another] = isBinder(all, 'forall') ? boundsOf(all) : [];
-    const isQuorum = term.form === 'exists' && other === undefined && another === undefined && member !== undefined;
-    if (isQuorum && isLocal(member.domain, quorum.local) && !mentions(argOf(all, -1), quorum.local)) {
-      this.#quorumMembers.add(member.local);
-      const test = `(${this.bind(member.local)}) => ${this.as('Boolean', argOf(all, -1))}`;
-      return `asBoolean(defined(${this.#constant(quorum.domain, 'quorums')}).within(${test}))`;
-    }
-    // If the body reads other nodes, that is the more useful error.
-    for (const { local } of boundsOf(term)) this.bind(local);
-    this.value(all);
-    return unsupported(term, `a quantifier over a constant, except ${quorumForm}`);
+    const members = nativeOf(all) === '\\subseteq' ? argOf(all, 0) : member?.domain;
+    if (term.form !== 'exists' || other !== undefined || another !== undefined || members === undefined)
+      return undefined;
+    if (!isLocal(members, quorum.local) || mentions(argOf(all, -1), quorum.local)) return undefined;
+    if (member !== undefined) this.#quorumMembers.add(member.local);
+    const x = this.bind(member?.local ?? { name: 'x', arity: 0 });
+    const test = `(${x}) => ${member ? this.as('Boolean', argOf(all, -1)) : this.member(x, argOf(all, -1))}`;
+    return `asBoolean(defined(${this.#constant(quorum.domain, 'quorums')}).within(${test}))`;
   }
 
   /** If `test` can be `result` only where `x.f = e`, the arguments that make a table visit only those records. */

@@ -37,6 +37,8 @@ export interface LocalModule {
   /** For each local variable, the `[n \in Nodes |-> e]` of `Init`. */
   readonly initial: ReadonlyMap<string, TermOf<'binder'>>;
   readonly actions: readonly Action[];
+  /** The module with all of its definitions and assumptions. */
+  readonly linked: LinkedModules;
 }
 
 const isNodes = (term: Term): boolean => opened(term).kind === 'call' && constantOf(term) === 'Nodes';
@@ -121,5 +123,5 @@ export const readLocalModule = (source: Source, libraries: readonly string[]): L
   for (const action of actions)
     if (actions.find(({ name }) => name === action.name) !== action)
       misshapen(action.call, `Next uses ${action.name} twice; give one of the two another name`);
-  return { name: moduleName, roles, initial, actions };
+  return { name: moduleName, roles, initial, actions, linked: modules };
 };

@@ -21,3 +21,27 @@ const copy = (x) => (isSet(x) ? set(x.toJSON()) : x);
 const modulo = (a, b) => (b > 0 ? (a % b < 0 ? (a % b) + b : a % b) : fail('expected a positive divisor'));`.split(
   '\n',
 );
+
+/**
+ * The helpers for functions and ranges. A monitor has them only if it uses one, so the digests of the others stay.
+ * `sparse` serves a variable that stores only the values that differ from the initial ones.
+ */
+export const functionPrelude: readonly string[] = `const { fieldOf, argumentOf } = Table;
+const outside = () => fail('an argument is outside the domain of a function');
+const inDomain = (f, x) => Object.hasOwn(asRecord(f), fieldOf(x));
+const valueAt = (f, x) => (inDomain(f, x) ? f[fieldOf(x)] : outside());
+const except = (f, x, change) => (inDomain(f, x) ? { ...f, [fieldOf(x)]: change(f[fieldOf(x)]) } : f);
+const functionOf = (domain, at) => Object.fromEntries(domain.map((x) => [fieldOf(x), at(x)]));
+const domainOf = (f) => set(Object.keys(asRecord(f)).map(argumentOf));
+const isFunctionOn = (f, domain, test) => isRecord(f) && same(domainOf(f), domain) && Object.values(f).every(test);
+const range = (a, b) => (b - a < 1e6 ? set(Array.from({ length: b - a + 1 }, (_, i) => a + i)) : fail('a range has over a million elements'));
+const sparse = (has, initial) => {
+  const at = (f, x) => (!has(x) ? outside() : inDomain(f, x) ? f[fieldOf(x)] : initial(x));
+  const edit = (f, edits, x, change) => {
+    if (!has(x)) return;
+    const value = change(edits.has(fieldOf(x)) ? edits.get(fieldOf(x)).value : at(f, x));
+    edits.set(fieldOf(x), { value, isInitial: same(value, initial(x)) });
+  };
+  const store = (f, edits) => { for (const [field, { value, isInitial }] of edits) if (isInitial) delete f[field]; else f[field] = value; };
+  return { at, edit, store };
+};`.split('\n');

@@ -48,6 +48,14 @@ export const constantOf = (written: Term): string | undefined => {
   return term.kind === 'call' && term.operator.declares === 'constant' ? term.operator.name : undefined;
 };
 
+/** Whether `written` is `Nat`, `Int` or `STRING`, perhaps with elements added or removed. */
+export const isInfinite = (written: Term): boolean => {
+  const term = opened(written);
+  const native = nativeOf(term) ?? '';
+  if (native === '\\cup') return term.args.some(isInfinite);
+  return native === '\\' ? isInfinite(argOf(term, 0)) : ['Nat', 'Int', 'STRING'].includes(native);
+};
+
 export const isLocal = (written: Term, local: Local | undefined): boolean => {
   const term = opened(written);
   return term.kind === 'local' && term.local === local;

@@ -98,10 +98,16 @@ const firstRefused = <T extends HostTypes>(
  * against the module through `link`. The file is read at the first check, which throws a `TlaError` if the module or
  * the link has a mistake.
  */
-export const provedModule = <T extends HostTypes>(
+export function provedModule(
+  file: string | URL,
+  options: Omit<ProvedModule, 'path'> & { readonly link?: never },
+): ProvedModule & { readonly checkRun?: never };
+/** With a `link`, `T` is `LinkTypes<typeof protocol>`. */
+export function provedModule<T extends HostTypes>(file: string | URL, options: ProvedModuleOptions<T>): SystemProof<T>;
+export function provedModule<T extends HostTypes>(
   file: string | URL,
   { link, ...claims }: ProvedModuleOptions<T>,
-): SystemProof<T> => {
+): SystemProof<T> {
   const path = locate(file);
   if (link === undefined) return { ...claims, path };
   const options = { configText: `SPECIFICATION ${claims.spec ?? 'Spec'}`, libraries: claims.libraries };
@@ -127,7 +133,7 @@ export const provedModule = <T extends HostTypes>(
     return refused;
   };
   return { ...claims, path, checkRun };
-};
+}
 
 /** The smallest majorities of `members`, as a value for a module's set of quorums. */
 export const majoritiesOf = <A>(members: readonly A[]): ReadonlySet<ReadonlySet<A>> => {

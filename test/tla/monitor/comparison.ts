@@ -10,7 +10,7 @@ import { isSame } from '../../../src/tla/values/compare.js';
 import { show } from '../../../src/tla/values/show.js';
 import type { Value } from '../../../src/tla/values/value.js';
 import { Choices } from '../generated/choices.js';
-import { channels, localVariables, type RandomAction, RandomModule, type Type } from './random-module.js';
+import { channels, type RandomAction, RandomModule, type Type } from './random-module.js';
 
 /** The code under test. */
 export type Compiler = typeof Tables & { readonly compileMonitor: typeof compileMonitor };
@@ -37,6 +37,8 @@ const byNode = <T>(value: (node: string) => T, keys = nodes): Map<string, T> =>
 
 const evaluatorConstants = {
   Nodes: new Set(nodes),
+  Members: new Set(nodes),
+  Teams: new Set([new Set(['a']), new Set(['b', 'c'])]),
   Seats: new Set(nodes),
   Small: new Set([0, 1, 2]),
   First: 'a',
@@ -61,6 +63,15 @@ const linkConstants = {
   Quorums: withinOf(evaluatorConstants.Quorums),
   QuorumsOf: (node: string) => withinOf(evaluatorConstants.QuorumsOf.get(node) as Set<Set<string>>),
 };
+
+const listedConstants = { Members: nodes, Teams: [['a'], ['b', 'c']] };
+
+/** The domain of each sparse variable of a node, with its initial values. */
+const sparseValues = (node: string): Readonly<Record<string, Map<unknown, unknown>>> => ({
+  marks: new Map([0, 1, 2].map((k) => [k, k + (weights.get(node) as number)])),
+  piles: byNode(() => new Set()),
+  grid: new Map([0, 1, 2].map((k) => [k, byNode(() => 0)])),
+});
 
 /** Loads generated code, and returns a function that starts the monitor of a node. */
 export const monitorsOf = (compiler: Compiler, source: Source) => {
@@ -89,6 +100,18 @@ const withSets = (value: unknown): unknown => {
   return Object.fromEntries(Object.entries(value).map(([field, part]) => [field, withSets(part)]));
 };
 
+/** The entries of a function in a checkpoint. An argument that is not a string is JSON after a `#`. */
+const entriesOf = (stored: object): [unknown, unknown][] =>
+  Object.entries(stored).map(([field, part]) => [
+    field[0] === '#' ? JSON.parse(field.slice(1)) : field,
+    withSets(part),
+  ]);
+
+const variableOf = (name: string, node: string, stored: unknown): unknown => {
+  const initial = name === 'ledger' ? [] : sparseValues(node)[name];
+  return initial === undefined ? withSets(stored) : new Map([...initial, ...entriesOf(stored as object)]);
+};
+
 class Comparison {
   readonly #random: Choices;
   readonly #compiler: Compiler;
@@ -109,7 +132,10 @@ class Comparison {
     this.#module = module;
     this.#keys = keys;
     this.#reference = new LoadedModule(source as never, { constants: evaluatorConstants });
-    this.#monitors = byNode((node) => start(node, linkConstants));
+    const listed = compiler.withTables(listedConstants, keys);
+    // A module may use Teams only in the form of a quorum.
+    Object.assign(listed.Teams, withinOf(evaluatorConstants.Teams));
+    this.#monitors = byNode((node) => start(node, { ...linkConstants, ...listed }));
     this.#reference.initialStates([], (state) => {
       this.#state = state;
       return true;
@@ -195,13 +221,13 @@ class Comparison {
   #compareStates(after = 'Init'): void {
     const { atoms, variables } = this.#reference.spec.modules;
     const ofEvaluator = (name: string) => this.#state[variables.findIndex((variable) => variable.name === name)];
-    for (const name of Object.keys(localVariables)) {
+    for (const name of Object.keys(this.#module.variables)) {
       const json = JSON.stringify(nodes.map((node) => this.#monitors.get(node)?.variables[name]));
       const expected = ofEvaluator(name) as Value;
       const compared = this.#compared.get(name);
       if (compared?.json === json && compared.expected === expected) continue;
       const parsed: unknown[] = JSON.parse(json);
-      const values = byNode((node) => withSets(parsed[nodes.indexOf(node)]));
+      const values = byNode((node) => variableOf(name, node, parsed[nodes.indexOf(node)]));
       const found = fromJavaScript(values, atoms, name);
       if (!isSame(found, expected))
         throw new Error(`after ${after}, ${name} is ${show(found)} instead of ${show(expected)}`);
@@ -220,9 +246,15 @@ class Comparison {
 }
 
 /** Adds the outcomes of one module's steps to `outcomes`. Throws at the first difference. */
-export const compareOn = (compiler: Compiler, seed: number, steps: number, outcomes: Outcomes): void => {
+export const compareOn = (
+  compiler: Compiler,
+  seed: number,
+  steps: number,
+  outcomes: Outcomes,
+  hasFunctions = false,
+): void => {
   const random = new Choices(seed);
-  const module = new RandomModule(random);
+  const module = new RandomModule(random, hasFunctions);
   try {
     const comparison = new Comparison(compiler, module, random);
     for (let i = 0; i < steps; i++) outcomes[comparison.step()]++;

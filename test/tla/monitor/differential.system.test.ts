@@ -12,17 +12,21 @@ import { type Compiler, compareOn, type Outcomes } from './comparison.js';
 
 const stepsPerModule = 150;
 
-const compareAll = (compiler: Compiler, first: number, count: number): Outcomes => {
+const compareAll = (compiler: Compiler, first: number, count: number, hasFunctions = false): Outcomes => {
   const outcomes = { taken: 0, disabled: 0, undefined: 0 };
-  for (let seed = first; seed < first + count; seed++) compareOn(compiler, seed, stepsPerModule, outcomes);
+  for (let seed = first; seed < first + count; seed++)
+    compareOn(compiler, seed, stepsPerModule, outcomes, hasFunctions);
   return outcomes;
 };
 
 const modulesInCi = 40;
 
-it('a monitor takes exactly the steps that the evaluator takes, to the same states', () => {
-  const count = sized(modulesInCi, 2000);
-  const outcomes = compareAll({ ...tables, compileMonitor }, firstSeed, count);
+it.each([
+  ['without functions', false],
+  ['with functions and enumerated constants', true],
+])('a monitor %s takes exactly the steps that the evaluator takes, to the same states', (_, hasFunctions) => {
+  const count = sized(hasFunctions ? modulesInCi / 2 : modulesInCi, 2000);
+  const outcomes = compareAll({ ...tables, compileMonitor }, firstSeed, count, hasFunctions);
   expect(outcomes.taken).toBeGreaterThan(0.3 * count * stepsPerModule);
   expect(outcomes.disabled).toBeGreaterThan(0.2 * count * stepsPerModule);
   expect(outcomes.undefined).toBeGreaterThan(0.02 * count * stepsPerModule);
@@ -109,8 +113,38 @@ const mutations: readonly (readonly [what: string, file: string, find: string, r
   ['a record is a key of the index', 'table', 'isRow(key) ? undefined : key', 'key'],
 ];
 
-it.each(mutations)('the comparison fails if %s', async (_, file, find, replacement) => {
+const functionMutations: typeof mutations = [
+  [
+    'EXCEPT extends a function',
+    'prelude',
+    'change(f[fieldOf(x)]) } : f)',
+    'change(f[fieldOf(x)]) } : { ...f, [fieldOf(x)]: f })',
+  ],
+  ['a function has every argument', 'prelude', 'f[fieldOf(x)] : outside())', 'f[fieldOf(x)] : 0)'],
+  ['a sparse function has every argument', 'prelude', '!has(x) ? outside() : ', ''],
+  ['EXCEPT extends a sparse function', 'prelude', 'if (!has(x)) return;', ''],
+  ['an update misses the one before it', 'prelude', 'edits.has(fieldOf(x)) ?', 'false ?'],
+  ['a sparse function keeps a value that was reset', 'prelude', 'delete f[field]', 'continue'],
+  ['a set of functions has any values', 'prelude', ' && Object.values(f).every(test)', ''],
+  ['a set of functions has any domain', 'prelude', ' && same(domainOf(f), domain)', ''],
+  ['an enumerated range lacks its end', 'prelude', 'b - a + 1', 'b - a'],
+  [
+    '@@ prefers its right side',
+    'functions',
+    "right)}, ...#{to.as('Record', left)",
+    "left)}, ...#{to.as('Record', right)",
+  ],
+  ['updates apply backward', 'functions', 'updates.reduce(', 'updates.reduceRight('],
+  ['a function shares the table of a variable', 'functions', '#{to.part(value)}', '#{to.value(value).text}'],
+  ['a subset of a quorum is one', 'expressions', 'this.member(x, argOf(all, -1))', "'true'"],
+  ['the domain has fields instead of arguments', 'prelude', '.map(argumentOf)', ''],
+];
+
+it.each([...mutations, ...functionMutations])('the comparison fails if %s', async (what, file, find, replacement) => {
+  const hasFunctions = functionMutations.some(([name]) => name === what);
   const compiler = await mutant(file, find.replaceAll('#{', '${'), replacement.replaceAll('#{', '${'));
   // Only a wrong result counts, and no crash of the mutant.
-  expect(() => compareAll(compiler, 1, modulesInCi)).toThrow(/^seed \d+: .*(the monitor returned|instead of)/);
+  expect(() => compareAll(compiler, 1, modulesInCi, hasFunctions)).toThrow(
+    /^seed \d+: .*(the monitor returned|instead of)/,
+  );
 });

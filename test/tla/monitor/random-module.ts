@@ -3,11 +3,12 @@ import type { Choices } from '../generated/choices.js';
 import { moduleText } from '../specs.js';
 
 export type Element = 'int' | 'node' | 'row' | 'packet';
-export type Type = 'bool' | Element | `${Element}s`;
+/** A `tally` is a function from nodes to integers, and a `ledger` one from any integers to rows. */
+export type Type = 'bool' | Element | `${Element}s` | 'tally' | 'ledger';
 
 const elements: readonly Element[] = ['int', 'node', 'row', 'packet'];
 
-export const localVariables: Readonly<Record<string, readonly [type: Type, initial: string]>> = {
+const localVariables: Readonly<Record<string, readonly [type: Type, initial: string]>> = {
   flag: ['bool', 'n = First'],
   count: ['int', 'Weight[n]'],
   peer: ['node', 'n'],
@@ -17,6 +18,15 @@ export const localVariables: Readonly<Record<string, readonly [type: Type, initi
   table: ['rows', '{[key |-> 1, owner |-> n], [key |-> 2, owner |-> First]}'],
   spare: ['rows', '{}'],
   inbox: ['packets', '{}'],
+};
+
+/** Only modules with functions have these. The last three are used only by their values, so they are sparse. */
+const functionVariables: Readonly<Record<string, readonly [type: Type | 'sparse', initial: string]>> = {
+  tally: ['tally', '[k \\in Members |-> Weight[k]]'],
+  ledger: ['ledger', '<<>>'],
+  marks: ['sparse', '[k \\in Small |-> k + Weight[n]]'],
+  piles: ['sparse', '[k \\in Seats |-> {}]'],
+  grid: ['sparse', '[k \\in 0..2 |-> [j \\in Members |-> 0]]'],
 };
 
 /** The environment fills `asks`, and the nodes fill the others. */
@@ -34,8 +44,6 @@ const domains: Readonly<Partial<Record<Type, readonly string[]>>> = {
 /** The expressions of each type that are in scope. */
 type Scope = readonly (readonly [type: Type, text: string])[];
 
-const ownState: Scope = Object.entries(localVariables).map(([name, [type]]) => [type, `${name}[n]`]);
-
 export interface RandomAction {
   readonly name: string;
   readonly parameters: readonly Type[];
@@ -50,10 +58,19 @@ export class RandomModule {
   readonly text: string;
   readonly #random: Choices;
   readonly #lines: string[] = [];
+  /** The local variables. */
+  readonly variables: typeof functionVariables;
+  readonly #hasFunctions: boolean;
+  readonly #ownState: Scope;
   #names = 0;
 
-  constructor(random: Choices) {
+  constructor(random: Choices, hasFunctions = false) {
     this.#random = random;
+    this.#hasFunctions = hasFunctions;
+    this.variables = { ...localVariables, ...(hasFunctions && functionVariables) };
+    this.#ownState = Object.entries(this.variables).flatMap(([name, [type]]) =>
+      type === 'sparse' ? [] : [[type, `${name}[n]`] as const],
+    );
     const next = [
       ...Object.keys(channels).map((receives) => this.#action([channels[receives] as Type], { receives })),
       ...['packets', 'notes', 'notes', 'lists'].map((sends) => this.#action([channels[sends] as Type], { sends })),
@@ -65,19 +82,20 @@ export class RandomModule {
       ),
     ];
     const initial = [
-      ...Object.entries(localVariables).map(([name, [, value]]) => `${name} = [n \\in Nodes |-> ${value}]`),
+      ...Object.entries(this.variables).map(([name, [, value]]) => `${name} = [n \\in Nodes |-> ${value}]`),
       ...Object.keys(channels).map((name) => `${name} = {}`),
     ];
-    const variables = [...Object.keys(localVariables), ...Object.keys(channels), 'ghost'];
+    const variables = [...Object.keys(this.variables), ...Object.keys(channels), 'ghost'];
     this.text = moduleText(
       'M',
-      `EXTENDS Integers, FiniteSets
-CONSTANTS Nodes, Seats, Small, First, Weight, Partner, Limits, Quorums, QuorumsOf
+      `EXTENDS Integers, FiniteSets, TLC
+CONSTANTS Nodes, Members, Teams, Seats, Small, First, Weight, Partner, Limits, Quorums, QuorumsOf
 VARIABLES ${variables.join(', ')}
 Channels == <<${Object.keys(channels).join(', ')}>>
 Row == [key : Nat, owner : Seats]
 Packet == [row : Row, rows : SUBSET Row, size : 0..2]
 Apply(F(_), argument) == F(argument)
+Seat(node) == IF node = "z" THEN First ELSE node
 ${this.#lines.join('\n')}
 Ask(a) == asks' = asks \\cup {a} /\\ UNCHANGED <<${variables.filter((name) => name !== 'asks').join(', ')}>>
 Init == ${initial.join(' /\\ ')} /\\ ghost = 0
@@ -91,18 +109,18 @@ Spec == Init /\\ [][Next]_<<${variables.join(', ')}>>`,
     const random = this.#random;
     const name = `A${this.actions.length}`;
     const names = parameters.map((_, i) => `p${i}`);
-    const scope: Scope = [...ownState, ...parameters.map((type, i) => [type, `p${i}`] as const)];
+    const scope: Scope = [...this.#ownState, ...parameters.map((type, i) => [type, `p${i}`] as const)];
     const signature = `(${['n', ...names].join(', ')})`;
     const guards = Array.from({ length: random.int(0, 2) }, () =>
       random.chance(0.15) ? this.#partial(scope) : this.#expression('bool', scope, 3),
     );
-    const written = Object.keys(localVariables).filter(() => random.chance(0.3));
+    const written = Object.keys(this.variables).filter(() => random.chance(0.3));
     const effects = [
-      ...written.map((variable) => `${variable}' = [${variable} EXCEPT ![n] = ${this.#newValue(variable, scope)}]`),
+      ...written.map((variable) => `${variable}' = [${variable} EXCEPT ${this.#updates(variable, scope)}]`),
       ...(sends === undefined ? [] : [`${sends}' = ${sends} \\cup {p0}`]),
       random.oneOf("ghost' = ghost", "ghost' = (ghost + count[First] + Cardinality(notes)) % 7"),
     ];
-    const kept = [...Object.keys(localVariables), ...Object.keys(channels)].filter(
+    const kept = [...Object.keys(this.variables), ...Object.keys(channels)].filter(
       (variable) => variable !== sends && !written.includes(variable),
     );
     this.#lines.push(
@@ -119,8 +137,85 @@ Spec == Init /\\ [][Next]_<<${variables.join(', ')}>>`,
     return `(${bounds.length === 0 ? '' : `\\E ${bounds.join(', ')} : `}${name}${signature})`;
   }
 
+  /** A key may be outside the function's domain, and two updates may have the same key. */
+  #updates(variable: string, scope: Scope): string {
+    const random = this.#random;
+    const of = (type: Type, old?: Type): string => this.#expression(type, old ? [...scope, [old, '@']] : scope, 1);
+    const number = (): string => `(${random.oneOf('@ + ', '')}${of('int', 'int')}) % 5`;
+    const updateOf: Readonly<Record<string, () => string>> = {
+      tally: () => `[${of('node')}] = ${number()}`,
+      ledger: () => `[${of('int')}].key = ${number()}`,
+      last: () => `.key = ${number()}`,
+      marks: () => `[${of('int')}] = ${number()}`,
+      piles: () => `[${of('node')}] = ${random.oneOf('@ \\cup ', '', '')}${of('rows', 'rows')}`,
+      grid: () =>
+        random.chance(0.3) ? `[${of('int')}] = ${of('tally')}` : `[${of('int')}][${of('node')}] = ${number()}`,
+    };
+    const update = this.#hasFunctions ? updateOf[variable] : undefined;
+    if (update === undefined) return `![n] = ${this.#newValue(variable, scope)}`;
+    return random.either(
+      () => `![n]${update()}`,
+      () => `![n]${update()}, ![n]${update()}`,
+      () => `![n] = [${random.oneOf('@', `${variable}[n]`)} EXCEPT !${update()}, !${update()}]`,
+      this.variables[variable]?.[0] !== 'sparse' && (() => `![n] = ${this.#newValue(variable, scope)}`),
+      this.variables[variable]?.[0] !== 'sparse' &&
+        (() => `![n]${update()}, ![n] = ${this.#newValue(variable, scope)}`),
+    );
+  }
+
+  /** An expression that uses a function, or enumerates a constant or a range. Each has a value. */
+  #ofFunctions(type: Type, of: (type: Type) => string, scope: Scope, depth: number): string | undefined {
+    const random = this.#random;
+    const x = `f${++this.#names}`;
+    const over = (bound: Type, wanted: Type): string =>
+      this.#expression(wanted, [...scope, [bound, x], [bound, x]], depth);
+    const seat = (): string => `Seat(${of('node')})`;
+    const members = (): string => random.oneOf('Members', '(Members \\ {First})', `DOMAIN ${of('tally')}`);
+    const quantifier = random.oneOf('\\E', '\\A');
+    const forms: Partial<Record<Type, readonly (() => string)[]>> = {
+      bool: [
+        () => `${quantifier} ${x} \\in ${members()} : ${over('node', 'bool')}`,
+        () => `${quantifier} ${x} \\in 1..(${of('int')} % 4) : ${over('int', 'bool')}`,
+        () => `${quantifier} ${x} \\in BOOLEAN : ${over('bool', 'bool')}`,
+        () => `${quantifier} ${x} \\in Teams : ${over('nodes', 'bool')}`,
+        () => `\\E ${x} \\in ${random.oneOf('Quorums', 'Teams')} : ${x} \\subseteq ${of('nodes')}`,
+        () => `${of('node')} \\in Members`,
+        () => `${of('int')} \\in DOMAIN ${of('ledger')}`,
+        () => `${of('tally')} \\in [${random.oneOf('Members', '{"a", "b"}')} -> 0..2]`,
+        () => `${of('tally')} = ${random.chance(0.5) ? of('tally') : '[a |-> 0, b |-> 1, c |-> 2]'}`,
+        () => `${of('ledger')} = ${of('ledger')}`,
+        () => `${of('rows')} \\in DOMAIN (${of('rows')} :> 1 @@ {last[n]} :> 2)`,
+      ],
+      int: [
+        () => `${of('tally')}[${seat()}]`,
+        () => `marks[n][${of('int')} % 3]`,
+        () => `grid[n][${of('int')} % 3][${seat()}]`,
+      ],
+      row: [() => `[${of('row')} EXCEPT !.key = (@ + ${of('int')}) % 3]`],
+      rows: [
+        () => `piles[n][${seat()}]`,
+        () => `LET L${x} == ${of('ledger')} IN {L${x}[${x}] : ${x} \\in DOMAIN L${x}}`,
+      ],
+      ints: [
+        () => `DOMAIN ${of('ledger')}`,
+        () => `{(${over('node', 'int')} + g${x}) % 4 : ${x} \\in ${members()}, g${x} \\in 0..1}`,
+      ],
+      nodes: [() => `{${x} \\in ${members()} : ${over('node', 'bool')}}`],
+      tally: [
+        () => `[${x} \\in Members |-> ${over('node', 'int')} % 3]`,
+        () => `[${of('tally')} EXCEPT ![${of('node')}] = (@ + 1) % 3]`,
+        () => `grid[n][${of('int')} % 3]`,
+      ],
+      ledger: [
+        () => `(${of('int')} % 4) :> ${of('row')} @@ ${of('ledger')}`,
+        () => `[${x} \\in ${of('ints')} |-> ${over('int', 'row')}]`,
+      ],
+    };
+    return forms[type] && random.pick(forms[type])();
+  }
+
   #newValue(variable: string, outer: Scope): string {
-    const [type] = localVariables[variable] as readonly [Type, string];
+    const [type] = this.variables[variable] as readonly [Type, string];
     const scope: Scope = [...outer, [type, '@']];
     const any = (): string => this.#expression(type, scope, 2);
     if (type === 'int') return this.#random.chance(0.2) ? `(7 \\div ${any()}) % 5` : `${any()} % 5`;
@@ -153,6 +248,13 @@ Spec == Init /\\ [][Next]_<<${variables.join(', ')}>>`,
       () => `(IF ${of('bool')} THEN count[n] ELSE flag[n])`,
       () => `Cardinality(${of('row')}) # 9`,
       () => `Weight[IF ${of('bool')} THEN n ELSE "nobody"] # 9`,
+      ...(this.#hasFunctions
+        ? [() => `marks[n][${of('int')}] # 9`, () => `${of('ledger')}[${of('int')}] # last[n]`].flatMap((f) => [
+            f,
+            f,
+            f,
+          ])
+        : []),
     );
   }
 
@@ -172,7 +274,7 @@ Spec == Init /\\ [][Next]_<<${variables.join(', ')}>>`,
       () => `(LET L${name}(${name}) == ${body(scope)} IN L${name}(${of(inner)}))`,
       () => `Apply(LAMBDA ${name} : ${body(scope)}, ${of(inner)})`,
       () => {
-        const definition = `D${name}(n, ${name}) == ${body(ownState)}`;
+        const definition = `D${name}(n, ${name}) == ${body(this.#ownState)}`;
         this.#lines.push(definition);
         return `D${name}(n, ${of(inner)})`;
       },
@@ -184,12 +286,17 @@ Spec == Init /\\ [][Next]_<<${variables.join(', ')}>>`,
     if (type === 'bool') return random.oneOf('TRUE', 'FALSE');
     if (type === 'int') return `${random.int(0, 3)}`;
     if (type === 'node') return random.oneOf('n', 'First', '"b"');
+    if (type === 'tally' || type === 'ledger') return `${type}[n]`;
     if (type === 'row') return `[owner |-> ${this.#leaf('node')}, key |-> ${this.#leaf('int')}]`;
     return type === 'packet' ? '[row |-> last[n], rows |-> table[n], size |-> 1]' : '{}';
   }
 
   #compound(type: Type, of: (type: Type) => string, scope: Scope, depth: number): string {
     const random = this.#random;
+    const isFunction = type === 'tally' || type === 'ledger';
+    const ofFunctions = this.#hasFunctions && (isFunction || random.chance(0.4));
+    const expression = ofFunctions ? this.#ofFunctions(type, of, scope, depth) : undefined;
+    if (expression !== undefined) return expression;
     const element = random.pick(elements);
     switch (type) {
       case 'bool':

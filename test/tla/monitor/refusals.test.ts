@@ -79,6 +79,12 @@ const broken: Readonly<Record<number, readonly (readonly [what: string, edits: E
       write("own' = [own EXCEPT ![First] = 0, ![n] = m]"),
       "own' = [own EXCEPT ![First] = 0, ![n] = m]",
     ],
+    [
+      'EXCEPT writes a part of another node',
+      write("own' = [own EXCEPT ![First][n] = m]"),
+      "own' = [own EXCEPT ![First][n] = m]",
+    ],
+    ['a guard reads a part of another node', guard('m > own[First][n]'), 'own[First]'],
     ['EXCEPT starts from another variable', write("own' = [seen EXCEPT ![n] = m]"), "own' = [seen EXCEPT ![n] = m]"],
     ['a write replaces the function', write(tla`own' = [k \in Nodes |-> m]`), tla`own' = [k \in Nodes |-> m]`],
     [
@@ -170,7 +176,6 @@ it.each<readonly [string, Edits]>([
   ['a guard refers to the next state', guard('~UNCHANGED own')],
   ['a guard refers to the next state', write("IF m = 1 THEN own' = own ELSE own' = [own EXCEPT ![n] = m]")],
   ['the new value of own refers to the next state', write("own' = [own EXCEPT ![n] = Cardinality(seen'[n])]")],
-  ['assign the whole of it', write("own' = [own EXCEPT ![n].field = m]")],
   ['an action without a name', [': Say(n, m))', tla`: m > 1 /\ Say(n, m))`]],
   ['exactly the names that Next binds', [': Say(n, m))', ': Say(n, m + 1))']],
   ['exactly the names that Next binds', [tla`m \in Nat :`, tla`m \in Nat, k \in {} :`]],
@@ -183,7 +188,10 @@ it.each<readonly [string, Edits]>([
     'give Ask its own channel',
     [tla`asks' = asks \cup {a} /\ UNCHANGED <<wire,`, tla`wire' = wire \cup {a} /\ UNCHANGED <<asks,`],
   ],
-  ['the constant Nodes has two uses', guard(tla`m \in Nodes /\ Cardinality(Nodes) > 1`)],
+  ['First is both applied and used whole', guard(tla`First.low < m /\ First # m`)],
+  ['cannot enumerate an infinite set', guard(tla`\A k \in Nat \ {0} : k # m`)],
+  ['cannot hold all values of a function', guard(tla`m = [k \in Nat |-> 0]`)],
+  ['cannot hold all values of a function', ['|-> 0]', tla`|-> [k \in Nat |-> 0]]`]],
 ])('a module in another form is refused: %s', (sentence, edits) => {
   expect(refusalOf(edits).sentence).toContain(sentence);
 });
@@ -192,11 +200,8 @@ it.each<readonly [string, Edits]>([
   ['CASE', guard('(CASE m = 1 -> TRUE [] OTHER -> FALSE)')],
   ['CHOOSE', guard(tla`m = CHOOSE x \in seen[n] : TRUE`)],
   ['ENABLED', guard('ENABLED (m = 1)')],
-  ['EXCEPT inside a value', guard('m = [m EXCEPT !.f = 1]')],
-  [tla`a function [x \in S |-> e]`, guard(tla`m = [x \in seen[n] |-> 1]`)],
-  ['a set of functions', guard(tla`m \in [Nat -> Nat]`)],
-  ['the application of a function', guard('own[n][m] = 1')],
-  [tla`a set {e : x \in S}`, guard(tla`m \in {x + 1 : x \in seen[n]}`)],
+  ['a function of several arguments', guard(tla`m = [x, y \in seen[n] |-> 1]`)],
+  ['a set of functions', guard(tla`\E f \in [seen[n] -> BOOLEAN] : f[m]`)],
   [tla`\X`, guard(tla`m \in Nat \X Nat`)],
   ['a set of records', guard(tla`\E r \in [f : seen[n]] : r.f = m`)],
   ['a function definition', guard('f = m', tla`f[x \in Nat] == f[x]`)],
@@ -205,16 +210,16 @@ it.each<readonly [string, Edits]>([
   ['an unbounded quantifier', guard(tla`\E x : x = m`)],
   ['the recursion of Down', guard('Down(m)', 'RECURSIVE Down(_)\nDown(x) == x = 0 \\/ Down(x - 1)')],
   ['the constant operator F', guard('F(m)', 'CONSTANT F(_)')],
-  ['a quantifier over a constant', guard(tla`\A k \in Nodes : k # m`)],
-  ['a quantifier over a constant', guard(tla`\E Q \in Quorums : \A k \in Q : Q \subseteq seen[n]`)],
-  ['a quantifier over a constant', guard(tla`\A Q \in Quorums : \A k \in Q : k \in seen[n]`)],
   ['the name constructor', guard('m.constructor = 1')],
 ])('%s is refused by name', (name, edits) => {
   expect(refusalOf(edits).sentence).toContain(`a monitor does not support ${name}`);
 });
 
 it('every standard operator that the comparison does not cover is refused by name', () => {
-  const covered = tla`= # <=> \in \notin \subseteq \cup \cap \ + - * \div % < > <= >= -. Cardinality`.split(' ');
+  const covered =
+    tla`= # <=> \in \notin \subseteq \cup \cap \ + - * \div % < > <= >= -. Cardinality DOMAIN :> @@ .. BOOLEAN`.split(
+      ' ',
+    );
   const modules = ['Naturals', 'Integers', 'FiniteSets', 'Sequences', 'Bags', 'TLC'];
   const natives = [coreOperators, ...modules.map((name) => standardModules.get(name)?.natives ?? {})];
   const others = natives.flatMap(Object.entries).filter(([name]) => !covered.includes(name));
@@ -267,6 +272,31 @@ describe('a local module', () => {
       throw new RangeError('not known yet');
     };
     expect(() => start(guard(tla`m \in Nodes`), { Nodes }).say.wire?.[0]?.(1)).toThrow(RangeError);
+  });
+
+  it.each([
+    [tla`m \in Nodes`, { Nodes: 'set' }],
+    [tla`m \in Nodes /\ Cardinality(Nodes) > 1`, { Nodes: 'elements' }],
+    [tla`m \in Nodes /\ \A k \in Nodes \ {First} : k \in seen[n]`, { Nodes: 'elements', First: 'value' }],
+    [tla`\E Q \in Quorums : Q \subseteq seen[n]`, { Quorums: 'quorums' }],
+    [tla`\A Q \in Quorums : Q \subseteq seen[n]`, { Quorums: 'elements' }],
+  ])('asks the link for the least that %s needs', (text, uses) => {
+    expect(compileMonitor(edited(guard(text))).constants).toEqual(uses);
+  });
+
+  it('stores only the changed values of a function over an infinite set, whatever their arguments', () => {
+    const { say, variables } = start([
+      ...['|-> 0]', tla`|-> [k \in STRING \cup Nat |-> 0]]`, tla`m \in Nat`, tla`m \in STRING \cup Nat`],
+      ...[...guard('own[n][m] < 2'), ...write("own' = [own EXCEPT ![n][m] = 1 - @]")],
+    ]);
+    const keys = [1, '1', '#1', '__proto__', 'constructor', 'toJSON'];
+    const flipAll = () => keys.map((key) => say.wire?.[0]?.(key));
+    expect(flipAll()).toEqual(keys.map(() => undefined));
+    const stored = JSON.parse(JSON.stringify(variables.own));
+    expect(new Set(Object.keys(stored).map(tables.Table.argumentOf))).toEqual(new Set(keys));
+    expect(stored).toEqual(tables.withTables(new Map(keys.map((key) => [key, 1])), []));
+    flipAll();
+    expect(variables.own).toEqual({});
   });
 
   it('keeps its digest when a comment moves its places, and not when a guard changes', () => {

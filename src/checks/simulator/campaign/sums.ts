@@ -1,6 +1,7 @@
 /** Adds up a campaign's results in seed order, so that the totals do not depend on which run finished first. */
 
 import type { LinkedSteps } from '../../../refinement/cluster/proved-module.js';
+import { addedCoverage, type MonitorCoverage } from '../checkers/monitor-coverage.js';
 import type { GuidanceResult } from '../guidance/guide.js';
 import { type LinkCosts, worstCosts } from '../links/link.js';
 import type { Found, RunOptions, RunResult } from '../run-result.js';
@@ -42,6 +43,8 @@ export interface CampaignResult {
   readonly checked?: Readonly<Record<string, number>>;
   /** The clients' completed requests, by operation; absent without clients. */
   readonly completed?: Readonly<Record<string, number>>;
+  /** What the runs showed about the monitor's link; absent without a monitor. */
+  readonly monitor?: MonitorCoverage;
   /** Why the campaign proves nothing, although it found no violation. */
   readonly inconclusive?: string;
   /** The highest costs of the runs on links; absent without such runs. */
@@ -105,6 +108,7 @@ export class CampaignSums {
   #violating: CampaignRun | undefined;
   #traceHash: string | undefined;
   #linkCosts: LinkCosts | undefined;
+  #monitor: MonitorCoverage | undefined;
   #runs = 0;
   #lightRuns = 0;
 
@@ -186,6 +190,7 @@ export class CampaignSums {
       undecided: timedOut === undefined ? this.#undecided : [...this.#undecided, timedOut],
       checked: this.#checked,
       ...(completed && { completed }),
+      ...(this.#monitor && { monitor: this.#monitor }),
       ...(isVacuous && { inconclusive: 'no client request completed; check that the clients recognize the replies' }),
       untried: this.#untried,
       givenUpIn: this.#givenUpIn,
@@ -216,6 +221,7 @@ export class CampaignSums {
       addTo(this.#completed, result.completed);
     }
     if (result.linkCosts !== undefined) this.#linkCosts = worstCosts(this.#linkCosts, result.linkCosts);
+    this.#monitor = addedCoverage(this.#monitor, result.monitor);
     this.#traceHash = result.traceHash;
     if (result.found !== undefined) this.#violating = run;
     if (result.inconclusive !== undefined) this.#undecided.push({ seed: result.seed, why: result.inconclusive });

@@ -1,11 +1,13 @@
 /** The simulation of `ironkeel check`: light and full runs with the default faults, for a limited time. */
 import { CampaignFailure, type CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
 import { earlierFailure, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
+import { monitorWarnings } from '../../../checks/simulator/checkers/monitor-coverage.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { E } from '../../../spec/prelude.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { ProgressLine } from '../../output/progress.js';
 import { makeCounterexample } from '../counterexamples/save-counterexample.js';
+import { monitorLines } from '../simulate/coverage-lines.js';
 import {
   counterexampleReport,
   isEndless,
@@ -22,6 +24,7 @@ const reasons: Readonly<Record<string, string>> = {
   'spec refinement': 'the system has no spec of packets, which is optional',
   linearizability:
     'the clients have no model of the service, or recorded no reply. With time, timers or "upgrade", only the spec checks replies',
+  monitor: 'no node runs it',
   liveness: 'no run required progress; see liveUnder',
 };
 
@@ -42,6 +45,7 @@ const doubtsOf = ({ undecided, differing, untried, inconclusive, completed = {} 
 
 const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Phase => {
   const { runs, lightRuns = 0, steps, checked = {}, completed, faultsFired, unreached, unreachedActions = [] } = result;
+  const { monitor } = result;
   const requests = Object.entries(completed ?? {}).map(([name, count]) => `${name} ${count}`);
   const goals = unreached.filter((goal) => !unreachedActions.includes(goal));
   const unclaimed = allFaultNames.filter((fault) => !faults.includes(fault));
@@ -51,6 +55,7 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
     extent: counted(runs, 'simulated run'),
     details: [
       `${runs - lightRuns} of them with transport and disk, ${counted(steps, 'step')}`,
+      ...monitorLines(result),
       ...listed('requests completed', requests),
       ...listed('faults', namesWhere(faultsFired, true)),
     ],
@@ -62,8 +67,9 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
       ...listed('goals never reached', goals, goalsShownMax),
     ],
     unreachedActions,
+    warnings: monitorWarnings(monitor),
     doubts: doubtsOf(result),
-    fields: { runs, lightRuns, steps, checked, completed, faultsFired, unreached, unreachedActions },
+    fields: { runs, lightRuns, steps, checked, completed, faultsFired, unreached, unreachedActions, monitor },
   };
 };
 

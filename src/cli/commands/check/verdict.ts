@@ -22,7 +22,7 @@ const codes = {
 const itemsShownMax = 8;
 
 /** These hold of a system that answers every request wrongly, so they cannot make a pass. */
-const weakChecks: readonly string[] = ['host refinement', 'liveness', 'every expression has a value'];
+const weakChecks: readonly string[] = ['host refinement', 'liveness', 'monitor', 'every expression has a value'];
 
 const indented = (line: string): string => `  ${line}`;
 
@@ -36,8 +36,9 @@ export const verdictOf = (
   system: string,
   phases: readonly Phase[],
   skipped: readonly string[],
-  warnings: readonly string[] = [],
+  earlierWarnings: readonly string[] = [],
 ): Verdict => {
+  const warnings = [...earlierWarnings, ...phases.flatMap((phase) => phase.warnings ?? [])];
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),

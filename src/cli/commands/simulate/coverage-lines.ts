@@ -1,5 +1,6 @@
 /** The lines of a campaign's report that say what it checked and covered. */
 import type { CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
+import { monitorWarnings } from '../../../checks/simulator/checkers/monitor-coverage.js';
 import type { ExpensiveCheck } from '../../../checks/simulator/drawn-checks.js';
 
 const names: Readonly<Record<ExpensiveCheck | 'provedModules', string>> = {
@@ -37,8 +38,17 @@ export const coverageLines = ({ guidance, unreachedActions = [] }: CampaignResul
   ...(unreachedActions.length === 0 ? [] : [`actions never taken: ${unreachedActions.join(', ')}`]),
 ];
 
+/** What the nodes' monitors did. No line if they had none. */
+export const monitorLines = ({ monitor }: CampaignResult): readonly string[] => {
+  if (monitor === undefined || monitor.modules.length === 0) return [];
+  const counts = Object.values(monitor.sent);
+  const actions = `${counts.filter((count) => count > 0).length} of ${counts.length} sending actions taken`;
+  return [`monitor of ${monitor.modules.join(' and ')}: ${actions}, ${monitor.adoptions} adoptions tested`];
+};
+
 /** The lines that list the checks and the completed requests of a campaign without a violation. */
-export const scopeLines = ({ checked = {}, completed = {}, runs }: CampaignResult): readonly string[] => {
+export const scopeLines = (result: CampaignResult): readonly string[] => {
+  const { checked = {}, completed = {}, runs } = result;
   const line = (title: string, items: readonly string[]): readonly string[] =>
     items.length === 0 ? [] : [`${title}: ${items.join(', ')}`];
   const never = (counts: Readonly<Record<string, number>>): readonly string[] =>
@@ -56,5 +66,7 @@ export const scopeLines = ({ checked = {}, completed = {}, runs }: CampaignResul
       checks.map(([check, count]) => (count === runs ? check : `${check} in ${count} of ${runs} runs`)),
     ),
     ...line('not checked', never(checked)),
+    ...monitorLines(result),
+    ...monitorWarnings(result.monitor).map((warning) => `warning: ${warning}`),
   ];
 };

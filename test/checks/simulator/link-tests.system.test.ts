@@ -1,0 +1,103 @@
+/** The simulator and the suite test a monitor's link, here that of the template `monitored`. */
+import { defineSystem } from 'ironkeel';
+import { suiteOf } from 'ironkeel/vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { addedCoverage, monitorWarnings } from '../../../src/checks/simulator/checkers/monitor-coverage.js';
+import { simulate } from '../../../src/checks/simulator/simulator.js';
+import { E } from '../../../src/spec/prelude.js';
+import { api } from '../../../templates/monitored/api.js';
+import { monitor } from '../../../templates/monitored/monitor.js';
+import { protocol, schema } from '../../../templates/monitored/protocol.js';
+
+type Link = Partial<typeof monitor>;
+
+const systemWith = (link: Link) =>
+  defineSystem({ nodes: [3, 7], api, protocol, schema, fixed: ['me', 'nodes'], monitor: { ...monitor, ...link } });
+
+const run = { tier: 'light', steps: 120, faults: ['loss', 'duplicate'], nodes: 3 } as const;
+
+const outcomeOf = async (system: ReturnType<typeof systemWith>, options: object = {}) => {
+  const simulated = await system.simulated();
+  const results = [];
+  for (const seed of [1, 2, 3]) results.push(await simulate(simulated, { ...run, seed, ...options }));
+  const coverage = results.map((result) => result.monitor).reduce(addedCoverage);
+  const { found } = results.find((result) => result.found !== undefined) ?? {};
+  const hashes = results.map(({ traceHash }) => traceHash);
+  return { found, coverage, hashes, warnings: monitorWarnings(coverage), checked: results[0].checked };
+};
+
+const withoutTally: Link = { adopt: (state) => ({ voted: monitor.adopt(state).voted }) };
+
+it('a correct link has no warning, and counts as checked', async () => {
+  const { found, coverage, warnings, checked } = await outcomeOf(systemWith({}));
+  expect({ found, warnings, checked }).toMatchObject({ found: undefined, warnings: [], checked: { monitor: true } });
+  expect(coverage.adoptions).toBeGreaterThan(3);
+});
+
+describe('an adopt', () => {
+  it('that omits a needed variable fails, and the variable is named', async () => {
+    const { found } = await outcomeOf(systemWith(withoutTally));
+    const evidence = { falseGuard: expect.stringContaining('Issue'), link: expect.stringContaining('omits tally') };
+    expect(found).toMatchObject({ code: 'ADOPTION_REFUSED', evidence });
+  });
+
+  it('that fails has a counterexample of a few steps, which replays', async () => {
+    const system = systemWith(withoutTally);
+    const { seed } = (await outcomeOf(system)).found;
+    const maker = await system.counterexamples();
+    const made = await maker.make({ ...run, seed }, { plant: undefined, shrink: { nowMs: () => 0, msMax: 1 } });
+    expect(E.isRight(made) && made.right.kept.steps).toBeLessThan(12);
+    const replayed = await maker.replay(made.right.counterexample);
+    expect(replayed.right).toMatchObject({ same: true, found: { code: 'ADOPTION_REFUSED' } });
+  });
+
+  it('that throws fails', async () => {
+    const { found } = await outcomeOf(systemWith({ adopt: (state) => state.absent.field }));
+    expect(found).toMatchObject({ code: 'ADOPTION_REFUSED', evidence: { why: expect.stringContaining('TypeError') } });
+  });
+
+  it('with a misspelled name that leads to no refusal gets warnings', async () => {
+    const { found, warnings } = await outcomeOf(
+      systemWith({ adopt: (state) => ({ tally: monitor.adopt(state).tally, votd: [] }) }),
+    );
+    expect(found).toBeUndefined();
+    expect(warnings).toEqual([expect.stringContaining('returns votd'), expect.stringContaining('omits voted')]);
+  });
+
+  it('is not tried in a seed of release 0.6.0, and the trials change no run', async () => {
+    const earlier = await outcomeOf(systemWith(withoutTally), { simulatorVersion: 4 });
+    expect(earlier).toMatchObject({ found: undefined, coverage: { adoptions: 0 } });
+    const unmonitored = await outcomeOf(systemWith({ protocol: {} }));
+    expect((await outcomeOf(systemWith({}))).hashes).toEqual(unmonitored.hashes);
+  });
+});
+
+const withoutTickets: Link = {
+  packet: (packet, linked) => packet.message.tag === 'vote' && monitor.packet(packet, linked),
+};
+
+it('a channel that the link never fills gets a warning', async () => {
+  const { found, warnings } = await outcomeOf(systemWith(withoutTickets));
+  expect({ found, warnings }).toEqual({ warnings: [expect.stringContaining('action Issue, which adds to tickets')] });
+});
+
+it.each([
+  ['is for another protocol', () => systemWith({ protocol: { ...protocol } })],
+  ['is for a later simulator', () => systemWith({ sinceSimulatorVersion: 99 })],
+])('a monitor that %s is reported', async (_, system) => {
+  const { warnings, checked } = await outcomeOf(system());
+  expect(checked.monitor).toBe(false);
+  expect(warnings).toEqual([expect.stringContaining('declares a monitor, but no node runs it')]);
+});
+
+it("the suite fails for a wrong adopt, and prints the link's warnings", async ({ onTestFinished }) => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+  onTestFinished(() => warn.mockRestore());
+  const caseOf = async (link: Link) => {
+    const { cases } = suiteOf(await systemWith(link).simulated(), { runs: 1, steps: 150, goals: [] });
+    return cases.find(({ name }) => name.includes("monitor's link")).run();
+  };
+  await expect(caseOf(withoutTally)).rejects.toThrow(/ADOPTION_REFUSED.*omits tally/s);
+  await caseOf(withoutTickets);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('warning: no node took')]]);
+});

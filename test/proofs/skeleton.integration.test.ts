@@ -1,0 +1,86 @@
+/** From a module to a system: the template `monitored`, and the skeleton that `compile` writes for another module. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { packageRoot } from '../../src/system/modules/package-root.js';
+import { isCampaign } from '../campaign-size.js';
+import { Bench, lastJson } from '../cli/command-line.js';
+
+const template = join(packageRoot, 'templates/monitored');
+const commit = readFileSync(new URL('../tla/monitor/Commit.tla', import.meta.url), 'utf8');
+
+let bench: Bench;
+const at = (name: string): string => join(bench.folder, name);
+const read = (name: string): string => readFileSync(at(name), 'utf8');
+const compile = (...flags: readonly string[]) => bench.run('compile', at('Commit.tla'), '--skeleton', ...flags);
+
+beforeEach(() => {
+  bench = new Bench();
+  for (const file of ['api.ts', 'protocol.ts', 'system.ts']) cpSync(join(template, file), at(file));
+  cpSync(join(packageRoot, 'templates/project/tsconfig.json'), at('tsconfig.json'));
+  bench.file('package.json', '{ "type": "module" }');
+  bench.file('Commit.tla', commit);
+  mkdirSync(at('node_modules'));
+  symlinkSync(packageRoot, at('node_modules/ironkeel'));
+});
+afterEach(() => bench.clean());
+
+it('the template is proved, and the guide shows its files', async () => {
+  const { stdout } = await bench.run('prove', join(template, 'system.ts'), '--json');
+  expect(lastJson(stdout)).toMatchObject({ result: 'proved' });
+  const guide = readFileSync(join(packageRoot, 'docs/guides/monitor-a-protocol.md'), 'utf8');
+  const own = (name: string): string => readFileSync(join(template, name), 'utf8');
+  for (const name of ['monitor.ts', 'system.ts']) expect(guide).toContain(own(name).replace(/.*\n/, ''));
+  expect(guide).toContain(own('Booking.cfg').replace(/ *\\\*.*/g, ''));
+});
+
+it("the skeleton has the module's names and types, and a configuration that the model checker takes", async () => {
+  expect((await compile('--monitor')).code).toBe(0);
+  for (const part of [
+    "decisions: { tx: number; type: 'commit' | 'abort' };",
+    'heard: ReadonlyMap<number, ReadonlyMap<EndPoint, boolean>>;',
+    'Nodes: nodes,',
+    "linked.take('Forget', t)",
+    "outcome: todo('the variable outcome')",
+  ])
+    expect(read('monitor.ts')).toContain(part);
+  expect(read('Commit.cfg')).toMatch(/Coordinator = a .*Nat = \{1\} .*INVARIANTS TypeOK Inv Safety /s);
+  expect((await bench.run('explore', at('Commit.tla'))).stdout).toContain('0 violations; complete');
+});
+
+it('the generator overwrites no file', async () => {
+  bench.file('monitor.ts', 'mine');
+  const first = lastJson((await compile('--monitor', '--json')).stdout);
+  expect(first.skeleton).toEqual([
+    { file: at('monitor.ts'), written: false },
+    { file: at('Commit.cfg'), written: true },
+  ]);
+  bench.file('Commit.cfg', 'mine too');
+  expect((await compile('--monitor')).stdout).toMatch(/Kept \S*monitor\.ts.*Kept \S*Commit\.cfg/s);
+  expect([read('monitor.ts'), read('Commit.cfg')]).toEqual(['mine', 'mine too']);
+});
+
+it('a module that is not local gets no file, and --skeleton needs --monitor', async () => {
+  expect(await compile()).toMatchObject({ code: 2, stderr: expect.stringContaining('Add --monitor') });
+  bench.file('Commit.tla', commit.replace(': heard[n][m.tx][p]', ': state[p][m.tx] = "prepared"'));
+  const { code, stderr } = await compile('--monitor');
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/Commit\.tla:\d+:\d+: this reads state of another node\. This breaks locality rule 1/);
+  expect(['compiled.ts', 'monitor.ts', 'Commit.cfg'].map(at).filter(existsSync)).toEqual([]);
+});
+
+it.runIf(isCampaign)('an unedited skeleton type-checks, and its system does not pass', async () => {
+  await compile('--monitor');
+  symlinkSync(join(packageRoot, 'node_modules/@types'), at('node_modules/@types'));
+  const tsc = spawnSync(join(packageRoot, 'node_modules/.bin/tsc'), { cwd: bench.folder, encoding: 'utf8' });
+  expect({ status: tsc.status, stdout: tsc.stdout }).toEqual({ status: 0, stdout: '' });
+  const { code, stdout, stderr } = await bench.start('check', at('system.ts'), '--seconds', '1').ended;
+  expect(code).not.toBe(0);
+  expect(stdout + stderr).toContain('does not give the constant Coordinator yet');
+});
+
+it.runIf(isCampaign)('two-phase commit, as it is usually written, is proved', async () => {
+  const { stdout } = await bench.run('prove', at('Commit.tla'), '--invariant', 'Inv', '--safety', 'Safety', '--json');
+  expect(lastJson(stdout)).toMatchObject({ result: 'proved' });
+});
