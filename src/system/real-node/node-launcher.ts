@@ -100,11 +100,11 @@ export class NodeLauncher<T extends HostTypes> {
   /** The change of the data directory after which the cluster may accept the node; `undefined` if there is none. */
   async #correctionOf(real: RealNode<T>): Promise<E.Either<string, (directory: string) => void> | undefined> {
     const { definition, snapshots, options } = this.#parts;
-    const { node, access, transport, servers } = real;
+    const { node, access, transport, addServer } = real;
     if (await access.findsOtherInitial()) return E.right((directory) => access.store(directory));
     if (snapshots === undefined || options.dataDir === undefined || node.isStopped) return undefined;
     const copy = new OriginCopy(transport);
-    servers.unshift(copy);
+    addServer('originCopy', copy);
     const files = await restoreFromPeers({
       definition,
       constants: node.judge.constants,

@@ -148,13 +148,13 @@ const watchesFor = async <T extends HostTypes>(
 ): Promise<((real: RealNode<T>, parts: RespStoreParts<T>) => void) | undefined> => {
   if (watched === undefined || !isModulePath(application)) return undefined;
   const { WatchServer } = await import('../service/watch/watch-server.js');
-  return ({ node, transport, servers }, parts) => {
+  return ({ node, transport, addServer }, parts) => {
     const server = new WatchServer({
       timers: realTime,
       watched: () => (!node.isStopped && node.health?.leader?.address === parts.me ? watched(parts) : undefined),
       send: (target, bytes) => transport.sendAside(target, bytes),
     });
-    servers.push(server);
+    addServer('watches', server);
     node.judgedSteps.onStep(() => server.wake());
   };
 };

@@ -1,7 +1,7 @@
 /** Bugs in the start of a node: rejoin, version agreement and the durable clock. Only runs with reboots reach them. */
 import type { RsmHunt, RsmPlant } from './places.js';
 
-const node = 'src/node/node.js';
+const entering = 'src/node/phases/entering.js';
 const newcomer = 'src/bootstrap/joining-node.js';
 const agreement = 'src/bootstrap/version-agreement.js';
 const clock = 'src/node/durable-clock.js';
@@ -24,7 +24,7 @@ export const lifecyclePlants: readonly RsmPlant[] = [
     title: 'a replica that joins with an empty disk votes at once, as if it were a founder',
     planted: 'rejoin',
     checks: ['DUR'],
-    patches: [{ file: node, find: 'if (isNewIncarnation(taken))', replace: 'if (false)' }],
+    patches: [{ file: entering, find: 'if (isNewIncarnation(taken) &&', replace: 'if (false &&' }],
     hunt: huntWith('forget'),
   },
   {

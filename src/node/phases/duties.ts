@@ -1,0 +1,123 @@
+/** What a running node does beside its steps: it agrees on a quota, switches a service's code, and compares its state. */
+import { thrown } from '../../host/main-loop.js';
+import type { NodeHealth } from '../../refinement/health.js';
+import type { RunningService } from '../../refinement/running-service.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { every } from '../environment.js';
+import { limitUnder, MemoryQuota } from '../memory-quota.js';
+import { type NodeService, startService } from '../node-service.js';
+import type { NodeVersions } from '../node-versions.js';
+import { StateComparison } from '../state-comparison.js';
+import type { NodeContext } from './context.js';
+
+interface DutyParts<T extends HostTypes> {
+  /** The cluster ID. */
+  readonly birth: number;
+  readonly versions: NodeVersions<T> | undefined;
+  readonly health: () => NodeHealth | undefined;
+  readonly checkpoint: () => void;
+  readonly onStep: (listener: () => void) => void;
+}
+
+export class Duties<T extends HostTypes> {
+  readonly #context: NodeContext<T>;
+  readonly #parts: DutyParts<T>;
+  readonly #stops: (() => void)[] = [];
+  #quota: MemoryQuota | undefined;
+  #service: NodeService<T['message']> | undefined;
+
+  constructor(context: NodeContext<T>, parts: DutyParts<T>) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  get quota(): MemoryQuota | undefined {
+    return this.#quota;
+  }
+
+  get service(): NodeService<T['message']> | undefined {
+    return this.#service;
+  }
+
+  start(): void {
+    this.#keepQuota();
+    this.#startService();
+    this.#guardService();
+  }
+
+  close(): void {
+    for (const stop of this.#stops) stop();
+    this.#service?.stop();
+  }
+
+  #keepQuota(): void {
+    const { definition, judge, environment, listener, me, contacts, offer } = this.#context;
+    const { transport, timers, askPeriodMs, memoryLimit, control } = environment;
+    const { birth, versions, health } = this.#parts;
+    const input = definition.versions?.switchover?.quota;
+    if (input === undefined || memoryLimit === undefined) return;
+    const active = (): number => versions?.status.active ?? 0;
+    const quota = new MemoryQuota({
+      me,
+      birth,
+      get limit() {
+        return limitUnder(memoryLimit, active());
+      },
+      health: () => (active() >= input.since ? health() : undefined),
+      send: (target, message) => transport.sendAside(target, message),
+      offer: (limitBytes) => offer(input.message(limitBytes)),
+      joinsVia: () => (judge.standing.isIn ? [] : contacts),
+      onStoreTooLarge: listener.onStoreTooLarge,
+    });
+    this.#quota = control.set('quota', quota);
+    this.#stops.push(every(timers, askPeriodMs, () => quota.tick()));
+  }
+
+  #startService(): void {
+    const { definition, judge, environment, offer, isStopped, refused } = this.#context;
+    const { birth, versions, health, checkpoint } = this.#parts;
+    if (versions === undefined) return;
+    this.#service = startService({
+      access: definition.versions?.switchover?.service,
+      judge,
+      environment,
+      versions,
+      birth,
+      health,
+      checkpoint,
+      offer,
+      onStop: (reason) => {
+        if (!isStopped()) refused(thrown(reason));
+      },
+    });
+    environment.control.set('rollout', this.#service?.rollout);
+  }
+
+  #guardService(): void {
+    const { definition, judge, environment, me, contacts, isStopped, refused } = this.#context;
+    const { transport, timers, askPeriodMs, shortStart, probes, control } = environment;
+    const { birth, onStep } = this.#parts;
+    const inState = definition.versions?.switchover?.runningService;
+    if (inState === undefined || shortStart !== undefined) return;
+    const service = (): RunningService<T['message']> | undefined =>
+      judge.state === undefined ? definition.runningService?.(judge.host) : inState(judge.state);
+    transport.inbox.screen = (datum) => {
+      const packet = service()?.screen(datum.packet);
+      if (packet === undefined) return datum;
+      probes.onInput?.(packet);
+      return { packet, bytes: definition.refinement.codec.encode(packet.message) };
+    };
+    const peers = contacts.filter((contact) => contact !== me);
+    if (peers.length === 0) return;
+    const send = (target: EndPoint, message: Uint8Array): void => transport.sendAside(target, message);
+    const comparison = new StateComparison({ birth, peers, send, replica: () => service()?.replica });
+    control.set('comparison', comparison);
+    onStep(() => comparison.stepped());
+    const compare = (): void => {
+      const violation = comparison.tick();
+      if (violation !== undefined && !isStopped()) refused(violation);
+    };
+    this.#stops.push(every(timers, askPeriodMs, compare));
+  }
+}

@@ -1,0 +1,163 @@
+/** A node's second phase: it founds its cluster, resumes in it, or joins it as a new incarnation. */
+import { ClusterSearch } from '../../bootstrap/cluster-search.js';
+import type { JoiningNode } from '../../bootstrap/joining-node.js';
+import type { BootstrapRecord } from '../../bootstrap/messages.js';
+import type { Participation } from '../../bootstrap/participation.js';
+import type { LoopTime } from '../../host/main-loop.js';
+import type { MembershipStatus } from '../../network/incarnation-filter.js';
+import { letsForgottenIn } from '../../refinement/definition.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { DurableNode } from '../../storage/durable-node.js';
+import { clearJoining, markJoining } from '../../storage/joining-mark.js';
+import { restoredFrom } from '../../storage/origin.js';
+import { participationOf } from '../participations.js';
+import { isNewAmong } from '../rejoin-rules.js';
+import type { ClusterWatch } from './cluster-watch.js';
+import type { NodeContext, NodeStart } from './context.js';
+import type { ResumedHost } from './resumed-host.js';
+
+interface EnteringParts<T extends HostTypes> {
+  readonly durable: DurableNode<T> | undefined;
+  readonly host: ResumedHost<T>;
+  readonly watch: ClusterWatch<T> | undefined;
+  readonly time: LoopTime;
+  /** The host may take its first step. */
+  readonly onBegin: (birth: BootstrapRecord) => void;
+}
+
+export class Entering<T extends HostTypes> {
+  readonly #context: NodeContext<T>;
+  readonly #parts: EnteringParts<T>;
+  #participation: Participation | JoiningNode | undefined;
+  #search: ClusterSearch | undefined;
+
+  constructor(context: NodeContext<T>, parts: EnteringParts<T>) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** It outlasts this phase, because it answers the nodes that start later. */
+  get participation(): Participation | JoiningNode | undefined {
+    return this.#participation;
+  }
+
+  /** `state` is the recovered one. */
+  start(start: NodeStart<T>, state: T['state'] | undefined): void {
+    const store = this.#parts.durable?.store;
+    // The log of a cluster that was restored from a snapshot starts from that state, also for a node that joins it.
+    const isRestored = start.storage?.mayRejoin === true && store && restoredFrom(store) !== undefined;
+    const origin = isRestored ? state : undefined;
+    if (start.autoJoins === true && store?.birth === null) this.#bootstrapOrJoin(start, origin);
+    else this.#enter(start, start.joins ? origin : undefined);
+  }
+
+  /** Lets the peers learn that the protocol runs in place of the host code, if it does. */
+  publishUnderstudy(): void {
+    const { understudy } = this.#parts.host;
+    if (understudy !== undefined && this.#participation !== undefined) this.#participation.understudy = understudy;
+  }
+
+  close(): void {
+    this.#participation?.stop();
+    this.#endSearch();
+  }
+
+  #bootstrapOrJoin(start: NodeStart<T>, origin: T['state'] | undefined): void {
+    const { cluster, environment, listener, me, contacts } = this.#context;
+    const { transport, timers, askPeriodMs, draw, control } = environment;
+    const join = (): void => {
+      this.#endSearch();
+      this.#participation?.stop();
+      listener.onAutoJoin?.();
+      this.#enter({ ...start, hasLostState: true, mayRejoin: true }, origin);
+    };
+    if (start.hasLostState || isNewAmong(cluster.nodes, me)) {
+      join();
+      return;
+    }
+    const search = new ClusterSearch({
+      contacts,
+      transport,
+      time: timers,
+      askPeriodMs,
+      question: draw(),
+      onFound: join,
+      onRefused: listener.onExcluded,
+    });
+    this.#search = control.set('search', search);
+    search.start();
+    this.#enter({ ...start, mayRejoin: false }, undefined);
+  }
+
+  /** Also releases the restored state, which the search holds for a rejoin. */
+  #endSearch(): void {
+    this.#search?.stop();
+    this.#search = this.#context.environment.control.set('search', undefined);
+  }
+
+  #enter(start: NodeStart<T>, origin: T['state'] | undefined): void {
+    const { mayRejoin, hasLostState, autoJoins = false, storage } = start;
+    const isSearching = this.#search !== undefined;
+    const { definition, cluster, terms, environment, listener, me, contacts, isStopped, passed } = this.#context;
+    const { durable, host, watch, time, onBegin } = this.#parts;
+    const { transport, draw } = environment;
+    const store = durable?.store;
+    const { life = draw(), birth = null } = store ?? {};
+    const isNewIncarnation = ({ lives }: BootstrapRecord): boolean => lives[contacts.indexOf(me)] !== life;
+    this.#participation = participationOf({
+      environment,
+      time,
+      nodes: cluster.nodes,
+      transport: {
+        me,
+        counters: transport.counters,
+        onAside: (callback) => this.#listen(callback),
+        sendAside: (target, bytes) => transport.sendAside(target, bytes),
+        enter: (standing) => this.#speakAs(standing),
+      },
+      terms: store?.terms ?? terms,
+      life,
+      birth,
+      letsIn: letsForgottenIn(definition),
+      returns: mayRejoin || (birth !== null && isNewIncarnation(birth)),
+      forgotten: hasLostState,
+      members: () => host.members,
+      onTake: (taken) => {
+        this.#endSearch();
+        if (durable !== undefined && !passed(durable.begin())) return;
+        const marked = autoJoins && isNewIncarnation(taken) ? storage?.parts : undefined;
+        if (marked !== undefined) markJoining(marked);
+        // The state goes to disk first. After a crash in between, the node would otherwise vote as its old incarnation.
+        if (isNewIncarnation(taken) && host.rejoin(life, origin)) watch?.members.rejoins();
+        if (!isStopped()) store?.take(taken);
+        if (!isStopped() && marked !== undefined) clearJoining(marked);
+      },
+      onBegin,
+      onRefused: isSearching ? (refusal) => this.#search?.refused(refusal) : listener.onExcluded,
+      onWaiting: listener.onWaiting,
+      onViolation: (violation) => this.#context.refused(violation),
+    });
+    this.publishUnderstudy();
+    this.#participation.start();
+  }
+
+  #listen(callback: (source: EndPoint, bytes: Uint8Array) => void): void {
+    const { environment, writing } = this.#context;
+    environment.control.set('participation', {
+      receive: (source, bytes) => {
+        writing(() => callback(source, bytes));
+        return true;
+      },
+    });
+  }
+
+  #speakAs(standing: MembershipStatus): void {
+    if (this.#context.isStopped()) return;
+    const { watch } = this.#parts;
+    const configuration = watch?.versions.agreed ?? standing.configuration;
+    watch?.enter(standing.birth);
+    this.#context.environment.transport.enter({ ...standing, configuration });
+    watch?.versions.start(standing.birth);
+  }
+}

@@ -1,0 +1,216 @@
+/** A node's third phase: its main loop runs the host under the judge, and logs each step before its packets leave. */
+import {
+  type LocalConnectionListener,
+  LocalConnectionTransport,
+  type LocalDoor,
+} from '../../host/local-connections.js';
+import { type LoopParts, type LoopTime, MainLoop } from '../../host/main-loop.js';
+import { PhasedStepIo } from '../../host/step/phased-step-io.js';
+import type { NodeHealth } from '../../refinement/health.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import { bootSource } from '../../spec/boot.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { E } from '../../spec/prelude.js';
+import type { Confirmation } from '../confirmation/confirmation.js';
+import { type NodeConfirmation, startConfirmation } from '../confirmation/node-confirmation.js';
+import { CommitWait, type JudgedSteps } from '../judged-steps.js';
+import { isHostBug } from '../node-judge.js';
+import type { ClusterWatch } from './cluster-watch.js';
+import type { NodeContext } from './context.js';
+import { Duties } from './duties.js';
+import type { Recovering } from './recovering.js';
+import type { ResumedHost } from './resumed-host.js';
+
+/** It exists before its phase, because gateways connect to a node that still waits for its cluster. */
+export class Running<T extends HostTypes> {
+  readonly #context: NodeContext<T>;
+  readonly #storage: Recovering<T>;
+  readonly #host: ResumedHost<T>;
+  readonly #localConnections: LocalConnectionTransport<T['message']>;
+  readonly #commitWait: CommitWait;
+  readonly #stepListeners: (() => void)[] = [];
+  #loop: MainLoop<T['message'], T['action']> | undefined;
+  #results: NodeConfirmation<T> | undefined;
+  #duties: Duties<T> | undefined;
+
+  constructor(context: NodeContext<T>, storage: Recovering<T>, host: ResumedHost<T>) {
+    const { transport, afterStep } = context.environment;
+    this.#context = context;
+    this.#storage = storage;
+    this.#host = host;
+    this.#localConnections = new LocalConnectionTransport(transport, afterStep);
+    this.#commitWait = new CommitWait(afterStep);
+  }
+
+  get loop(): MainLoop<T['message'], T['action']> | undefined {
+    return this.#loop;
+  }
+
+  get confirmation(): Confirmation<T['message']> | undefined {
+    return this.#results?.confirmation;
+  }
+
+  get duties(): Duties<T> | undefined {
+    return this.#duties;
+  }
+
+  /** `undefined` if the system reports no health, or does not run yet. */
+  get health(): NodeHealth | undefined {
+    return this.#loop === undefined ? undefined : this.#host.health;
+  }
+
+  get judgedSteps(): JudgedSteps {
+    const { isStopped } = this.#context;
+    return {
+      onStep: (listener) => void this.#stepListeners.push(listener),
+      afterSync: (callback) => {
+        if (isStopped()) return;
+        const { durable } = this.#storage;
+        if (durable === undefined) callback();
+        else durable.gate.hold(callback);
+      },
+      afterCommit: (callback) => {
+        if (isStopped()) return;
+        const { durable } = this.#storage;
+        if (durable === undefined) callback();
+        else this.#commitWait.wait(durable.gate, callback);
+      },
+    };
+  }
+
+  receiveInput(packet: Packet<T['message']>): void {
+    const { definition, environment, phase } = this.#context;
+    if (phase() !== 'running') return;
+    const bytes = definition.refinement.codec.encode(packet.message);
+    if (environment.transport.inbox.push({ packet, bytes })) this.#loop?.wake();
+  }
+
+  openDoor(client: EndPoint, listener: LocalConnectionListener): LocalDoor<T['message']> {
+    return this.#localConnections.open(client, listener, () => this.#loop?.wake());
+  }
+
+  /** For a short start, whose WAL and clock have begun already. */
+  prepareAt(time: LoopTime): void {
+    this.#loop = this.#newLoop(time, undefined);
+  }
+
+  /**
+   * Begins the WAL and starts the clock, and returns whether the start goes on. A new clock starts here and not with
+   * the process: a replica that had waited longer for its peers would count the log's time ahead of theirs, and shorten
+   * all TTLs once it leads.
+   */
+  prepare(birth: number, watch: ClusterWatch<T>): boolean {
+    const { environment, isStopped, passed } = this.#context;
+    this.#confirmResults(birth, watch);
+    this.#storage.beginWal();
+    if (isStopped() || !passed(environment.codeCheck?.commit() ?? E.right(undefined))) return false;
+    const time = this.#storage.startClock();
+    if (!passed(time)) return false;
+    this.#loop = this.#newLoop(time.right, watch);
+    return true;
+  }
+
+  /** Schedules the first step. `birth` is absent without a bootstrap. */
+  start(birth: number | undefined, watch: ClusterWatch<T> | undefined): void {
+    const loop = this.#loop as MainLoop<T['message'], T['action']>;
+    this.#boot();
+    if (birth !== undefined) {
+      this.#duties = new Duties(this.#context, {
+        birth,
+        versions: watch?.versions,
+        health: () => this.health,
+        checkpoint: () => this.#storage.durable?.store.requestCheckpoint(),
+        onStep: this.judgedSteps.onStep,
+      });
+      this.#duties.start();
+    }
+    this.#context.environment.transport.onMessages(loop.wake);
+    loop.wake();
+  }
+
+  close(): void {
+    this.#loop?.stop();
+    this.#duties?.close();
+    this.#results?.confirmation.stop();
+  }
+
+  #confirmResults(birth: number, { versions }: ClusterWatch<T>): void {
+    const { definition, judge, environment, me, contacts, offer, refused } = this.#context;
+    this.#results = startConfirmation({
+      access: definition.versions?.switchover?.results,
+      judge,
+      environment,
+      reachableVersion: versions.reachable,
+      birth,
+      contacts,
+      leads: () => this.health?.leader?.address === me,
+      afterSync: this.judgedSteps.afterSync,
+      transport: this.#localConnections,
+      offer,
+      deliver: (packet) => this.receiveInput(packet),
+      onOutvoted: (violation) => refused(violation),
+    });
+    environment.control.set('confirmation', this.#results?.confirmation);
+  }
+
+  /** The input goes ahead of waiting packets, which would otherwise meet the last process's volatile state. */
+  #boot(): void {
+    const { definition, environment, me } = this.#context;
+    const { transport, drawSeed, probes } = environment;
+    const { protocol, codec } = definition.refinement;
+    const message = protocol.boot?.(drawSeed());
+    if (message === undefined) return;
+    const packet = { source: bootSource, target: me, message };
+    probes.onInput?.(packet);
+    transport.inbox.putBack({ packet, bytes: codec.encode(message) });
+  }
+
+  #newLoop(time: LoopTime, watch: ClusterWatch<T> | undefined): MainLoop<T['message'], T['action']> {
+    const { definition, judge, allowsUnderstudy, environment, refused, diskFailed } = this.#context;
+    const { me, inbox, links } = environment.transport;
+    const host = this.#host;
+    const kept = this.#storage.durable;
+    const { journal } = host;
+    // The WAL and the audit journal also need the host's action records.
+    const ghost = judge.compares || kept !== undefined || journal !== undefined;
+    // An audit needs the step of every packet that a peer received, so such a step must survive a crash. The simulator
+    // runs of earlier releases, which have no `links`, depend on these waits too.
+    const durableStep = kept && links && !journal ? (): number => this.#loop?.durableStep ?? 0 : undefined;
+    const own: LoopParts<T['message'], T['action']> = {
+      host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
+      io: new PhasedStepIo({
+        me,
+        inbox,
+        links,
+        durableStep,
+        recentSyncMs: kept && (() => kept.gate.recentSyncMs),
+        codec: definition.refinement.codec,
+        ghost,
+        nowMs: time.nowMs,
+      }),
+      transport: this.#results?.confirmation.held ?? this.#localConnections,
+      journal: host.lastSteps,
+      time,
+      judge: (record) => judge.judge(record),
+      keep: (record) => {
+        watch?.members.look();
+        journal?.append(record);
+        host.follower?.stepped(record);
+        kept?.keep(record);
+        this.#results?.stepped(record);
+        this.#storage.stepped();
+        this.#commitWait.stepped(judge.state !== undefined && definition.sendsEveryVote?.(judge.state) === true);
+        for (const listener of this.#stepListeners) listener();
+      },
+      gate: kept && (journal?.marking(kept.gate, diskFailed) ?? kept.gate),
+      understudy: (violation) => {
+        const isReplaceable = allowsUnderstudy && judge.compares && judge.hostActs && isHostBug(violation);
+        return isReplaceable && host.takeOver(violation, judge.state) ? parts.host : undefined;
+      },
+      onViolation: (violation) => refused(violation, this.#loop?.stopped === false, host.lastSteps.window()),
+    };
+    const parts = environment.probes.aroundLoop?.(own) ?? own;
+    return new MainLoop(parts);
+  }
+}
