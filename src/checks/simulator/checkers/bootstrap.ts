@@ -60,6 +60,10 @@ export class BootstrapChecker {
     this.#excluded.add(host);
   }
 
+  isExcluded(host: EndPoint): boolean {
+    return this.#excluded.has(host);
+  }
+
   /** Records that `host` restarted without its state. */
   forgets(host: EndPoint): void {
     this.#excluded.delete(host);
