@@ -71,6 +71,17 @@ it('refuses a reply that the execution did not give to that client', () => {
   expect(refusalOf({ ...execution, sends })).toContain('follows neither from an execution');
 });
 
+it('refuses to take the position of a snapshot before its last piece', () => {
+  const { before, after } = execution;
+  const monitor = monitorAt(before);
+  const [{ message }] = stateOffered(after, peer).sends;
+  const step = { tag: 'process', packet: { source: peer, target: execution.host, message } };
+  const first = { ...sending(before, processTransfer(before, peer, message)), step } as Taken;
+  expect(refusalOf(first, monitor)).toBeUndefined();
+  const skipped = { ...first.after, executor: { ...before.executor, opsComplete: after.executor.opsComplete } };
+  expect(refusalOf(sending(first.after, { state: skipped, sends: [] }), monitor)).toContain('last piece');
+});
+
 it('refuses an old state under a new position, and a piece of another state', () => {
   const { before, after } = execution;
   const offer = stateOffered(before, peer);

@@ -163,21 +163,25 @@ describe("IronKV's link refuses", () => {
     expect(steps.refusalOf(retry(), () => ({ after }))).toContain('without a command or a move');
   });
 
-  it('a write after its deadline, or without a record', () => {
+  it('a write after its deadline, beyond a limit, or without a record', () => {
+    const command = { ...write().step.packet.message.command, value: new Uint8Array(2 ** 24) };
+    expect(altered(asking(write(), { command }), {})).toContain('exceeds a limit');
     expect(altered(asking(write(), { until: 0 }), {})).toContain('may have given up');
     const after = { ...write().after, sessions: write().before.sessions };
     expect(steps.refusalOf(write(), () => ({ after }))).toMatch(/is not recorded|out of turn/);
   });
 
-  it("an ordered request before its turn, and the loss of an earlier write's record", () => {
+  it("an ordered request out of turn, and the loss of an earlier write's record", () => {
     const { session, seqno } = write().step.packet.message;
-    const early = asking(write(), { ordered: true, seqno: seqno + 2 });
-    expect(altered(early, { seqno: seqno + 2 })).toContain('out of turn');
     const { before, after } = write();
     const entry = after.sessions.get(textOfSession(session));
+    const knowing = (known: object) => {
+      const sessions = before.sessions.set(textOfSession(session), { ...entry, ...known });
+      return { ...write(), before: { ...before, sessions } };
+    };
+    expect(altered(asking(knowing({ next: seqno + 1, records: [] }), { ordered: true }), {})).toContain('out of turn');
     const records = [...entry.records.filter((one) => one.seqno !== seqno), { ...entry.records[0], seqno: seqno + 9 }];
-    const sessions = before.sessions.set(textOfSession(session), { ...entry, next: seqno, records });
-    expect(steps.refusalOf({ ...write(), before: { ...before, sessions } }, () => ({}))).toContain('is not recorded');
+    expect(altered(knowing({ next: seqno, records }), {})).toContain('is not recorded');
   });
 
   it('a session number that may be issued twice', () => {

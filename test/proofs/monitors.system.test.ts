@@ -9,6 +9,7 @@ import { reliable, seqNum } from '../../src/transformers/index.js';
 import { ironkv } from '../../systems/ironkv/system.js';
 import { ironkvReplicated } from '../../systems/ironkv-replicated/index.js';
 import { lock } from '../../systems/lock/system.js';
+import { truncatedAfter, withEntry } from '../../systems/raft/protocol/log.js';
 import { raftSystem } from '../../systems/raft/system.js';
 import { vard } from '../../systems/vard/index.js';
 import { sized } from '../campaign-size.js';
@@ -109,6 +110,25 @@ describe("IronKV's link refuses", () => {
     expect(steps.refusalOf(write(), () => ({ after: { ...after, roster } }))).toContain('its farewell has not arrived');
   });
 
+  it('a new host that counts as having left, here or in an introduction, and a roster that loses a host', () => {
+    const { host, after } = write();
+    const withHosts = (hosts) => ({ ...after.roster, hosts });
+    const roster = withHosts([...after.roster.hosts, { address: stranger, key: '', standing: 'left' }]);
+    expect(steps.refusalOf(write(), () => ({ after: { ...after, roster } }))).toContain('its farewell has not arrived');
+    const shorter = { ...after, roster: withHosts(after.roster.hosts.slice(0, -1)) };
+    expect(steps.refusalOf(write(), () => ({ after: shorter }))).toContain('has lost a host');
+    const [[index, { sent }]] = after.peers;
+    const message = { tag: 'deliver', seqno: sent + 1, body: { tag: 'introduce', roster, bounds: [] } };
+    const sends = [...write().sends, { source: host, target: after.roster.hosts[index].address, message }];
+    expect(steps.refusalOf(write(), () => ({ sends }))).toContain('is introduced as having left');
+  });
+
+  it('a sender that keeps the TTL of a moved key', () => {
+    const { after } = cut();
+    const ends = after.ends.set(Buffer.from(pieceIn(cut()).pairs[0].key).toString('latin1'), 1);
+    expect(steps.refusalOf(cut(), () => ({ after: { ...after, ends } }))).toContain('TTL of a moved key');
+  });
+
   it('a retransmitted piece whose bytes have changed', () => {
     const taken = cut();
     const resent = { ...taken, before: taken.after, step: { tag: 'resend' } };
@@ -158,8 +178,28 @@ describe("Raft's link refuses", () => {
     const taken = steps.find(({ step, before, after }) => step.packet && after.raft.log.last > before.raft.log.last);
     const { log } = taken.after.raft;
     expect(steps.refusalOf(taken, () => withRaft(taken, { log: taken.before.raft.log }))).toContain('differs from');
-    const entries = { get: (index) => ({ ...log.entries.get(index) }) };
+    const entries = truncatedAfter(log, log.last - 1).entries.appended({ ...log.entries.get(log.last) });
     expect(steps.refusalOf(taken, () => withRaft(taken, { log: { ...log, entries } }))).toContain('not the one of');
+  });
+
+  it('a stored entry that is replaced without an append', () => {
+    const { log } = execution().after.raft;
+    const other = withEntry(truncatedAfter(log, log.last - 1), {
+      ...log.entries.get(log.last),
+      data: Uint8Array.of(9),
+    });
+    expect(steps.refusalOf(execution(), () => withRaft(execution(), { log: other }))).toContain('is stored at index');
+  });
+
+  it('a snapshot that is installed before its last piece, or not at all', () => {
+    const { before, after } = execution();
+    const installing = (at, executor) => () => ({
+      before: { ...before, raft: { ...before.raft, inbound: { index: after.raft.applied, at } } },
+      step: { tag: 'install' },
+      after: { ...after, executor },
+    });
+    expect(steps.refusalOf(execution(), installing({}, after.executor))).toContain('a whole snapshot');
+    expect(steps.refusalOf(execution(), installing(null, before.executor))).toContain('a whole snapshot');
   });
 
   it('a snapshot of an earlier state, and a piece without a snapshot', () => {
@@ -200,6 +240,8 @@ it('the link of raft(stateMachine) refuses a reply or a state that no entry has 
   const sends = taken.sends.map((packet) => ({ ...packet, message: { ...packet.message } }));
   expect(steps.refusalOf(taken, () => ({ sends }))).toContain('was not executed');
   expect(steps.refusalOf(taken, () => ({ after: { ...taken.after } }))).toContain('not the result of applying');
+  const before = { ...taken.before, machine: { ...taken.before.machine } };
+  expect(steps.refusalOf(taken, () => ({ before }))).toContain('not the result of applying');
 });
 
 it("a group's link refuses a packet or a state that no entry has produced", async () => {

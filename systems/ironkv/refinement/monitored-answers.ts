@@ -26,22 +26,35 @@ const recordIn = ({ records }: Known, seqno: number): WriteRecord | undefined =>
 const isExpired = ({ horizons }: HostState, { session: { number } }: Request): boolean =>
   number < (horizons[number % hostsMax] ?? 0);
 
-/** `isNew` says that this host has not executed the request. */
-const isTrue = (s: HostState, asked: Request, { reason, time }: Message<'refused'>, isNew: boolean): boolean => {
-  const { keyBytesMax, valueBytesMax, sessionWindowMax } = s.constants.configuration.parameters;
-  switch (reason) {
+const isOutOfWindow = (s: HostState, { seqno, floor }: Request): boolean =>
+  seqno < floor || seqno - floor >= s.constants.configuration.parameters.sessionWindowMax;
+
+const isWithinLimits = (s: HostState, asked: Request): boolean => {
+  const { keyBytesMax, valueBytesMax } = s.constants.configuration.parameters;
+  const { keyBytes, valueBytes } = longestIn(asked.command);
+  return keyBytes <= keyBytesMax && valueBytes <= valueBytesMax && !isOutOfWindow(s, asked);
+};
+
+/** The latest read may be executed again. */
+const isInTurn = ({ seqno, floor, command }: Request, { next }: Known): boolean =>
+  seqno === next || (seqno === floor && seqno > next) || (seqno + 1 === next && isRead(command));
+
+/** `fresh` is the session, unless this host may have executed the request. */
+const isTrue = (s: HostState, asked: Request, m: Message<'refused'>, fresh: Known | undefined): boolean => {
+  const { keyBytesMax, valueBytesMax } = s.constants.configuration.parameters;
+  switch (m.reason) {
     case 'KEY_TOO_LONG':
       return longestIn(asked.command).keyBytes > keyBytesMax;
     case 'VALUE_TOO_LARGE':
       return longestIn(asked.command).valueBytes > valueBytesMax;
     case 'OUT_OF_WINDOW':
-      return asked.seqno < asked.floor || asked.seqno - asked.floor >= sessionWindowMax;
+      return isOutOfWindow(s, asked);
     case 'SESSION_EXPIRED':
-      return isNew && isExpired(s, asked);
+      return fresh !== undefined && isExpired(s, asked);
     case 'TOO_LATE':
-      return isNew && time >= asked.until;
+      return fresh !== undefined && m.time >= asked.until;
     case 'OUT_OF_ORDER':
-      return isNew && asked.ordered;
+      return fresh !== undefined && asked.ordered && !isInTurn(asked, fresh);
   }
 };
 
@@ -63,15 +76,10 @@ const checkOpened = ({ before, step, after }: Step, { target, message: m }: Pack
 };
 
 /** An execution takes its turn and forgets no record that a retry may need. `written` is the outcome of a write. */
-const checkSession = (
-  { seqno, floor, ordered }: Request,
-  was: Known,
-  is: Known,
-  written: Outcome | undefined,
-): void => {
-  const isRetriedRead = written === undefined && seqno + 1 === was.next;
-  const isInTurn = seqno === was.next || (seqno === floor && seqno > was.next) || isRetriedRead;
-  if (ordered && !(isInTurn && is.next === seqno + 1)) throw new Error('an ordered request is executed out of turn');
+const checkSession = (asked: Request, was: Known, is: Known, written: Outcome | undefined): void => {
+  const { seqno, ordered } = asked;
+  if (ordered && !(isInTurn(asked, was) && is.next === seqno + 1))
+    throw new Error('an ordered request is executed out of turn');
   let dropped = 0;
   while ((was.records[dropped]?.seqno ?? Infinity) < is.floor) dropped++;
   const count = was.records.length - dropped + (written === undefined ? 0 : 1);
@@ -93,13 +101,15 @@ export const executedFor = (transition: Step, packet: Packet<KvMessage>): Reques
   // Below the floor, an executed write has no record either.
   const isNew = record === undefined && asked.seqno >= entry.floor;
   if (m.tag === 'refused') {
-    if (!isTrue(before, asked, m, isNew)) throw new Error(`a request is refused with ${m.reason}, which is not true`);
+    if (!isTrue(before, asked, m, isNew ? entry : undefined))
+      throw new Error(`a request is refused with ${m.reason}, which is not true`);
   } else if (m.tag === 'redirect') {
     if (!isNew || ownerOf(before.map, textOfKey(asked.command.key)) === before.index)
       throw new Error('a request is redirected by the host that has its key or its record');
   } else if (record !== undefined) {
     if (m.outcome !== record.outcome) throw new Error('the reply to a retry is not the recorded one');
   } else {
+    if (!isWithinLimits(before, asked)) throw new Error('a request is executed although it exceeds a limit');
     if (session === undefined) return asked;
     if (!isNew || m.time >= asked.until || isExpired(before, asked))
       throw new Error('a request is executed after its client may have given up');

@@ -47,6 +47,14 @@ export interface Applied<A> {
   readonly replies: PersistentMap<EndPoint, Reply>;
 }
 
+/** The application of one entry. It names its inputs itself, so that a monitor need not trust its caller. */
+export interface Application<A> {
+  readonly machine: Applied<A>;
+  readonly answer: readonly [EndPoint, Reply] | undefined;
+  readonly from: Applied<A>;
+  readonly entry: Entry;
+}
+
 /** A node of `raft(stateMachine)`. `A` is the machine's state. */
 export interface MachineServer<A> {
   readonly me: EndPoint;
@@ -110,8 +118,7 @@ const admitted = (s: Server, packet: Packet<Extract<ClientMessage, { tag: 'reque
   return { state: withRaft(s, appendedByLeader(r, data, null, nowMs)), sends: [] };
 };
 
-/** The applied state after `entry`. If that executes a request, the result has its client and its reply. */
-export const appliedAfter = <A>(
+const resultOf = <A>(
   executable: Executable<A>,
   machine: Applied<A>,
   entry: Entry,
@@ -135,15 +142,22 @@ export const appliedAfter = <A>(
   return { machine: limited ? { ...next, usage: limited.usage } : next, answer: [client, reply] };
 };
 
-/** For the monitor: the entry that the state machine was given, by the resulting state. It is not part of it. */
-export const appliedEntries = new WeakMap<object, Entry>();
+/** The applied state after `entry`, with the client and the reply if that executes a request, and both inputs. */
+export const appliedAfter = <A>(executable: Executable<A>, from: Applied<A>, entry: Entry): Application<A> => {
+  const { machine, answer } = resultOf(executable, from, entry);
+  return { machine, answer, from, entry };
+};
+
+/** For the monitor, by the resulting state. It is not part of it. */
+export const applications = new WeakMap<object, Application<unknown>>();
 
 const executed = (s: Server, executable: Executable<unknown>): Result => {
   const entry = nextCommitted(s.raft);
   if (entry === undefined) return undefined;
-  const { machine, answer } = appliedAfter(executable, s.machine, entry);
+  const application = appliedAfter(executable, s.machine, entry);
+  const { machine, answer } = application;
   const state = { ...withRaft(s, appliedOne(s.raft)), machine };
-  appliedEntries.set(state, entry);
+  applications.set(state, application);
   return answer !== undefined && isLeader(s.raft) ? answering(state, ...answer) : { state, sends: [] };
 };
 

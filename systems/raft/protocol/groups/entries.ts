@@ -86,6 +86,8 @@ export const applications = new WeakMap<GroupMachine, Application>();
 /** For the monitor: the inner step that has answered a read, by the first packet of the answer. */
 export const readings = new WeakMap<object, InnerStep>();
 
+type Stamped = Pick<Entry, 'data' | 'stamp'>;
+
 const witnessIn = (text: string): unknown => {
   try {
     return E.getOrElseW(() => undefined)(fromPlain(JSON.parse(text)));
@@ -145,14 +147,18 @@ export class InnerRun {
   }
 }
 
-/** The machine of the group at `me` after one more entry, and what the inner host sends. */
+/**
+ * The machine of the group at `me` after one more entry, and what the inner host sends. The result also names the
+ * entry, so that a monitor need not trust the caller.
+ */
 export const entryApplied = (
   inner: Inner,
   me: EndPoint,
   machine: GroupMachine,
-  { data, stamp }: { readonly data: Uint8Array; readonly stamp: number },
+  entry: Stamped,
   onStep?: (step: InnerStep) => void,
-): { readonly machine: GroupMachine; readonly sends: readonly Packet<InnerMessage>[] } => {
+): { readonly machine: GroupMachine; readonly sends: readonly Packet<InnerMessage>[]; readonly entry: Stamped } => {
+  const { data, stamp } = entry;
   const time = Math.max(machine.time, stamp);
   const run = new InnerRun(inner, me, machine.inner, time, onStep);
   let { directory } = machine;
@@ -171,7 +177,7 @@ export const entryApplied = (
     }
     for (const action of after) run.perform(action);
   }
-  return { machine: { inner: run.state, time, started: true, directory }, sends: run.sends };
+  return { machine: { inner: run.state, time, started: true, directory }, sends: run.sends, entry };
 };
 
 /** The reply to a read; `undefined` if the read changes the state or sends to others, and so needs the log. */

@@ -178,8 +178,9 @@ class Front<S extends GroupFront> {
     const entry = this.#engine.nextCommitted(s);
     if (entry === undefined) return undefined;
     const steps: InnerStep[] = [];
-    const { machine, sends } = entryApplied(this.#inner, s.group.address, s.machine, entry, (step) => steps.push(step));
-    applications.set(machine, { entry: entry as Entry, from: s.machine.inner, steps });
+    const result = entryApplied(this.#inner, s.group.address, s.machine, entry, (step) => steps.push(step));
+    const { machine, sends } = result;
+    applications.set(machine, { entry: result.entry as Entry, from: s.machine.inner, steps });
     const state = { ...this.#engine.appliedOne(s), machine };
     return this.#engine.leads(s) ? this.#sent(s, state, sends) : silently(state);
   }
