@@ -127,6 +127,18 @@ test('a branch that points to itself is refused', () => {
   expect(() => imported(withHash(data))).toThrow('do not form a tree');
 });
 
+test.each([
+  ['the count of a leaf', 2 * pageBytes + 10, 1],
+  ['the count of a branch', 4 * pageBytes + 10, 1],
+  ['the size of a first value', 2 * pageBytes + 28, 0],
+  ['the size of a last value', 2 * pageBytes + 44, 0],
+])('no record is dropped silently if %s is too low', (_, at, byte) => {
+  const data = databaseOf({ key: [put(2), put(2, { key: 'second' }, 1), put(3), put(4), put(5)], meta: [] });
+  expect(imported(withHash(data)).report.keys).toBe(5);
+  data[at] = byte;
+  expect(() => imported(withHash(data))).toThrow(ImportRefusal);
+});
+
 test('an import stops at the quota, and history that it leaves out does not count', () => {
   const value = Buffer.alloc(10_000);
   const versions = [1, 2, 3, 4].map((version) => put(1 + version, { key: 'k', createRevision: 2, version, value }));

@@ -47,7 +47,7 @@ export const databaseOf = (buckets: Readonly<Record<string, readonly Pair[]>>): 
   const tree = (pairs: readonly Pair[]): number => {
     if (pairs.length <= 4) return add(leafOf(pairs));
     const [left, right] = [tree(pairs.slice(0, pairs.length >> 1)), tree(pairs.slice(pairs.length >> 1))];
-    return add(words(0, 0, 1 | (2 << 16), 0, 0, 0, left, 0, 0, 0, right, 0));
+    return add(words(0, 0, 1 | (2 << 16), 0, 32, 0, left, 0, 0, 0, right, 0));
   };
   const bucket = (pairs: readonly Pair[]): Buffer =>
     pairs.length <= 2 ? Buffer.concat([Buffer.alloc(16), leafOf(pairs)]) : words(tree(pairs), 0, 0, 0);

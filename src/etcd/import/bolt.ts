@@ -57,6 +57,14 @@ const elementsOf = (node: Buffer): number[] => {
   return Array.from({ length }, (_, i) => headerBytes * (i + 1));
 };
 
+const childrenOf = (branch: Buffer): number[] => {
+  const elements = elementsOf(branch);
+  // The first key follows the last element, so a count that is too low shows.
+  if (elements.length === 0 || branch.readUInt32LE(headerBytes) !== headerBytes * elements.length)
+    throw damaged('a branch has the wrong number of elements');
+  return elements.map((at) => u64(branch, at + 8));
+};
+
 const entriesOf = (leaf: Buffer): Entry[] => {
   const elements = elementsOf(leaf);
   if (leaf.readUInt16LE(pageFields.flags) !== pageKinds.leaf) throw damaged('a page has the wrong type');
@@ -64,7 +72,8 @@ const entriesOf = (leaf: Buffer): Entry[] => {
   return elements.map((at) => {
     const keyAt = at + leaf.readUInt32LE(at + 4);
     const valueAt = keyAt + leaf.readUInt32LE(at + 8);
-    if (keyAt < end) throw damaged('the elements of a page overlap');
+    // bbolt leaves no gaps. One means that a count or a size is too low, which would silently drop records.
+    if (keyAt !== end) throw damaged('the elements of a page overlap or have gaps');
     end = valueAt + leaf.readUInt32LE(at + 12);
     if (end > leaf.length) throw damaged('an element lies outside its page');
     return { key: leaf.subarray(keyAt, valueAt), value: leaf.subarray(valueAt, end) };
@@ -187,7 +196,7 @@ export class BoltFile {
       bytesLeft -= node.length;
       if (bytesLeft < 0 || levels.length > depthMax) throw damaged('its pages do not form a tree');
       if (node.readUInt16LE(pageFields.flags) === pageKinds.branch) {
-        const children = elementsOf(node).map((at) => u64(node, at + 8));
+        const children = childrenOf(node);
         levels.push(descends ? children : children.reverse());
       } else yield node;
     }

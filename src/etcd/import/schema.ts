@@ -74,7 +74,7 @@ export function* changesOf(file: BoltFile, side: 'after' | 'up to', bound: numbe
   for (const entry of file.entries('key', side === 'after' ? 'ascending' : 'descending')) {
     const revision = numberAt(entry.key, 0);
     // etcd's own `--bump-revision` leaves an empty record, which only raises the revision.
-    if (entry.value.length === 0) continue;
+    if (entry.value.length === 0 && entry.key.length === revisionBytes && numberAt(entry.key, 9) === 0) continue;
     if (side === 'after' ? revision > bound : revision <= bound) yield changeOf(entry, revision);
   }
 }
