@@ -27,10 +27,10 @@ const started = sized(inCi(clusters), clusters);
 const patient = { timeoutMs: 100_000 };
 
 /**
- * The fixture whose checkpoints hold monitors of today's modules. After a change of a monitored module or its protocol
- * version, those nodes adopt their state: add a fixture of IronRSM and the lock, and name it here.
+ * The fixtures whose checkpoints hold monitors of today's modules. After a change of a monitored module or its protocol
+ * version, those nodes adopt their state: add a fixture of its systems, and name it here.
  */
-const monitored = '0.6.0-monitor';
+const monitored = ['0.6.0-monitor', '0.7.0-monitors'];
 const neverAdopted = { mode: 'stop', since: { start: 1, step: 1 }, refusals: 0 };
 
 const readsBack = async (
@@ -118,7 +118,7 @@ describe('a cluster that starts on the data directories of an earlier release', 
     await RecoveredCluster.run(pathOf(row.release, row.config), nodes, async (cluster) => {
       await servesAll(cluster, row);
       await vi.waitFor(() => expect(cluster.stepsChecked).toBeGreaterThan(0), { timeout: 100_000 });
-      if (row.release === monitored) expect(cluster.monitors).toEqual(nodes.map(() => neverAdopted));
+      if (monitored.includes(row.release)) expect(cluster.monitors).toEqual(nodes.map(() => neverAdopted));
     });
   });
 });
