@@ -48,6 +48,10 @@ const executing = (executor: Replica['executor']): Taken => ({
 const sending = (before: Replica, { state, sends }: { state: Replica; sends: readonly unknown[] }): Taken =>
   ({ host: execution.host, before, step: { tag: 'checkProgress' }, after: state, sends }) as Taken;
 
+it('adopts every variable of its module', () => {
+  expect(monitorAt(execution.before).adoptionMistakes).toEqual([]);
+});
+
 it('refuses to execute other bytes than the decided ones, or to execute them on another state', () => {
   const { executor } = execution.before;
   expect(refusalOf(executing(executor))).toBeUndefined();

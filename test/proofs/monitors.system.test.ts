@@ -22,12 +22,15 @@ const seeds = Array.from({ length: sized(1, 60) }, (_, i) => i + 1);
 describe.each([ironkv, raftSystem, vard, ironkvReplicated, seqNum(lock), reliable(lock)])('$name', (system) => {
   it.each(seeds)('may adopt any state of seed %i', async (seed) => {
     let steps = 0;
+    const mistakes = new Set<string>();
     const run = { seed, changes: seed % 2 === 1, handOvers: seed % 3 === 0 };
     const { found } = await simulateMonitored(system, run, ({ host, after }, linked, link) => {
       if (++steps % 5 > 0) return;
-      Object.assign(linked.variables, new Monitor(link, linked.constants, host, after, undefined).variables);
+      const { variables, adoptionMistakes } = new Monitor(link, linked.constants, host, after, undefined);
+      for (const mistake of adoptionMistakes) mistakes.add(mistake);
+      Object.assign(linked.variables, variables);
     });
-    expect(found).toBeUndefined();
+    expect([found, ...mistakes]).toEqual([undefined]);
     expect(steps).toBeGreaterThan(20);
   });
 
