@@ -7,19 +7,22 @@ import { definitionOf } from '../../src/system/service/definition.js';
 import { modelOf } from '../../src/system/service/model.js';
 import { service } from '../../src/system/service/service.js';
 
-const orders = (aborts: unknown) =>
+const orders = (aborts: unknown, linearizable = true) =>
   service({
     name: 'orders',
     init: 0,
+    linearizable,
     requests: {
       order: { aborts, apply: (total) => [total + 1, 'ok'] },
       total: { returns: S.nat, read: (total) => total },
     },
   });
 
+type Answered = readonly [tag: string, reply: unknown];
+
 /** The verdict on one client's requests, each with its reply. */
-const verdictOn = (...calls: readonly (readonly [tag: string, reply: unknown])[]) => {
-  const definition = definitionOf(orders(['aborted']));
+const verdictOf = (linearizable: boolean, calls: readonly Answered[]) => {
+  const definition = definitionOf(orders(['aborted'], linearizable));
   const { language } = definition;
   let nowMs = 0;
   const recorder = new HistoryRecorder(() => nowMs++);
@@ -28,11 +31,17 @@ const verdictOn = (...calls: readonly (readonly [tag: string, reply: unknown])[]
   return judgeRecordedBy(modelOf(definition), recorder);
 };
 
+const verdictOn = (...calls: readonly Answered[]) => verdictOf(true, calls);
+
 const aborted = { error: 'aborted' };
 
-it('accepts an abort without effect, and does not count it as completed', () => {
-  const verdict = verdictOn(['order', aborted], ['order', 'ok'], ['total', 1]);
-  expect(verdict).toMatchObject({ answer: 'linearizable', completed: { order: 1, total: 1 } });
+it.each([true, false])('with linearizable: %s, accepts an abort and does not count it as completed', (linearizable) => {
+  const verdict = verdictOf(linearizable, [
+    ['order', aborted],
+    ['order', 'ok'],
+    ['total', 1],
+  ]);
+  expect(verdict).toMatchObject({ answer: 'linearizable', completed: { order: 1, total: 1 }, aborted: { order: 1 } });
 });
 
 it.each([

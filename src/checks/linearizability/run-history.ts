@@ -24,6 +24,8 @@ export type HistoryVerdict =
       readonly model?: string;
       /** The number of answered requests of each operation that was called. */
       readonly completed?: Readonly<Record<string, number>>;
+      /** The number of declared aborts of each operation that had one. They do not count as completed. */
+      readonly aborted?: Readonly<Record<string, number>>;
       /** The history has no result, so the report does not list it as checked. By default, `completed` decides. */
       readonly isEmpty?: boolean;
     }
@@ -69,16 +71,20 @@ export const judgeRecordedBy = <S, Op extends Call, Out extends Result>(
 
 type Aborts = Pick<CallModel<unknown, Call, Result>, 'isAbort'>;
 
-const completedIn = ({ operations }: RecordedHistory, aborts: Aborts): Record<string, number> => {
+type Counts = Pick<HistoryVerdict & { readonly answer: 'linearizable' }, 'completed' | 'aborted'>;
+
+const countsIn = ({ operations }: RecordedHistory, aborts: Aborts): Counts => {
   const counts = new Map<string, number>();
+  const aborted = new Map<string, number>();
   for (const { call, answer } of operations) {
     // A cluster that aborts every request is linearizable, and must not pass.
-    const isCompleted = answer !== undefined && aborts.isAbort?.(call, answer.result) !== true;
-    counts.set(call.op, (counts.get(call.op) ?? 0) + Number(isCompleted));
+    const isAbort = answer !== undefined && aborts.isAbort?.(call, answer.result) === true;
+    if (isAbort) aborted.set(call.op, (aborted.get(call.op) ?? 0) + 1);
+    counts.set(call.op, (counts.get(call.op) ?? 0) + Number(answer !== undefined && !isAbort));
   }
   // An invalid request has no name. Only unauthorized senders send one, and they wait for no reply.
   counts.delete('');
-  return Object.fromEntries(counts);
+  return { completed: Object.fromEntries(counts), ...(aborted.size > 0 && { aborted: Object.fromEntries(aborted) }) };
 };
 
 const verdictOn = (
@@ -89,7 +95,7 @@ const verdictOn = (
 ): HistoryVerdict => {
   if (E.isLeft(judged)) return violation({ model, operation: judged.left.index, why: judged.left.why });
   const { result } = judged.right;
-  if (result.answer === 'linearizable') return { ...result, model, completed: completedIn(history, aborts) };
+  if (result.answer === 'linearizable') return { ...result, model, ...countsIn(history, aborts) };
   if (result.answer === 'unknown')
     return { answer: 'unknown', why: `the linearizability check ran out of ${result.limit}` };
   const { words } = judged.right;

@@ -62,7 +62,7 @@ export class RunActivity<T extends SystemTypes> {
     });
   }
 
-  result(): Pick<RunResult, 'checked' | 'completed'> {
+  result(): Pick<RunResult, 'checked' | 'completed' | 'aborted'> {
     const { invariants, refinement } = this.#system.model(this.#cluster.constants);
     const { runsProtocol, refinement: ofHosts } = this.#system.definition;
     const history = this.history?.answer === 'linearizable' ? this.history : undefined;
@@ -80,6 +80,7 @@ export class RunActivity<T extends SystemTypes> {
       },
       ...(this.#cluster.clients.length > 0 &&
         this.history?.answer !== 'unknown' && { completed: history?.completed ?? { reply: this.#replies } }),
+      ...(history?.aborted && { aborted: history.aborted }),
     };
   }
 }

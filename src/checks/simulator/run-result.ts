@@ -105,6 +105,8 @@ export interface RunResult {
    * Absent without clients.
    */
   readonly completed?: Readonly<Record<string, number>>;
+  /** The clients' aborted requests, by operation; absent if there were none. */
+  readonly aborted?: Readonly<Record<string, number>>;
   /** How often each action of the protocol was taken. */
   readonly actions?: Readonly<Record<string, number>>;
   /** Present if the system declares a monitor, unless the run's version or steering turns it off. */

@@ -34,6 +34,12 @@ export const adoptionCaseName = "the monitor's link can adopt the state of a run
 
 const caseNameOf = ({ code, check }: Found): string => (code === adoptionRefused ? adoptionCaseName : caseOf[check]);
 
+/** An abort passes the checks of replies and of liveness, so each request also needs another reply. */
+const onlyAborted = (results: readonly RunResult[]): readonly string[] =>
+  [...new Set(results.flatMap(({ aborted = {} }) => Object.keys(aborted)))]
+    .filter((request) => results.every(({ completed }) => (completed?.[request] ?? 0) === 0))
+    .map((request) => `a reply to ${request} that is no abort`);
+
 /** The settings and coverage goals of a suite's runs. */
 export interface RunsPlan extends SuiteBudget {
   /** The system's current protocol version; 1 if absent. */
@@ -132,7 +138,8 @@ export class Runs {
 
   #unreached(results: readonly RunResult[]): readonly string[] {
     const goals = this.#budget.goals ?? Object.keys(results[0]?.reached ?? {});
-    return goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
+    const unreached = goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
+    return this.#budget.goals === undefined ? [...unreached, ...onlyAborted(results)] : unreached;
   }
 
   /** Throws `SuiteFailure` if a run has a violation that belongs to the case `name`. */

@@ -16,9 +16,9 @@ const read: Model['read'] = (op, output) => (isFailure(output) ? E.left(output.e
 /** Accepts the histories that the service could produce by executing the requests one at a time. */
 export const modelOf = (service: Definition): Model => {
   const { name, init, language, requests } = service;
-  if (!service.linearizable) return { ...(uncheckedModel as Model), read };
   const isAbort = ({ op }: Call, output: Result | undefined): boolean =>
     output !== undefined && isError(output) && requests.get(op)?.aborts?.includes(output.error) === true;
+  if (!service.linearizable) return { ...(uncheckedModel as Model), read, isAbort };
   const shown = ({ op }: Call, output: Result): string =>
     isError(output) ? `error ${output.error}` : jsonOf(language.valueOf(op, output));
   return {

@@ -43,6 +43,8 @@ export interface CampaignResult {
   readonly checked?: Readonly<Record<string, number>>;
   /** The clients' completed requests, by operation; absent without clients. */
   readonly completed?: Readonly<Record<string, number>>;
+  /** The clients' aborted requests, by operation; absent if there were none. */
+  readonly aborted?: Readonly<Record<string, number>>;
   /** What the runs showed about the monitor's link; absent without a monitor. */
   readonly monitor?: MonitorCoverage;
   /** Why the campaign proves nothing, although it found no violation. */
@@ -98,6 +100,7 @@ export class CampaignSums {
   readonly #actions: Record<string, number> = {};
   readonly #checked: Record<string, number> = {};
   #completed: Record<string, number> | undefined;
+  #aborted: Record<string, number> | undefined;
   readonly #differing: number[] = [];
   readonly #undecided: { readonly seed: number; readonly why: string }[] = [];
   readonly #givenUpIn: string[] = [];
@@ -169,6 +172,7 @@ export class CampaignSums {
     const violating = timedOut === undefined ? last : undefined;
     const completed = this.#completed;
     const isVacuous = last === undefined && completed !== undefined && Object.values(completed).every((n) => n === 0);
+    const cause = this.#aborted ? 'the cluster only aborted them' : 'check that the clients recognize the replies';
     return {
       runs: this.#runs,
       ...(this.#lightRuns > 0 && { lightRuns: this.#lightRuns }),
@@ -190,8 +194,9 @@ export class CampaignSums {
       undecided: timedOut === undefined ? this.#undecided : [...this.#undecided, timedOut],
       checked: this.#checked,
       ...(completed && { completed }),
+      ...(this.#aborted && { aborted: this.#aborted }),
       ...(this.#monitor && { monitor: this.#monitor }),
-      ...(isVacuous && { inconclusive: 'no client request completed; check that the clients recognize the replies' }),
+      ...(isVacuous && { inconclusive: `no client request completed; ${cause}` }),
       untried: this.#untried,
       givenUpIn: this.#givenUpIn,
     };
@@ -219,6 +224,10 @@ export class CampaignSums {
     if (result.completed !== undefined) {
       this.#completed ??= {};
       addTo(this.#completed, result.completed);
+    }
+    if (result.aborted !== undefined) {
+      this.#aborted ??= {};
+      addTo(this.#aborted, result.aborted);
     }
     if (result.linkCosts !== undefined) this.#linkCosts = worstCosts(this.#linkCosts, result.linkCosts);
     this.#monitor = addedCoverage(this.#monitor, result.monitor);

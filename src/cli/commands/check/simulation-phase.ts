@@ -7,7 +7,7 @@ import { E } from '../../../spec/prelude.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { ProgressLine } from '../../output/progress.js';
 import { makeCounterexample } from '../counterexamples/save-counterexample.js';
-import { monitorLines } from '../simulate/coverage-lines.js';
+import { abortLines, monitorLines } from '../simulate/coverage-lines.js';
 import {
   counterexampleReport,
   isEndless,
@@ -45,7 +45,7 @@ const doubtsOf = ({ undecided, differing, untried, inconclusive, completed = {} 
 
 const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Phase => {
   const { runs, lightRuns = 0, steps, checked = {}, completed, faultsFired, unreached, unreachedActions = [] } = result;
-  const { monitor } = result;
+  const { aborted, monitor } = result;
   const requests = Object.entries(completed ?? {}).map(([name, count]) => `${name} ${count}`);
   const goals = unreached.filter((goal) => !unreachedActions.includes(goal));
   const unclaimed = allFaultNames.filter((fault) => !faults.includes(fault));
@@ -57,6 +57,7 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
       `${runs - lightRuns} of them with transport and disk, ${counted(steps, 'step')}`,
       ...monitorLines(result),
       ...listed('requests completed', requests),
+      ...abortLines(result),
       ...listed('faults', namesWhere(faultsFired, true)),
     ],
     checked: namesWhere(checked, true),
@@ -69,7 +70,7 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
     unreachedActions,
     warnings: monitorWarnings(monitor),
     doubts: doubtsOf(result),
-    fields: { runs, lightRuns, steps, checked, completed, faultsFired, unreached, unreachedActions, monitor },
+    fields: { runs, lightRuns, steps, checked, completed, aborted, faultsFired, unreached, unreachedActions, monitor },
   };
 };
 

@@ -38,6 +38,12 @@ export const coverageLines = ({ guidance, unreachedActions = [] }: CampaignResul
   ...(unreachedActions.length === 0 ? [] : [`actions never taken: ${unreachedActions.join(', ')}`]),
 ];
 
+/** No line if no request was aborted. */
+export const abortLines = ({ aborted }: CampaignResult): readonly string[] => {
+  const counts = Object.entries(aborted ?? {}).map(([operation, count]) => `${operation} ${count}`);
+  return counts.length === 0 ? [] : [`requests aborted: ${counts.join(', ')}`];
+};
+
 /** What the nodes' monitors did. No line if they had none. */
 export const monitorLines = ({ monitor }: CampaignResult): readonly string[] => {
   if (monitor === undefined || monitor.modules.length === 0) return [];
@@ -60,6 +66,7 @@ export const scopeLines = (result: CampaignResult): readonly string[] => {
       'requests completed',
       requests.map(([operation, count]) => `${operation} ${count}`),
     ),
+    ...abortLines(result),
     ...line('requests never completed', never(completed)),
     ...line(
       'checked',
