@@ -34,6 +34,27 @@ it('a correct link has no warning, and counts as checked', async () => {
   expect(coverage.adoptions).toBeGreaterThan(3);
 });
 
+it('a link may be an instance of a class with private fields', async () => {
+  class Private {
+    readonly #link = monitor;
+    readonly protocol = protocol;
+    readonly node = monitor.node;
+    readonly constants = monitor.constants;
+    get module() {
+      return this.#link.module;
+    }
+    packet(...given: Parameters<typeof monitor.packet>) {
+      this.#link.packet(...given);
+    }
+    adopt(state: Parameters<typeof monitor.adopt>[0]) {
+      return this.#link.adopt(state);
+    }
+  }
+  const system = defineSystem({ nodes: [3, 7], api, protocol, schema, fixed: ['me', 'nodes'], monitor: new Private() });
+  const { found, warnings, checked } = await outcomeOf(system);
+  expect({ found, warnings, checked }).toMatchObject({ found: undefined, warnings: [], checked: { monitor: true } });
+});
+
 describe('an adopt', () => {
   it('that omits a needed variable fails, and the variable is named', async () => {
     const { found } = await outcomeOf(systemWith(withoutTally));
