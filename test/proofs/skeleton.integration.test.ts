@@ -49,6 +49,31 @@ it("the skeleton has the module's names and types, and a configuration that the 
   expect((await bench.run('explore', at('Commit.tla'))).stdout).toContain('0 violations; complete');
 });
 
+const settings = String.raw`---- MODULE Settings ----
+EXTENDS Naturals
+CONSTANTS Nodes, Max, Size, Keys, Strict, Mode, Least
+ASSUME Max \in Nat /\ Size \in 4..9 /\ Keys \subseteq Nat /\ Strict \in BOOLEAN /\ Mode \in {"x", "y"}
+ASSUME Least \in Nat \ {0}
+VARIABLES wire, seen
+Channels == <<wire>>
+Packet == [key : Nat, text : STRING, to : SUBSET {Mode}, votes : [Keys -> {TRUE}]]
+Init == wire = {} /\ seen = [n \in Nodes |-> {}]
+Say(n, m) == wire' = wire \cup {m} /\ m.key = Max /\ m.to = {} /\ UNCHANGED seen
+Hear(n, m) == seen' = [seen EXCEPT ![n] = @ \cup {m}] /\ UNCHANGED wire
+Next == \E n \in Nodes : (\E m \in Packet : Say(n, m)) \/ (\E m \in wire : Hear(n, m))
+Spec == Init /\ [][Next]_<<wire, seen>>
+TypeOK == seen \in [Nodes -> SUBSET wire]
+====`;
+
+it("the configuration satisfies the module's assumptions, and adopt gets types that it can return", async () => {
+  bench.file('Settings.tla', settings);
+  expect((await bench.run('compile', at('Settings.tla'), '--monitor', '--skeleton')).code).toBe(0);
+  expect((await bench.run('explore', at('Settings.tla'))).stdout).toContain('0 violations; complete');
+  // Only `packet` has `linked.set`.
+  expect(read('monitor.ts')).toMatch(/wire: .*to: ReturnType<.*votes: Record<`#\$\{number\}`, boolean>/);
+  expect(read('monitor.ts')).toMatch(/seen: .*to: ReadonlyArray<.*votes: ReadonlyMap<number, boolean>/);
+});
+
 it('the generator overwrites no file', async () => {
   bench.file('monitor.ts', 'mine');
   const first = lastJson((await compile('--monitor', '--json')).stdout);

@@ -4,7 +4,7 @@ import type { GeneratedMonitor } from '../compile.js';
 import { effectsOf } from '../effects.js';
 import type { ConstantUse } from '../expressions.js';
 import type { LocalModule } from '../local-module.js';
-import { elementType, unionOf, variableType } from './types.js';
+import { channelType, variableType } from './types.js';
 
 const indented = (depth: number, lines: readonly string[]): string =>
   lines.map((line) => `${'  '.repeat(depth)}${line}\n`).join('');
@@ -32,10 +32,7 @@ export const linkSkeleton = (module: LocalModule, monitor: GeneratedMonitor, com
   const { name, constants, channels, variables, actions } = monitor;
   const steps = module.actions.map((action) => ({ ...action, ...effectsOf(action, module.roles) }));
   const sendersOf = (channel: string) => steps.filter(({ sends }) => sends === channel);
-  const channelTypes = channels.map((channel) => {
-    const sets = sendersOf(channel).flatMap(({ parameters }) => parameters.map(({ domain }) => domain));
-    return `${channel}: ${unionOf(sets.map((set) => elementType(module, set, 'packet')))};`;
-  });
+  const channelTypes = channels.map((channel) => `${channel}: ${channelType(module, channel, 'packet')};`);
   const carries = (isOfNodes: boolean): readonly string[] =>
     channels
       .filter((channel) => sendersOf(channel).some(({ node }) => (node !== undefined) === isOfNodes))

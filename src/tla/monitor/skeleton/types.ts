@@ -1,5 +1,6 @@
 /** The TypeScript type of the elements of a TLA+ set, or `unknown`. */
 import { argOf, type Term } from '../../modules/terms.js';
+import { effectsOf } from '../effects.js';
 import type { LocalModule } from '../local-module.js';
 import { constantOf, fieldsOf, nativeOf, opened, textOf, variableOf } from '../shapes.js';
 import { declarationOf } from './declarations.js';
@@ -15,7 +16,7 @@ const nativeTypes: Readonly<Record<string, string>> = {
   STRING: 'string',
 };
 
-export const unionOf = (types: readonly string[]): string =>
+const unionOf = (types: readonly string[]): string =>
   types.length === 0 || types.includes('unknown') ? 'unknown' : [...new Set(types)].join(' | ');
 
 const literalType = (written: Term): string => {
@@ -36,8 +37,11 @@ export const elementType = (module: LocalModule, set: Term, place: Place, seen: 
     const declared = seen.includes(constant) ? undefined : declarationOf(module, constant);
     return declared?.isSubset ? elementType(module, declared.set, place, [...seen, constant]) : 'unknown';
   }
-  if (variable !== undefined)
-    return place === 'adopt' && module.roles.get(variable) === 'channel' ? `Channels['${variable}']` : 'unknown';
+  if (variable !== undefined) {
+    if (place !== 'adopt' || module.roles.get(variable) !== 'channel') return 'unknown';
+    const adopted = channelType(module, variable, 'adopt');
+    return adopted === channelType(module, variable, 'packet') ? `Channels['${variable}']` : adopted;
+  }
   if (native === '\\cup') return unionOf(term.args.map(of));
   if (native === '\\' || native === '\\cap') return of(argOf(term, 0));
   if (native === 'SUBSET')
@@ -48,8 +52,18 @@ export const elementType = (module: LocalModule, set: Term, place: Place, seen: 
     return `{ ${fields.join('; ')} }`;
   }
   if (term.kind !== 'functionSet') return nativeTypes[native] ?? 'unknown';
-  const range = of(argOf(term, 1));
-  return place === 'packet' ? `Record<string, ${range}>` : `ReadonlyMap<${of(argOf(term, 0))}, ${range}>`;
+  const [domain, range] = [of(argOf(term, 0)), of(argOf(term, 1))];
+  if (place === 'adopt') return `ReadonlyMap<${domain}, ${range}>`;
+  // See `Table.fieldOf`.
+  return `Record<${domain === 'number' ? `\`#\${number}\`` : 'string'}, ${range}>`;
+};
+
+/** The type of what the module's actions add to a channel. */
+export const channelType = (module: LocalModule, channel: string, place: Place): string => {
+  const senders = module.actions.filter((action) => effectsOf(action, module.roles).sends === channel);
+  return unionOf(
+    senders.flatMap(({ parameters }) => parameters.map(({ domain }) => elementType(module, domain, place))),
+  );
 };
 
 /** The type of one node's value of a local variable, if `TypeOK` has `v \in [Nodes -> S]`. */
