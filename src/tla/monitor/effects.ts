@@ -2,8 +2,8 @@
 import { argOf, type Term } from '../modules/terms.js';
 import { type Update, updatesOf } from './functions.js';
 import type { Action } from './local-module.js';
-import { misshapen, notLocal, type Role } from './refusals.js';
-import { bare, isLocal, nativeOf, opened, partsOf, primeIn, variableOf } from './shapes.js';
+import { misshapen, notLocal, type Role, roleRemedy } from './refusals.js';
+import { bare, constantOf, isLocal, nativeOf, opened, partsOf, primeIn, variableOf } from './shapes.js';
 
 /** `v' = [v EXCEPT ![n] = e, ![n][k] = e]` */
 export interface Write {
@@ -50,12 +50,22 @@ const refusePrime = (term: Term, roles: Roles, where: string): void => {
   );
 };
 
-const writeOf = ({ node }: Action, variable: string, conjunct: Term): Write => {
+const writeOf = ({ name, node }: Action, variable: string, conjunct: Term): Write => {
   const { base, updates } = updatesOf(argOf(conjunct, 1));
   if (variableOf(base) !== variable)
     return notLocal(conjunct, 'local', `this may change ${variable} of any node; write [${variable} EXCEPT ![n] = e]`);
-  if (!updates.every(({ path }) => isLocal(path[0] as Term, node)))
-    notLocal(conjunct, 'local', `this writes ${variable} of another node than the one that takes the action`);
+  if (node === undefined)
+    notLocal(
+      conjunct,
+      'local',
+      `this writes ${variable}, but no argument of ${name} ranges over all of Nodes`,
+      roleRemedy,
+    );
+  const other = updates.map(({ path }) => path[0] as Term).find((index) => !isLocal(index, node));
+  if (other !== undefined) {
+    const remedy = constantOf(other) === undefined ? undefined : roleRemedy;
+    notLocal(conjunct, 'local', `this writes ${variable} of another node than the one that takes the action`, remedy);
+  }
   return { variable, conjunct, updates: updates.map((update) => ({ ...update, path: update.path.slice(1) })) };
 };
 

@@ -5,7 +5,7 @@
 import { argOf, type Local, type Term, type TermOf } from '../modules/terms.js';
 import type { Code, Kind } from './code.js';
 import { functionCode, refuseInfinite } from './functions.js';
-import { misshapen, notLocal, propertyName, type Role, unsupported } from './refusals.js';
+import { misshapen, notLocal, propertyName, type Role, roleRemedy, unsupported } from './refusals.js';
 import {
   type Bound,
   boundsOf,
@@ -239,7 +239,7 @@ export class Expressions {
 
   #call(term: TermOf<'call'>): Code {
     const variable = variableOf(term);
-    if (variable !== undefined) return notLocal(term, this.#roles.get(variable) as Role, this.#reading(variable));
+    if (variable !== undefined) return this.#refuseReading(term, variable);
     const name = nativeOf(term);
     const left = argOf(term, 0);
     const right = argOf(term, 1);
@@ -293,18 +293,24 @@ export class Expressions {
     }
   }
 
-  #reading(variable: string): string {
-    const role = this.#roles.get(variable);
-    return role === 'local' ? `this reads ${variable} of all nodes` : `this reads the ${role} ${variable}`;
+  #refuseReading(term: Term, variable: string): never {
+    const role = this.#roles.get(variable) as Role;
+    if (role === 'local') return notLocal(term, role, `this reads ${variable} of all nodes`);
+    const remedy =
+      role === 'channel'
+        ? 'Let an action receive its elements into a local variable, and read that'
+        : `If a node holds ${variable}, start it as [n \\in Nodes |-> e], and read ${variable}[n]`;
+    return notLocal(term, role, `this reads the ${role} ${variable}`, remedy);
   }
 
   #index(term: Term): Code {
     const target = argOf(term, 0);
     const variable = variableOf(target);
-    if (variable !== undefined && this.#roles.get(variable) === 'local')
-      return isLocal(argOf(term, 1), this.#node)
-        ? { text: `S.${variable}`, isLive: true }
-        : notLocal(term, 'local', `this reads ${variable} of another node`);
+    if (variable !== undefined && this.#roles.get(variable) === 'local') {
+      if (isLocal(argOf(term, 1), this.#node)) return { text: `S.${variable}`, isLive: true };
+      const remedy = constantOf(argOf(term, 1)) === undefined ? undefined : roleRemedy;
+      return notLocal(term, 'local', `this reads ${variable} of another node`, remedy);
+    }
     const key = (): string => this.value(argOf(term, 1)).text;
     const sparse = this.sparseIn(target);
     if (sparse !== undefined) return { text: `${sparse}$sparse.at(S.${sparse}, ${key()})` };

@@ -6,7 +6,7 @@ import { argOf, callOf, type Local, type Term, type TermOf } from '../modules/te
 import { termsBehind } from '../prove/claim.js';
 import { type Source, TlaError } from '../syntax/source.js';
 import { Atoms } from '../values/atoms.js';
-import { misshapen, propertyName, type Role } from './refusals.js';
+import { misshapen, propertyName, type Role, roleRemedy } from './refusals.js';
 import {
   type Bound,
   bare,
@@ -65,8 +65,10 @@ const actionsIn = (written: Term, bounds: readonly Bound[]): readonly Action[] =
   const { name } = call.operator;
   // A bound name that the action does not get would hide a guard: its set must not be empty.
   const passed = call.args.flatMap((arg) => bounds.filter(({ local }) => isLocal(arg, local)));
-  if (call.args.length !== bounds.length || new Set(passed).size !== bounds.length)
-    misshapen(call, `the arguments of ${name} must be exactly the names that Next binds around it`);
+  if (call.args.length !== bounds.length || new Set(passed).size !== bounds.length) {
+    const remedy = call.args.some((arg) => constantOf(arg) !== undefined) ? `. ${roleRemedy}` : '';
+    misshapen(call, `the arguments of ${name} must be exactly the names that Next binds around it${remedy}`);
+  }
   const node = bounds.find(({ domain }) => isNodes(domain));
   const parameters = passed.filter((bound) => bound !== node);
   return [{ name: propertyName(call, name), call, node: node?.local, parameters }];

@@ -12,9 +12,13 @@ const rules = {
 export type Role = keyof typeof rules;
 
 /** One node could not check this alone. */
-export const notLocal = ({ span }: Term, role: Role, found: string): never => {
-  throw new TlaError(span, `${found}. This breaks locality ${rules[role]}`);
+export const notLocal = ({ span }: Term, role: Role, found: string, remedy?: string): never => {
+  throw new TlaError(span, `${found}. This breaks locality ${rules[role]}${remedy === undefined ? '' : `. ${remedy}`}`);
 };
+
+/** How to write an action that only some nodes take. */
+export const roleRemedy =
+  'For a role, write \\E n \\in Nodes : A(n, ...), use only v[n], and add a guard such as n = Coordinator';
 
 /** The module may be local, but it is not in the form that the compiler reads. */
 export const misshapen = ({ span }: Term, sentence: string): never => {

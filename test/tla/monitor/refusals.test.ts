@@ -153,6 +153,30 @@ describe.each([1, 2, 3])('a module breaks rule %i', (rule) => {
   });
 });
 
+it("the refusal of a node's plain variable recommends a form that compiles", () => {
+  const { sentence } = refusalOf(['own = [n \\in Nodes |-> 0]', 'own = 0', ...write("own' = m"), ...guard('m > own')]);
+  expect(sentence).toContain(tla`start it as [n \in Nodes |-> e], and read own[n]`);
+  expect(compileMonitor(edited([])).variables).toContain('own');
+});
+
+it.each<readonly [string, Edits]>([
+  [
+    'a set of its own',
+    [
+      tla`\E a \in Nat : Ask(a)`,
+      tla`\E p \in Nodes \ {First} : \E m \in Nat : Say(p, m)`,
+      tla`(\E m \in Nat : Say(n, m)) \/ `,
+      '',
+    ],
+  ],
+  ['a constant argument', [': Say(n, m))', ': Say(First, m))']],
+  ['a constant index in a guard', guard('m > own[First]')],
+  ['a constant index in EXCEPT', write("own' = [own EXCEPT ![First] = m]")],
+])('the refusal of a role with %s recommends a guard, which compiles', (_, edits) => {
+  expect(refusalOf(edits).sentence).toContain('add a guard such as n = Coordinator');
+  expect(compileMonitor(edited(guard(tla`n = First /\ m > own[n]`))).constants).toEqual({ First: 'value' });
+});
+
 it('a refusal starts with its place', () => {
   expect(refusalOf(guard('m > own[First]')).message).toMatch(
     /^M\.tla:8:21: this reads own of another node\. This breaks/,
