@@ -44,8 +44,11 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
 
 it.each([
   ['ironrsm', 'sell', '200', []],
-  ['wormpaxos', 'book', 'ok', []],
-  ...campaignOnly(['raft', 'sell', '200', []], ['ironrsm', 'book', 'ok', ['--check', 'off']]),
+  ...campaignOnly(
+    ['wormpaxos', 'book', 'ok', []],
+    ['raft', 'sell', '200', []],
+    ['ironrsm', 'book', 'ok', ['--check', 'off']],
+  ),
 ])('on %s, no client sees what only the leader computes for %s', async (engine, request, reply, flags) => {
   const cluster = await tills(engine);
   await cluster.serve('abc', cluster.usual, ...flags);
@@ -96,7 +99,8 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
   },
 );
 
-it.each(['ironrsm', ...campaignOnly('raft')])(
+// In CI, confirmation.test.ts shows that a disputed replica supplies no state.
+it.runIf(isCampaign).each(['ironrsm', 'raft'])(
   'on %s, a new node gives neither of two disputed replicas a majority, and a restore keeps the acknowledged writes',
   async (engine) => {
     const cluster = await tills(engine);

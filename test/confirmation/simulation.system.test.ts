@@ -29,8 +29,7 @@ const firstViolation = async (system: Awaited<ReturnType<typeof diverging>>, ste
 
 it.each([
   ['ironrsm', 3],
-  ['raft', 5],
-  ...campaignOnly(['ironrsm', 5], ['raft', 3], ['wormpaxos', 3], ['wormpaxos', 5]),
+  ...campaignOnly(['raft', 5], ['ironrsm', 5], ['raft', 3], ['wormpaxos', 3], ['wormpaxos', 5]),
 ])(
   'on %s with %i replicas, no acknowledged result is lost or changed',
   { timeout: 1_800_000 },

@@ -5,13 +5,13 @@ import type { RunResult } from '../../src/checks/simulator/run-result.js';
 import { eventLoop } from '../../src/network/event-loop.js';
 import { KeyOrder } from '../../src/redis/sharded/key-order.js';
 import { simulationNamed } from '../../src/registry/systems.js';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly } from '../campaign-size.js';
 import { runOnLink } from '../checks/simulator/link-runs.js';
 import { watchGatewayPaths } from './gateway-paths.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
-describe.each(['ironkv', 'ironkv-replicated'])('a gateway of %s', (system) => {
+describe.each(['ironkv', ...campaignOnly('ironkv-replicated')])('a gateway of %s', (system) => {
   it('takes a few rounds per command, and serves the other keys while an owner is down', async () => {
     // With this seed, the sessions of a group's gateway open at the other group.
     const { found, reached } = await runOnLink(system, 'rtt=60,bytes=100', { seed: 8, steps: 1 });
@@ -19,7 +19,7 @@ describe.each(['ironkv', 'ironkv-replicated'])('a gateway of %s', (system) => {
     expect(reached).toMatchObject({ 'rounds and outages of a Redis gateway checked': 1 });
   });
 
-  it.runIf(isCampaign || system === 'ironkv')('fails both checks with the code of release 0.5.0', async () => {
+  it('fails both checks with the code of release 0.5.0', async () => {
     const { found } = await runOnLink(system, 'rtt=10,bytes=100', { systemOptions: { scales: false } });
     const slow = ['MGET', 'MSET', 'DEL', 'EXISTS', 'MULTI', 'reads from one', 'and writes to one', 'writes to several'];
     const excesses = [

@@ -25,7 +25,11 @@ afterAll(() => {
 
 /** The tutorial's simulations take minutes of CPU time, so CI runs them with fewer seeds than a campaign. */
 const shortened = (text: string): string =>
-  isCampaign ? text : text.replace(/^npx ironkeel check .*/gm, '$& --seconds 3').replace('{ runs: 30,', '{ runs: 6,');
+  isCampaign
+    ? text
+    : text
+        .replace(/^npx ironkeel check .*/gm, '$& --seconds 3')
+        .replace(/\{ runs: \d+,/, '{ runs: 6, lightRuns: 0, scheduleRuns: 2,');
 
 /** Writes and patches the files of a section, and returns its commands. */
 const write = (heading: string): readonly string[] => {

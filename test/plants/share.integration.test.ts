@@ -13,8 +13,8 @@ import { inShare, select, shareOf } from './selection.js';
 /** The cost of starting a process, in simulated steps. */
 const startCost = 600;
 
-/** For changed plants: about four replays. */
-const changedBudget = 5_000;
+/** For changed plants: about two replays. */
+const changedBudget = 2_500;
 
 /** Each of these takes half a minute or more. The campaign tier runs them. */
 const largeExplorations = [

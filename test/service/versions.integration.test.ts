@@ -113,10 +113,13 @@ const plainDepth = (): number => {
   return Number(execFileSync(process.execPath, ['--jitless', '-p', program], { stdio: 'pipe' }));
 };
 
-it('requests on both sides of the stack limit leave the replicas equal, also in a replay', async () => {
-  const module = bench.file(
-    'deep.mjs',
-    `import { S, service } from 'ironkeel';
+// In CI, forms.integration.test.ts searches for the stack limit on one node.
+it.runIf(isCampaign)(
+  'requests on both sides of the stack limit leave the replicas equal, also in a replay',
+  async () => {
+    const module = bench.file(
+      'deep.mjs',
+      `import { S, service } from 'ironkeel';
 const depth = (n) => (n === 0 ? 0 : 1 + depth(n - 1));
 const args = { n: S.int(0, 2e6) };
 export default service({ name: 'deep', init: 0, requests: {
@@ -124,30 +127,31 @@ export default service({ name: 'deep', init: 0, requests: {
   recurse: { args, apply: (count, { n }) => [count + 1 + depth(n) - n, 'ok'] },
   reject: { apply: async () => { throw new Error('late'); } },
   count: { returns: S.nat, read: (count) => count } } });`,
-  );
-  const ids = sized('ab', 'abc');
-  const cluster = await serviceCluster(bench, 'raft', 'test', ids);
-  await cluster.serve(ids, module);
-  await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
-  const client = await clientOf(cluster.config(module));
-  await expect(client.reject()).rejects.toThrow('must not be asynchronous');
-  let succeeded = 0;
-  for (const request of ['spread', 'recurse']) {
-    let [low, high] = [0, 2 ** 18];
-    while (high - low > 1) {
-      const n = (low + high) / 2;
-      const outcome = await client[request]({ n }).catch(({ message }) => message);
-      expect(outcome).toMatch(/^ok$|overflowed the call stack/);
-      [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
+    );
+    const ids = 'abc';
+    const cluster = await serviceCluster(bench, 'raft', 'test', ids);
+    await cluster.serve(ids, module);
+    await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
+    const client = await clientOf(cluster.config(module));
+    await expect(client.reject()).rejects.toThrow('must not be asynchronous');
+    let succeeded = 0;
+    for (const request of ['spread', 'recurse']) {
+      let [low, high] = [0, 2 ** 18];
+      while (high - low > 1) {
+        const n = (low + high) / 2;
+        const outcome = await client[request]({ n }).catch(({ message }) => message);
+        expect(outcome).toMatch(/^ok$|overflowed the call stack/);
+        [low, high, succeeded] = outcome === 'ok' ? [n, high, succeeded + 1] : [low, n, succeeded];
+      }
+      expect(low).toBeGreaterThan(0.9 * plainDepth());
     }
-    expect(low).toBeGreaterThan(0.9 * plainDepth());
-  }
-  expect(
-    Object.values(cluster.nodes)
-      .map(({ stderr }) => stderr)
-      .join(),
-  ).toMatch(/requestFailed.*at depth/);
-  await cluster.stop(ids);
-  await cluster.serve(ids, module);
-  expect(await client.count()).toBe(succeeded);
-});
+    expect(
+      Object.values(cluster.nodes)
+        .map(({ stderr }) => stderr)
+        .join(),
+    ).toMatch(/requestFailed.*at depth/);
+    await cluster.stop(ids);
+    await cluster.serve(ids, module);
+    expect(await client.count()).toBe(succeeded);
+  },
+);

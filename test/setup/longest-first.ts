@@ -3,8 +3,11 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** From the list that .ci/run prints. */
 const longest = [
-  'contract/processes.integration',
   'web/pages.integration',
+  'contract/processes.integration',
+  'confirmation/nodes.integration',
+  'code-changes/changed-inputs.integration',
+  'service/forms.integration',
   'guides/guides.integration',
   'upgrade/rolling.integration',
   'code-changes/nodes.integration',
@@ -18,8 +21,9 @@ const longest = [
   'package/tutorial.package',
   'package/new.package',
   'package/consumers.package',
-  'code-changes/deployments.package',
   'contract/refinement.smoke',
+  'confirmation/simulation.system',
+  'ironkv/gateway-simulation.system',
   'contract/refinement-examples.system',
   'upgrade/saved-runs.system',
   'upgrade/data-directories.system',

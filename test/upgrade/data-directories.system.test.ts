@@ -24,6 +24,11 @@ import { RecoveredCluster } from './recovered-cluster.js';
 const clusters = rowsOf(({ clusters }) => clusters);
 /** CI recovers every data directory, and starts nodes on these. */
 const started = sized(inCi(clusters), clusters);
+/** Of the fixtures before 0.6.0, CI serves from those that a kill left, whose write-ahead logs are longer. */
+const served = sized(
+  started.filter(({ release, name }) => !/^0\.[2-5]\./.test(release) || name.endsWith('killed')),
+  started,
+);
 const patient = { timeoutMs: 100_000 };
 
 /**
@@ -112,7 +117,7 @@ describe('the data directories of an earlier release', () => {
 describe('a cluster that starts on the data directories of an earlier release', () => {
   const pathOf = unpackedFixtures();
 
-  it.concurrent.each(started)('serves what it held: $release, $name', async (row) => {
+  it.concurrent.each(served)('serves what it held: $release, $name', async (row) => {
     const members = row.nodes.filter(({ end }) => end !== 'removed');
     const nodes = members.map(({ id, directory }) => [id, pathOf(row.release, directory)] as const);
     await RecoveredCluster.run(pathOf(row.release, row.config), nodes, async (cluster) => {

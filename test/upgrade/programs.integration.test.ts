@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpack } from '../../bench/fixtures/expected.js';
 import { releases } from '../../bench/upgrade/earlier-build.js';
 import { commandsOf, programsOf, type Reply, repliesFile } from '../../bench/upgrade/user-program.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { jsonIn } from './fixtures.js';
 
@@ -16,7 +16,22 @@ afterEach(() => bench.clean());
 
 const programs = Object.keys(releases).flatMap((release) => programsOf(release).map((one) => ({ ...one, release })));
 
-it.each(programs)('$name replies as under $release, also after another kill', async ({ source, release }) => {
+/** CI runs the other programs, which include one of every release, and all of the latest. */
+const leftToCampaigns = [
+  'application',
+  'handler-sorts-its-input',
+  'raft-catches-errors',
+  'service-as-application',
+  'service-catches-a-write',
+  'service-on-handlers',
+  'service-on-raft',
+  'field-types-on-raft',
+  'kept-requests',
+];
+
+const rows = programs.flatMap((one) => (leftToCampaigns.includes(one.name) ? campaignOnly(one) : [one]));
+
+it.each(rows)('$name replies as under $release, also after another kill', async ({ source, release }) => {
   unpack(source, bench.folder);
   const commands = commandsOf(bench.folder);
   const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));

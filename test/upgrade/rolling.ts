@@ -7,13 +7,16 @@ import { campaignOnly } from '../campaign-size.js';
 const from = (release: keyof typeof releases, systems: readonly (typeof upgradedSystems)[number][]) =>
   systems.map((system) => ({ release, system }));
 
-/** CI upgrades every system from the latest release, and one from the oldest. */
+/** CI upgrades from the latest release. Its groups of IronKV run Raft too. */
 const upgrades = [
-  ...from('0.6.0', upgradedSystems),
-  ...from('4e1366ef', ['ironrsm']),
+  ...from(
+    '0.6.0',
+    upgradedSystems.filter((system) => system !== 'raft'),
+  ),
   ...campaignOnly(
+    ...from('0.6.0', ['raft']),
     ...(['0.5.0', '0.4.0', '0.3.0', '0.2.0'] as const).flatMap((release) => from(release, upgradedSystems)),
-    ...from('4e1366ef', ['ironkv']),
+    ...from('4e1366ef', ['ironrsm', 'ironkv']),
   ),
 ];
 

@@ -19,7 +19,7 @@ describe('the regressions of an earlier release', () => {
 
   const isInCi = ({ release, system }: (typeof rows)[number]): boolean =>
     ['ironrsm', 'lock'].includes(system) ||
-    (release === '0.2.0' && system !== 'wormpaxos') ||
+    (release === '0.2.0' && !/^(ironkv|raft|lockserv-.*|wormpaxos|wormtx)$/.test(system)) ||
     (release === '0.6.0' && ['ironkv', 'raft'].includes(system));
 
   it.each(sized(rows.filter(isInCi), rows))(

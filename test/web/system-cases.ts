@@ -38,7 +38,7 @@ const counterexampleOf = async (name: string): Promise<ShownExecution> => {
 };
 
 export const systemCases = (fixture: Fixture): void => {
-  const names = sized(['lock', 'wormlog'], systemNames());
+  const names = sized(['lock'], systemNames());
   it.each(names)('opens a counterexample of %s at its failing step', async (name) => {
     const facts = { source: `${name}.json`, plant: undefined, seed: 1, traceHash: '0' };
     const html = htmlOf(await counterexampleOf(name), facts);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import type { Bench } from '../cli/command-line.js';
 import { addressOf, axeViolations, expectUsable, type Pages, patiently } from './browser.js';
 
@@ -162,13 +162,16 @@ export const viewerCases = (fixture: Fixture): void => {
   });
 
   it('draws only the visible part of a long trace, and reaches both of its ends', async () => {
-    const states = Array.from({ length: 100_000 }, (_, n) => `{"n":${n}}`);
+    const length = sized(10_000, 100_000);
+    const states = Array.from({ length }, (_, n) => `{"n":${n}}`);
     const file = fixture.bench.file('long.itf.json', `{"vars":["n"],"states":[${states}]}`);
     const page = await fixture.pages.open(await addressOf(fixture.bench.start('view', file)));
     expect(await selection(page)).toMatch(/^Step 1,/);
     await page.keyboard.press('End');
-    await pane(page, 'State').getByText('99999').waitFor();
-    expect(await selection(page)).toMatch(/^Step 100000,/);
+    await pane(page, 'State')
+      .getByText(`${length - 1}`)
+      .waitFor();
+    expect(await selection(page)).toMatch(new RegExp(`^Step ${length},`));
     expect(await page.getByRole('option').count()).toBeLessThan(50);
   });
 

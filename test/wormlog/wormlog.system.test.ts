@@ -8,9 +8,10 @@ import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormLog', () => {
-  it.each(['paxos', ...campaignOnly('chain')])('is a shared log on %s under all faults', async (registers) => {
+  // In CI, test/contract/refinement.smoke.test.ts makes such runs.
+  it.each(campaignOnly('paxos', 'chain'))('is a shared log on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
-    const reached = await goodRuns(await wormlog.simulated(), sized(2, 300), faultNames, options);
+    const reached = await goodRuns(await wormlog.simulated(), 300, faultNames, options);
     expect(reached['reply: at']).toBeGreaterThan(0);
   });
 

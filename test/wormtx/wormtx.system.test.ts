@@ -9,9 +9,10 @@ import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormTX', () => {
-  it.each(['paxos', ...campaignOnly('chain')])('commits atomically on %s under all faults', async (registers) => {
+  // In CI, test/contract/refinement.smoke.test.ts makes such runs.
+  it.each(campaignOnly('paxos', 'chain'))('commits atomically on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
-    const reached = await goodRuns(await wormtx.simulated(), sized(2, 300), faultNames, options);
+    const reached = await goodRuns(await wormtx.simulated(), 300, faultNames, options);
     expect(reached.returned).toBeGreaterThan(0);
   });
 
