@@ -18,8 +18,8 @@ const pipelined = {
 
 it.each([
   ['R21', views],
-  ['M1', losses],
   ...campaignOnly<readonly [string, object]>(
+    ['M1', losses],
     ['R15', { ...views, nodes: 4, withoutInvariants: ['any two quorums intersect'] }],
     ['R22', views],
     ['R39', views],

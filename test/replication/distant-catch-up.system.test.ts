@@ -1,6 +1,7 @@
 /** Catch-up follows the transport's hints, also at the protocol version of a cluster with nodes of 0.4.0. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { EndPoint } from '../../src/index.js';
+import { campaignOnly } from '../campaign-size.js';
 import { judgedCluster, links, replicas } from './judged-cluster.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -23,7 +24,7 @@ const lagging = async (engine: string, retainBytesMax = 2 ** 22) => {
   return { ...cluster, count };
 };
 
-describe.each(['ironrsm', 'wormpaxos'])('%s', (engine) => {
+describe.each(['ironrsm', ...campaignOnly('wormpaxos')])('%s', (engine) => {
   it.each([
     ['catchUpSupply', 2 ** 22],
     ['statePiece', 2 ** 16],

@@ -16,6 +16,7 @@ import { type KvState, operationCodec } from '../../src/replication/shared/appli
 import { E } from '../../src/spec/prelude.js';
 import { clientSocketFor } from '../../src/system/config/cluster-file.js';
 import type { RefusedStep } from '../../src/system/real-node/serve.js';
+import { campaignOnly } from '../campaign-size.js';
 
 type Values = KvState['values'];
 
@@ -74,7 +75,7 @@ const withNode = async (
   return refused;
 };
 
-it.each(['ironrsm', 'raft', 'wormpaxos'])(
+it.each(['ironrsm', 'raft', ...campaignOnly('wormpaxos')])(
   '%s keeps one map for host and judge, also after a restart',
   async (engine) => {
     const adopt = vi.spyOn(BytesMap.prototype, 'adoptIfEqual');

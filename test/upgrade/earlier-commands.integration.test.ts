@@ -23,7 +23,9 @@ const notJudged =
   /^ironkeel: [^\n]* format version 1, and the protocol of iron(rsm|kv) has changed since[^\n]*ironkeel inspect[^\n]*the release that wrote it[^\n]*\.\n$/;
 
 describe('audit', () => {
-  const journals = rowsOf(({ journals }) => journals);
+  // In CI, stored-files.system.test.ts reads the journals of every release.
+  const all = rowsOf(({ journals }) => journals);
+  const journals = sized(inCi(all), all);
 
   it.each(journals.filter((row) => !hasChanged(row)))('judges as the release did: $release, $system', async (row) => {
     const { code, stdout } = await bench.run('audit', pathOf(row.release, row.directory), '--json');

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type EndPoint, endPoint } from '../../src/index.js';
 import { variants } from '../../systems/wormtx/shared.js';
 import { wormtx } from '../../systems/wormtx/system.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Lockstep } from '../layers/lockstep.js';
 
 type Variant = (typeof variants)[number];
@@ -45,7 +46,7 @@ describe('WormTX', () => {
     expect(delays).toEqual([8, 6, 5, 4, 3, 2]);
   });
 
-  describe.each(['paxos', 'chain'])('on %s', (implementation) => {
+  describe.each(['paxos', ...campaignOnly('chain')])('on %s', (implementation) => {
     // In E and F the first manager plays the coordinator's part.
     it.each(variants)(
       'decides alike on all live managers, whichever packet the coordinator of %s dies at',

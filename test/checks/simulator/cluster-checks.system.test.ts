@@ -26,15 +26,12 @@ describe.each(['full', 'light'] as const)('the self-tests of %s runs', (tier) =>
     parts.map((part) => expect.stringContaining(part));
   const ofStores = ['key-value model', 'not executed', ...(tier === 'full' ? ['a restore', 'no key expires'] : [])];
 
-  it.each([
-    ['ironrsm', 2],
-    ['raft', 2],
-    ['wormpaxos', 2],
-    ['ironkv', 1],
-    ['ironkv-replicated', 1],
-  ])('break a rule of each check of %s', async (name, redisChecks) => {
-    expect(await rulesOf(name)).toEqual(containing([...ofStores, ...Array<string>(redisChecks).fill('Redis model')]));
-  });
+  it.each([['raft', 2], ['ironkv', 1], ...campaignOnly(['ironrsm', 2], ['wormpaxos', 2], ['ironkv-replicated', 1])])(
+    'break a rule of each check of %s',
+    async (name, redisChecks) => {
+      expect(await rulesOf(name)).toEqual(containing([...ofStores, ...Array<string>(redisChecks).fill('Redis model')]));
+    },
+  );
 
   it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos')])(
     'break a rule of each check of etcd on %s',
