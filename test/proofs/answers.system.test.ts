@@ -82,6 +82,8 @@ describe.each([ironrsm, raftSystem])('the link of $name', (system) => {
     const status = asking(() => ({ tag: 'statusRequest', nonce: 1 }));
     expect(altered(status, {})).toBeUndefined();
     expect(altered(status, { members: status.sends[0].message.members.slice(1) })).toContain(unfounded);
+    for (const message of [{ belongs: false }, { sessions: 999 }])
+      expect(altered(status, message)).toContain(unfounded);
   });
 
   it('refuses the result of another read, or of a read on another state', () => {
@@ -182,6 +184,61 @@ describe("IronKV's link refuses", () => {
     expect(altered(asking(knowing({ next: seqno + 1, records: [] }), { ordered: true }), {})).toContain('out of turn');
     const records = [...entry.records.filter((one) => one.seqno !== seqno), { ...entry.records[0], seqno: seqno + 9 }];
     expect(altered(knowing({ next: seqno, records }), {})).toContain('is not recorded');
+  });
+
+  it("a refusal that only the key's owner can give", () => {
+    const late = steps.find(({ sends }) => sends[0]?.message.reason === 'TOO_LATE');
+    const elsewhere = { ...late.before, map: [{ lo: '', host: (late.before.index + 1) % 3 }] };
+    expect(steps.refusalOf(late, () => ({ before: elsewhere, after: elsewhere }))).toContain('not true');
+    const horizons = late.before.horizons.map(() => 2 ** 40);
+    const expiring = (s) => {
+      const expired = { ...s, horizons };
+      const sends = [{ ...late.sends[0], message: { ...late.sends[0].message, reason: 'SESSION_EXPIRED' } }];
+      return steps.refusalOf(late, () => ({ before: expired, after: expired, sends }));
+    };
+    expect([expiring(late.before), expiring(elsewhere)]).toEqual([undefined, expect.stringContaining('not true')]);
+  });
+
+  it('the record of a write that was not executed, or that another session has sent', () => {
+    const { step, before, after } = write();
+    const name = textOfSession(step.packet.message.session);
+    const entry = after.sessions.get(name);
+    const invented = 'no host has executed';
+    const recorded = { ...before, sessions: after.sessions };
+    expect(steps.refusalOf(write(), () => ({ after: recorded, sends: [] }))).toContain(invented);
+    const twice = { ...after, sessions: after.sessions.set('another', entry) };
+    expect(steps.refusalOf(write(), () => ({ after: twice }))).toContain(invented);
+    const later = { ...entry.records[0], seqno: 2 ** 40 };
+    const also = (s, record) => {
+      const { records = [], ...rest } = s.sessions.get(name) ?? { ...entry, floor: 0, next: 0, records: [] };
+      return { ...s, sessions: s.sessions.set(name, { ...rest, records: [...records, record] }) };
+    };
+    const keeping = (record) =>
+      steps.refusalOf(write(), () => ({ before: also(before, later), after: also(after, record) }));
+    expect([keeping(later), keeping({ ...later })]).toEqual([undefined, expect.stringContaining('has changed')]);
+  });
+
+  it("a move that carries or delivers other records than a session's own", () => {
+    const hasRecords = (m) => m?.body?.sessions?.some(({ records }) => records.length > 0);
+    const sending = steps.find(({ step, sends }) => step.tag === 'delegate' && hasRecords(sends[0].message));
+    const { body } = sending.sends[0].message;
+    const renamed = (sessions) => sessions.map((one) => ({ ...one, session: { ...one.session, nonce: 1 } }));
+    const other = { ...body, sessions: renamed(body.sessions) };
+    const [key] = [...sending.after.unacked].find(([, kept]) => kept === body);
+    const after = { ...sending.after, unacked: sending.after.unacked.set(key, other) };
+    for (const carried of [other, body]) {
+      const sends = [{ ...sending.sends[0], message: { ...sending.sends[0].message, body: carried } }];
+      expect(steps.refusalOf(sending, () => ({ after, sends }))).toContain('carries other records');
+    }
+    const taken = steps.find(
+      ({ step, before, after }) =>
+        hasRecords(step.packet?.message) &&
+        [...after.sessions].some(([name, { records }]) => records.length > 0 && !before.sessions.has(name)),
+    );
+    const told = taken.step.packet.message.body;
+    expect(altered(asking(taken, { body: { ...told, sessions: renamed(told.sessions) } }), {})).toContain(
+      'no host has',
+    );
   });
 
   it('a session number that may be issued twice', () => {

@@ -235,6 +235,19 @@ describe("Raft's link refuses", () => {
       false,
     ]);
   });
+
+  it('a vote or an entry that would leave before the sync for a server that the log does not name yet', () => {
+    const { monitor: link } = raftSystem.parts;
+    for (const { before, sends } of [steps.find(sending('voted')), steps.find(entryIn)]) {
+      const waits = (change) => link.waitsForDisk({ ...before, ...change }, stranger, () => sends[0].message);
+      const { constants, raft } = before;
+      const configuration = { ...constants.configuration, joined: [stranger] };
+      expect(waits({})).toBe(false);
+      expect(waits({ constants: { ...constants, configuration } })).toBe(true);
+      expect(waits({ raft: { ...raft, introduced: [{ address: stranger, key: '' }] } })).toBe(true);
+      expect(waits({ raft: { ...raft, lead: { ...raft.lead, peers: [{ address: stranger }] } } })).toBe(true);
+    }
+  });
 });
 
 it('the link of raft(stateMachine) refuses a reply or a state that no entry has produced', async () => {
@@ -247,7 +260,7 @@ it('the link of raft(stateMachine) refuses a reply or a state that no entry has 
   expect(steps.refusalOf(taken, () => ({ before }))).toContain('not the result of applying');
 });
 
-it("a group's link refuses a packet or a state that no entry has produced", async () => {
+it("a group's link refuses a packet or a state that no entry has produced, and a relay before the sync", async () => {
   const steps = await monitoredSteps(ironkvReplicated, [{ seed: 1, faults: [] }]);
   const taken = steps.find((one) => one.step.tag === 'apply' && sending('reply')(one));
   const sends = taken.sends.map((packet) => ({ ...packet, target: stranger }));
@@ -255,6 +268,10 @@ it("a group's link refuses a packet or a state that no entry has produced", asyn
   const relaying = steps.find(sending('relay'));
   const relays = relaying.sends.map((packet) => ({ ...packet, message: { ...packet.message, from: stranger } }));
   expect(steps.refusalOf(relaying, () => ({ sends: relays.slice(0, 1) }))).toContain('no applied entry or read');
+  const waits = ({ before, sends: [{ target, message }] }) =>
+    ironkvReplicated.parts.monitor.waitsForDisk(before, target, () => message);
+  const firstIs = (tag: string) => steps.find(({ sends }) => sends[0]?.message.tag === tag);
+  expect([waits(firstIs('relay')), waits(firstIs('reply')), waits(firstIs('voted'))]).toEqual([true, false, true]);
   const after = { ...taken.after, machine: { ...taken.after.machine } };
   expect(steps.refusalOf(taken, () => ({ after }))).toContain('not the result of applying');
 });

@@ -41,11 +41,14 @@ const settlesRequest = (s: ServiceReplica, asked: Message<'request'>, m: Message
 const hasEnded = ({ sessions }: Machine, { session, high }: Message<'ended'>): boolean =>
   session < sessions.nextSession && !sessions.live.has(session) && high === (sessions.highs.get(session) ?? null);
 
-const isStatusOf = ({ executor: { machine, opsComplete } }: ServiceReplica, m: Message<'status'>): boolean => {
+const isStatusOf = (s: ServiceReplica, m: Message<'status'>): boolean => {
+  const { machine, opsComplete } = s.executor;
   const { members, awaited, limits } = machine.membership;
   const isMember = ({ address, key }: Message<'status'>['members'][number], i: number): boolean =>
     address === members[i]?.address && key === members[i].key;
   const hasMembers = m.members.length === members.length && m.members.every(isMember);
+  const votes = members.some(({ address, life }) => address === s.constants.me && life === s.life);
+  if (m.belongs !== votes || m.sessions !== machine.sessions.live.size) return false;
   return hasMembers && m.opsComplete === opsComplete && m.awaited === awaited && m.limits === limits;
 };
 

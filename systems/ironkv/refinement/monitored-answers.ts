@@ -6,7 +6,15 @@ import type { Transition } from '../../../src/refinement/host/transition.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { type HostState, ironkvProtocol, ownerOf, type SessionEntry } from '../protocol/protocol.js';
 import { isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
-import { hostsMax, type KvMessage, type Message, textOfSession, type WriteRecord } from '../shared/messages.js';
+import {
+  type Body,
+  hostsMax,
+  type Knowledge,
+  type KvMessage,
+  type Message,
+  textOfSession,
+  type WriteRecord,
+} from '../shared/messages.js';
 import type { KvTypes } from './types.js';
 
 type Step = Transition<KvTypes>;
@@ -39,7 +47,9 @@ const isWithinLimits = (s: HostState, asked: Request): boolean => {
 const isInTurn = ({ seqno, floor, command }: Request, { next }: Known): boolean =>
   seqno === next || (seqno === floor && seqno > next) || (seqno + 1 === next && isRead(command));
 
-/** `fresh` is the session, unless this host may have executed the request. */
+const isOwner = (s: HostState, { command }: Request): boolean => ownerOf(s.map, textOfKey(command.key)) === s.index;
+
+/** `fresh` is the session, unless this host may have executed the request, or another host could execute it. */
 const isTrue = (s: HostState, asked: Request, m: Message<'refused'>, fresh: Known | undefined): boolean => {
   const { keyBytesMax, valueBytesMax } = s.constants.configuration.parameters;
   switch (m.reason) {
@@ -85,6 +95,43 @@ const checkSession = (asked: Request, was: Known, is: Known, written: Outcome | 
   const count = was.records.length - dropped + (written === undefined ? 0 : 1);
   if (is.floor < was.floor || is.records.length !== count || (written && recordIn(is, seqno)?.outcome !== written))
     throw new Error('the reply to a write is not recorded');
+  for (const record of is.records)
+    if (!(written && record.seqno === seqno) && record !== was.records[dropped++])
+      throw new Error('the record of an earlier write has changed');
+};
+
+const hasBody = ({ unacked }: HostState, body: Body): boolean => [...unacked.values()].includes(body);
+
+const checkRecordsSent = ({ before, after }: Step, body: Body): void => {
+  if (!('sessions' in body) || hasBody(before, body)) return;
+  const isOwn = ({ session, records }: Knowledge): boolean =>
+    records === before.sessions.get(textOfSession(session))?.records;
+  if (!body.sessions.every(isOwn) || !hasBody(after, body))
+    throw new Error("a move carries other records than those of this host's sessions");
+};
+
+/**
+ * A retry is answered from its record, so an invented record would acknowledge a write that was never executed. Each
+ * record must come from an execution, here or on a peer. `executed` is the request that this step has executed.
+ */
+export const checkRecords = (transition: Step, executed: Request | undefined): void => {
+  const { before, step, after, sends } = transition;
+  for (const { message: m } of sends) if (m.tag === 'deliver') checkRecordsSent(transition, m.body);
+  if (after.sessions === before.sessions) return;
+  const changed = after.sessions.diff(before.sessions);
+  const hasSession = executed !== undefined && (executed.ordered || !isRead(executed.command));
+  if (hasSession && changed.length === 1 && changed[0] === textOfSession(executed.session)) return;
+  const body = step.tag === 'deliver' ? step.packet.message.body : undefined;
+  const told = new Map<string, readonly WriteRecord[]>();
+  for (const { session, records } of body !== undefined && 'sessions' in body ? body.sessions : []) {
+    const name = textOfSession(session);
+    told.set(name, [...(told.get(name) ?? []), ...records]);
+  }
+  for (const name of changed) {
+    const known = new Set([...(before.sessions.get(name) ?? unknown).records, ...(told.get(name) ?? [])]);
+    if (after.sessions.get(name)?.records.some((record) => !known.has(record)))
+      throw new Error('a session has the record of a write that no host has executed for it');
+  }
 };
 
 /** Checks a packet that leaves. Returns the request if the packet is the reply to its execution in this step. */
@@ -101,10 +148,10 @@ export const executedFor = (transition: Step, packet: Packet<KvMessage>): Reques
   // Below the floor, an executed write has no record either.
   const isNew = record === undefined && asked.seqno >= entry.floor;
   if (m.tag === 'refused') {
-    if (!isTrue(before, asked, m, isNew ? entry : undefined))
+    if (!isTrue(before, asked, m, isNew && isOwner(before, asked) ? entry : undefined))
       throw new Error(`a request is refused with ${m.reason}, which is not true`);
   } else if (m.tag === 'redirect') {
-    if (!isNew || ownerOf(before.map, textOfKey(asked.command.key)) === before.index)
+    if (!isNew || isOwner(before, asked))
       throw new Error('a request is redirected by the host that has its key or its record');
   } else if (record !== undefined) {
     if (m.outcome !== record.outcome) throw new Error('the reply to a retry is not the recorded one');

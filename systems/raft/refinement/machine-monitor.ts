@@ -8,6 +8,7 @@ import type { MachineTypes } from './machine-types.js';
 export const machineMonitor = <A>(protocol: object): MonitorLink<MachineTypes<A>> =>
   raftMonitor<MachineTypes<A>>(protocol, {
     machine: (s) => s.machine,
+    isContact: (s, node) => s.constants.nodes.includes(node),
     applied: ({ before, after }) => {
       const application = applications.get(after);
       if (application?.from !== before.machine || application.machine !== after.machine)

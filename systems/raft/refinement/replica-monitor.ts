@@ -12,6 +12,8 @@ const { checkAnswers, executedBatch, isReceivedRead, isStateOf } = serviceMonito
 /** Raft's monitor, with the replicated service as its front. */
 export const replicaMonitor: MonitorLink<ReplicaTypes> = raftMonitor<ReplicaTypes>(raftProtocol, {
   machine: (s) => s.executor.machine,
+  isContact: ({ constants: { configuration } }, node) =>
+    configuration.replicas.includes(node) || configuration.joined?.includes(node) === true,
   applied: ({ before: { executor, raft }, after }) => {
     const { term, stamp, members } = raft.log.entries.get(executor.opsComplete + 1) as Entry;
     return { term, stamp, data: executedBatch(executor, after.executor), members };

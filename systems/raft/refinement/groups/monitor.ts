@@ -1,8 +1,11 @@
 /** The monitor of a group's member: Raft's own, and inside it that of the replicated host. This file is trusted. */
+
+import type { EndPoint } from '../../../../src/protocol/index.js';
 import { type HostTypes, type MonitorLink, monitorAround, type Transition } from '../../../../src/refinement/index.js';
 import { raftMonitor } from '../../proof/monitor.js';
 import { type Application, applications, type Inner, type InnerStep, readings } from '../../protocol/groups/entries.js';
 import type { WaitingRead } from '../../protocol/groups/front.js';
+import { type Routes, routesOf } from '../../shared/groups/directory.js';
 import type { ReplicatedTypes } from './types.js';
 
 type Step = Transition<ReplicatedTypes>;
@@ -57,18 +60,39 @@ const answered = ({ envelope }: Inner, transition: Step): number => {
   return step.tag === 'answerRead' ? 1 : 0;
 };
 
+const relayTargets = new WeakMap<Routes, ReadonlySet<EndPoint>>();
+
+const mayGetRelays = ({ constants, machine }: ReplicatedTypes['state'], node: EndPoint): boolean => {
+  const routes = routesOf(constants, machine.directory);
+  let targets = relayTargets.get(routes);
+  if (targets === undefined) {
+    const members = [...routes.byAddress.values()].flatMap(({ roster }) => roster.members);
+    targets = new Set(members.map(({ address }) => address));
+    relayTargets.set(routes, targets);
+  }
+  return targets.has(node);
+};
+
 /** The monitor of a member of `protocol`. `link` is the monitor of the replicated system, if that has one. */
 export const groupMonitor = (
   protocol: object,
   inner: Inner,
   link: MonitorLink<HostTypes> | undefined,
 ): MonitorLink<ReplicatedTypes> => {
-  const own = raftMonitor<ReplicatedTypes>(protocol, {
+  const ofServer = raftMonitor<ReplicatedTypes>(protocol, {
     machine: (s) => s.machine,
+    isContact: (s, node) => s.group.nodes.includes(node),
     applied: (transition) => applicationIn(transition).entry,
     answered: (transition) => answered(inner, transition),
     reads: { of: (s) => s.reads, isReceived: (read, transition) => isReceived(inner, read as WaitingRead, transition) },
   });
+  const own: MonitorLink<ReplicatedTypes> = {
+    ...ofServer,
+    // A leader counts its own entry before the sync. After a power failure, its group could forget a piece that it had
+    // already sent or acknowledged.
+    waitsForDisk: (s, target, message) =>
+      ofServer.waitsForDisk?.(s, target, message) === true || (mayGetRelays(s, target) && message().tag === 'relay'),
+  };
   if (link === undefined) return own;
   return monitorAround(own, {
     link,
