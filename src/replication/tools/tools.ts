@@ -2,7 +2,7 @@
 import type { BenchTool } from '../../system/define/tools/bench.js';
 import type { SystemTools } from '../../system/define/tools/tools.js';
 import { defaultServiceParameters } from '../shared/configuration.js';
-import { operationsFor, store } from './client.js';
+import { engineOperations, store } from './client.js';
 
 /** Describes an engine to `serviceTools`. */
 export interface EngineTools extends Pick<BenchTool, 'judge'> {
@@ -24,7 +24,7 @@ export const serviceTools = ({
   judge,
   answersReads = true,
 }: EngineTools): Required<Pick<SystemTools, 'operations' | 'store' | 'bench' | 'service'>> => ({
-  operations: operationsFor(answersReads),
+  operations: engineOperations(answersReads),
   store,
   bench: {
     flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets', '--nodes', '--keys'],
