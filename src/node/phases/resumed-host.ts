@@ -26,6 +26,7 @@ export class ResumedHost<T extends HostTypes> {
   #journal: AuditJournal<T['action']> | undefined;
   #follower: SwitchFollower<T> | undefined;
   #understudy: Understudy | undefined;
+  #restartInput: T['message'] | undefined;
 
   constructor(context: NodeContext<T>, storage: Recovering<T>, onTakeOver: () => void) {
     const { definition, judge, listener, environment } = context;
@@ -49,6 +50,11 @@ export class ResumedHost<T extends HostTypes> {
 
   get understudy(): Understudy | undefined {
     return this.#understudy;
+  }
+
+  /** The input that ends the leadership of the node's last process. See `earlyRequests`. */
+  get restartInput(): T['message'] | undefined {
+    return this.#restartInput;
   }
 
   /** In any phase. */
@@ -80,6 +86,10 @@ export class ResumedHost<T extends HostTypes> {
     const link = judge.monitor?.link;
     const stored = kept === undefined ? shortStart?.monitor : kept.store.recoveredMonitor;
     this.#startMonitor(state, link && state === undefined ? unstarted(link, 0) : stored);
+    if (state !== undefined) {
+      this.#restartInput = definition.earlyRequests?.afterRestart(state);
+      judge.monitor?.restarted();
+    }
     if (codeCheck && !passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return false;
     if (state !== undefined && judge.state === undefined) this.#follower = new SwitchFollower(definition, me, state);
     const journal = openJournal?.(kept) ?? E.right(undefined);
@@ -94,6 +104,7 @@ export class ResumedHost<T extends HostTypes> {
     const { judge, environment, isStopped } = this.#context;
     const state = judge.rejoinState(life, origin);
     this.#follower = undefined;
+    this.#restartInput = undefined;
     this.#startHost(state);
     if (isStopped()) return false;
     const link = judge.monitor?.link;

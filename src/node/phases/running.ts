@@ -6,12 +6,14 @@ import {
 } from '../../host/local-connections.js';
 import { type LoopParts, type LoopTime, MainLoop } from '../../host/main-loop.js';
 import { PhasedStepIo } from '../../host/step/phased-step-io.js';
+import type { SyncProgress } from '../../host/step/step-io.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
+import type { GroupCommit } from '../../storage/group-commit.js';
 import type { Confirmation } from '../confirmation/confirmation.js';
 import { type NodeConfirmation, startConfirmation } from '../confirmation/node-confirmation.js';
 import { CommitWait, type JudgedSteps } from '../judged-steps.js';
@@ -159,11 +161,21 @@ export class Running<T extends HostTypes> {
     const { definition, environment, me } = this.#context;
     const { transport, drawSeed, probes } = environment;
     const { protocol, codec } = definition.refinement;
-    const message = protocol.boot?.(drawSeed());
+    const message = protocol.boot?.(drawSeed()) ?? this.#host.restartInput;
     if (message === undefined) return;
     const packet = { source: bootSource, target: me, message };
     probes.onInput?.(packet);
     transport.inbox.putBack({ packet, bytes: codec.encode(message) });
+  }
+
+  #syncProgress(gate: GroupCommit): SyncProgress {
+    const loop = (): MainLoop<T['message'], T['action']> => this.#loop as MainLoop<T['message'], T['action']>;
+    return {
+      step: () => loop().steps,
+      durableStep: () => loop().durableStep,
+      recentSyncMs: () => gate.recentSyncMs,
+      wakeAfterSync: (step) => loop().wakeAfterSync(step),
+    };
   }
 
   #newLoop(time: LoopTime, watch: ClusterWatch<T> | undefined): MainLoop<T['message'], T['action']> {
@@ -177,6 +189,7 @@ export class Running<T extends HostTypes> {
     // An audit needs the step of every packet that a peer received, so such a step must survive a crash. The simulator
     // runs of earlier releases, which have no `links`, depend on these waits too.
     const durableStep = kept && links && !journal ? (): number => this.#loop?.durableStep ?? 0 : undefined;
+    if (kept && judge.monitor) judge.monitor.durableStep = () => this.#loop?.durableStep ?? 0;
     const own: LoopParts<T['message'], T['action']> = {
       host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
       io: new PhasedStepIo({
@@ -184,6 +197,7 @@ export class Running<T extends HostTypes> {
         inbox,
         links,
         durableStep,
+        early: kept && durableStep && definition.earlyRequests && this.#syncProgress(kept.gate),
         recentSyncMs: kept && (() => kept.gate.recentSyncMs),
         codec: definition.refinement.codec,
         ghost,

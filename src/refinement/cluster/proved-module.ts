@@ -26,7 +26,10 @@ export interface ProvedModule {
   readonly libraries?: readonly string[];
 }
 
-/** The protocol steps of all nodes in one run, in the order in which they became durable. */
+/**
+ * The protocol steps of all nodes in one run, in the order in which they became durable. One of a system's
+ * `earlyRequests` also appears when it leaves, in a copy of its step that changes no state.
+ */
 export interface ProtocolRun<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];

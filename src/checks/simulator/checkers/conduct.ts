@@ -24,6 +24,8 @@ export interface PassedStep<T extends HostTypes> {
   readonly isToStop: boolean;
   /** Whether the node's transport had bulk data in transit to or from another node. */
   readonly isInTransit?: boolean;
+  /** Whether the host has asked for a step after a sync that is still to end. */
+  readonly awaitsSync?: boolean;
 }
 
 /** Creates the obligation check for one host process. The check is called with each step, in order. */
@@ -64,6 +66,7 @@ export class ObligationChecker<T extends HostTypes> {
     transitions: readonly Transition<T>[],
     state: T['state'],
     isInTransit = false,
+    awaitsSync = false,
   ): Check {
     if ((this.#host as object) instanceof ProtocolRunner) return holds;
     const standing = this.#standing(state);
@@ -71,7 +74,8 @@ export class ObligationChecker<T extends HostTypes> {
     const { isToStop } = this;
     this.isToStop = false;
     for (const event of events) if (event.tag === 'clock') this.#nowMs = event.timeMs;
-    const step = { transitions, state, nowMs: this.#nowMs, wakeAtMs: this.#host.wakeAtMs(), isToStop, isInTransit };
+    const wakeAtMs = this.#host.wakeAtMs();
+    const step = { transitions, state, nowMs: this.#nowMs, wakeAtMs, isToStop, isInTransit, awaitsSync };
     this.#onPassed?.(step);
     return this.#ofSystem?.(step) ?? holds;
   }

@@ -6,3 +6,6 @@ export const storageGoals = {
   truncate: 'damaged end of a WAL detected',
   rejoin: 'new incarnation after lost storage',
 } as const;
+
+/** The key in `reached` that counts the packets which had left when a crash erased their step. */
+export const earlyRequestLost = 'early request whose step was lost';
