@@ -3,13 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { Command, InvalidArgumentError } from 'commander';
 import { type Builds, type Measurement, measure, targets } from './links/measure.js';
 import { isolate, type Link } from './links/network.js';
-import { rows } from './links/scenarios.js';
+import { type Row, rows } from './links/scenarios.js';
 import { earlierBuild, lastRelease } from './upgrade/earlier-build.js';
 
 interface Flags extends Partial<Link> {
   readonly rows: readonly string[];
   readonly systems: readonly string[];
   readonly earlier: readonly string[];
+  readonly syncMs?: number;
   readonly keys: boolean;
   readonly json: boolean;
 }
@@ -41,11 +42,20 @@ const command = new Command('npm run bench -- links')
   .option('--mbit <number>', 'replaces their rate', between(1, 10_000))
   .option('--loss-percent <number>', 'replaces their loss', between(0, 50))
   .option('--reorder-percent <number>', 'replaces their reordering', between(0, 50))
+  .option('--sync-ms <number>', 'replaces what they add to each sync', between(0, 1000))
   .option('--json', 'print one object for each run', false)
   .parse();
-const { rows: names, systems, earlier, keys, json, ...overrides } = command.opts<Flags>();
+const { rows: names, systems, earlier, keys, json, syncMs, ...overrides } = command.opts<Flags>();
 if (systems.includes('etcd') && spawnSync('etcd', ['--version']).error !== undefined)
   command.error('etcd is not installed: install it, or pass --systems ironrsm,raft.', { exitCode: 2 });
+const selected = Object.entries(rows)
+  .filter(([name]) => names.includes(name))
+  .map(([name, row]): [string, Row] => [
+    name,
+    { ...row, link: { ...row.link, ...overrides }, syncMs: syncMs ?? row.syncMs },
+  ]);
+if (selected.some(([, row]) => row.syncMs) && spawnSync('strace', ['-V']).error !== undefined)
+  command.error('strace is not installed: install it, or pass --sync-ms 0.', { exitCode: 2 });
 const release = earlier.length > 0 ? earlierBuild(lastRelease) : undefined;
 isolate();
 
@@ -54,26 +64,22 @@ const builds: Builds = {
   library: () => (release && earlier.includes('library') ? release.load('src/index.js') : import('../src/index.js')),
 };
 
-const describe = ({ rttMs, mbit, lossPercent, reorderPercent }: Link): string =>
+const describe = ({ link: { rttMs, mbit, lossPercent, reorderPercent }, syncMs }: Row): string =>
   [
     `${rttMs} ms`,
     mbit && `${mbit} Mbit/s`,
     lossPercent && `${lossPercent}% loss`,
     reorderPercent && `${reorderPercent}% reordered`,
+    syncMs && `syncs of ${syncMs} ms`,
   ]
     .filter(Boolean)
     .join(', ');
 
 const printLine = (...cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
 
-const printRow = (name: string, link: Link, runs: readonly Measurement[]): void => {
+const printRow = (name: string, row: Row, runs: readonly Measurement[]): void => {
   const print = (figure: string, values: readonly (number | undefined)[]): void =>
-    printLine(
-      name,
-      describe(link),
-      figure,
-      ...values.map((n) => (n === undefined ? 'failed' : `${+n.toPrecision(3)}`)),
-    );
+    printLine(name, describe(row), figure, ...values.map((n) => (n === undefined ? 'failed' : `${+n.toPrecision(3)}`)));
   for (const figure of new Set(runs.flatMap(({ figures }) => Object.keys(figures))))
     print(
       figure,
@@ -96,16 +102,15 @@ if (!json) {
   printLine('Row', 'Link', 'Figure', ...systems);
   console.log(`${'|---'.repeat(3 + systems.length)}|`);
 }
-for (const [name, { scenario, link: usual }] of Object.entries(rows).filter(([each]) => names.includes(each))) {
-  const link = { ...usual, ...overrides };
+for (const [name, row] of selected) {
   const runs: Measurement[] = [];
   for (const system of systems) {
-    const run = await measure({ system, ...targets[system], keys }, { scenario, link }, builds);
+    const run = await measure({ system, ...targets[system], keys }, row, builds);
     runs.push(run);
-    if (json) console.log(JSON.stringify({ row: name, system, link, ...run }));
+    if (json) console.log(JSON.stringify({ row: name, system, link: row.link, syncMs: row.syncMs, ...run }));
     if (run.error === undefined) continue;
     console.error(`${name} failed on ${system}: ${run.error}`);
     process.exitCode = 1;
   }
-  if (!json) printRow(name, link, runs);
+  if (!json) printRow(name, row, runs);
 }

@@ -26,11 +26,19 @@ export interface ClusterOptions {
   readonly keys?: boolean;
   /** Further flags of `serve`. */
   readonly serveFlags?: readonly string[];
+  /** Added to each sync of a node. It needs strace. */
+  readonly syncMs?: number | undefined;
   /** A command that runs a node's command, for example under a memory limit. */
   readonly wrap?: (node: LinkedNode) => readonly string[];
 }
 
 const peerUrl = ({ ip }: LinkedNode): string => `http://${ip}:${ports.peer}`;
+
+/** A preloaded library would miss etcd's system calls. With `-D`, the node remains the child that a signal reaches. */
+const slowSyncs = (ms: number): readonly string[] => [
+  ...['strace', '-D', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null', '-e', 'signal=none'],
+  ...['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${Math.round(1000 * ms)}`],
+];
 
 /** Clients and admin commands run on host 0. */
 export class LinkedCluster {
@@ -52,7 +60,8 @@ export class LinkedCluster {
     this.configFile = join(directory, 'cluster.yaml');
     const launch = (node: LinkedNode, flags: readonly string[]): Program => {
       const command = isEtcd ? this.#etcdCommand(node) : this.#serveCommand(node);
-      return network.run(node.host, [...(options.wrap?.(node) ?? []), ...command, ...flags]);
+      const disk = options.syncMs ? slowSyncs(options.syncMs) : [];
+      return network.run(node.host, [...(options.wrap?.(node) ?? []), ...disk, ...command, ...flags]);
     };
     const readyPath = isEtcd ? '/health' : '/readyz';
     this.nodes = Array.from({ length: nodes + joined }, (_, i) => {

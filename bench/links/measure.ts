@@ -78,7 +78,7 @@ const runOn = async (cluster: LinkedCluster, { scenario }: Row, builds: Builds):
 
 /** Rejects if the cluster does not start. */
 export const measure = async (target: Target, row: Row, builds: Builds): Promise<Measurement> => {
-  const cluster = await LinkedCluster.create({ ...target, link: row.link });
+  const cluster = await LinkedCluster.create({ ...target, link: row.link, syncMs: row.syncMs });
   try {
     for (const node of cluster.nodes) node.bin = builds.binOf(node.id) ?? node.bin;
     await cluster.start();

@@ -162,6 +162,19 @@ describe('the main loop', () => {
     expect(refused.left).toEqual([]);
   });
 
+  it('syncs a step that the host awaits, even without packets, and then takes one more step', () => {
+    const waiting: (() => void)[] = [];
+    const gate = { full: false, hold: (leave: () => void) => waiting.push(leave), onRoom: () => undefined };
+    const node = newNode({ gate, next: (_, step) => step <= 2 && node.loop.wakeAfterSync(1) });
+    node.loop.step();
+    node.loop.step();
+    node.time.runUntil(10);
+    expect([waiting.length, node.loop.steps, node.loop.awaitsSync]).toEqual([1, 2, true]);
+    waiting[0]?.();
+    node.time.runUntil(20);
+    expect([waiting.length, node.loop.steps, node.loop.awaitsSync]).toEqual([1, 3, false]);
+  });
+
   it.each([
     [afterOthers, [2]],
     [0, []],

@@ -18,9 +18,11 @@ const pipelined = {
 
 it.each([
   ['R21', views],
+  ['EA1', { nodes: 3, faults: ['restart'], strengths: { restart: 1 } }],
   ...campaignOnly<readonly [string, object]>(
     ['M1', losses],
     ['R15', { ...views, nodes: 4, withoutInvariants: ['any two quorums intersect'] }],
+    ['EA4', { nodes: 3, faults: ['power'], slowSyncMsMax: 50 }],
     ['R22', views],
     ['R39', views],
     ['R49', views],

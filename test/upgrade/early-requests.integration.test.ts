@@ -1,0 +1,65 @@
+/** Real IronRSM nodes on slow disks, from release 0.6.0 to the protocol version whose requests leave early. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it, onTestFinished } from 'vitest';
+import { Load, mistakeIn } from '../../bench/restarts/load.js';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { packageRoot } from '../../src/system/modules/package-root.js';
+import { isCampaign } from '../campaign-size.js';
+
+it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
+  'loses no write if the leader is killed before and after the switch, and then commits past a stalled leader',
+  async () => {
+    const { bin } = earlierBuild(releases['0.6.0']);
+    const cluster = await ProcessCluster.start({
+      ...{ name: 'early', nodes: 3, system: 'ironrsm', application: 'counter', check: 'inline', durable: true, bin },
+      within: `${packageRoot}/.ironkeel`,
+      execArgv: ['--require', fileURLToPath(new URL('slow-syncs.cjs', import.meta.url))],
+      // No timeout ends a view here, so r1 leads until a restart ends its ballot.
+      parameters: { viewTimeoutMs: 600_000, viewTimeoutMsMax: 600_000 },
+    });
+    onTestFinished(async () => void (await cluster.stop()));
+    const load = new Load(300_000);
+    await load.open(cluster.name, cluster.replicas);
+    load.goOn(200);
+    const logged = (id: string, event: string) =>
+      cluster
+        .node(id)
+        .log()
+        .findLast((line) => line.event === event) as Record<string, unknown> | undefined;
+    const successor = () => logged('r3', 'leader')?.leader;
+    const replace = async (id: string, changed: Parameters<typeof cluster.restart>[1]) => {
+      await cluster.node(id).end('SIGKILL');
+      await cluster.restart(cluster.node(id), changed);
+      await load.freshAnswer();
+    };
+
+    await load.freshAnswer();
+    await replace('r1', { bin: undefined, holdVersion: 6 });
+    for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: isCampaign ? 6 : undefined });
+    if (isCampaign) {
+      await replace('r1', { bin: undefined, holdVersion: 6 });
+      await replace('r1', { bin, holdVersion: undefined });
+      for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: undefined });
+    }
+    await replace('r1', { bin: undefined, holdVersion: undefined });
+    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([7, 7, 7]);
+    await load.answers(20);
+
+    const stall = join(cluster.dataDirOf(cluster.node('r1')) as string, 'stall');
+    writeFileSync(stall, '');
+    for (let i = 0; i < 3; i++) await load.freshAnswer();
+    expect(successor()).toBeUndefined();
+    await cluster.node('r1').end('SIGKILL');
+    rmSync(stall);
+    await replace('r1', { bin: undefined, holdVersion: undefined });
+    await expect.poll(successor).toBe('r2');
+
+    await load.close();
+    expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
+    await cluster.node('r1').end('SIGTERM');
+    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 7/);
+  },
+);
