@@ -565,10 +565,23 @@ describe('the invariants of IronRSM', () => {
     expect(having(later)).toMatchObject({ left: { code: 'INVARIANT', rule: confirmsNoLower } });
   });
 
+  const fitsLog = "a 2a lies within its sender's log, so its receivers truncate only what a quorum has executed";
+
+  it(`${fitsLog}: false for the first position beyond it`, () => {
+    const proposing = (opn: number) => {
+      const { cluster, change } = clusterWith({ packets: [from(0, { tag: '2a', ballot, opn, batch: opening })] });
+      return invariantNamed(fitsLog).checkChange(cluster, change);
+    };
+    const { logLengthMax } = configuration.parameters;
+    expect(proposing(logLengthMax - 1)).toEqual(E.right(undefined));
+    expect(proposing(logLengthMax)).toMatchObject({ left: { code: 'INVARIANT', rule: fitsLog } });
+  });
+
   it('are each falsified here, except for a purely arithmetic invariant', () => {
     const shown = new Set([
       whoActs,
       confirmsNoLower,
+      fitsLog,
       ...[...wrongs, ...wrongSteps, ...wrongAnswers].map(([name]) => name),
     ]);
     expect(ironrsmInvariants.map(({ name }) => name).filter((name) => !shown.has(name))).toEqual([

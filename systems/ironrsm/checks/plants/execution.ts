@@ -67,8 +67,8 @@ const answers: readonly RsmPlant[] = [
       },
       {
         file: host('proposer'),
-        find: "this.#scope.sendToAll({ tag: '2a', ballot: this.ballot, opn, batch });",
-        replace: `this.#scope.sendToAll({ tag: '2a', ballot: this.ballot, opn, batch });
+        find: 'this.#early.proposes(this.ballot, opn));',
+        replace: `this.#early.proposes(this.ballot, opn));
           for (const { tag, client, session, seqno, value } of batchCodec.decode(batch).right.requests) {
             if (tag === 'execute')
               this.#scope.send(client, { tag: 'reply', session, seqno, time: this.#executor.time, value: this.#executor.guessed(value).reply });

@@ -133,8 +133,8 @@ export const memberPlants: readonly RsmPlant[] = [
       },
       {
         file: host('proposer'),
-        find: "this.#scope.sendToAll({ tag: '2a', ballot: this.ballot, opn, batch });",
-        replace: `this.#scope.sendToAll({ tag: '2a', ballot: this.ballot, opn, batch });
+        find: 'this.#early.proposes(this.ballot, opn));',
+        replace: `this.#early.proposes(this.ballot, opn));
           for (const { address: to } of this.#executor.members.current.former)
             this.#scope.send(to, { tag: '2a', ballot: this.ballot, opn, batch });`,
       },

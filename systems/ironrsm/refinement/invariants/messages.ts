@@ -11,6 +11,7 @@ import {
 } from '../../../../src/refinement/cluster/cluster.js';
 import { namedServiceInvariants } from '../../../../src/replication/refinement/invariants/invariants.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
+import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { Replica } from '../../protocol/protocol.js';
@@ -177,6 +178,21 @@ const proposalsArePermitted: Invariant = everyPacket(
   },
 );
 
+// Checked per step, because the sender may lose its state later. For an early request, `after` is the durable state.
+const proposalsFitTheLog: Invariant = {
+  name: "a 2a lies within its sender's log, so its receivers truncate only what a quorum has executed",
+  source: 'docs/reduction.md, "Early requests"',
+  check: () => holds,
+  checkChange: (_, { after, sends }) => {
+    if (after === undefined) return holds;
+    const logEnd = after.acceptor.truncationPoint + after.constants.configuration.parameters.logLengthMax;
+    for (const { message } of sends)
+      if (message.tag === '2a' && message.opn >= logEnd)
+        return violated('INVARIANT', proposalsFitTheLog.name, { opn: message.opn, logEnd });
+    return holds;
+  },
+};
+
 const chosenQuorumsMatch: Invariant = ofHistory(
   'the digests that quorums chose for an operation agree, and name one batch',
   'IronFleet RSL, Chosen: ChosenQuorumsMatchValue; votes by digest: README.md, "Messages"',
@@ -212,4 +228,5 @@ export const messageInvariants: readonly Invariant[] = [
   suppliedBatchesWereProposed,
   service.suppliedOperationsWereChosen,
   service.piecesAreOfTheFold,
+  proposalsFitTheLog,
 ];
