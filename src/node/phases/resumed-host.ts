@@ -1,4 +1,4 @@
-/** A node's host from its recovered state on: its monitor, its audit journal, and the understudy that may replace it. */
+/** A node's host from its recovered state on: its monitor, its audit journal, and its understudy. */
 import { type Understudy, violationMax } from '../../bootstrap/messages.js';
 import { Journal } from '../../host/journal/journal.js';
 import type { NodeHealth } from '../../refinement/health.js';
