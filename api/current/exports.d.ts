@@ -206,6 +206,9 @@ interface AnyLayer extends ActionTypes, SystemTypes {
   readonly action: ActionRecord;
   readonly step: ActionStep<Tagged>;
 }
+type AnyPacket = Packet<{
+  readonly tag: string;
+}>;
 interface AnyService {
   readonly kind: "service";
   readonly name: string;
@@ -652,6 +655,7 @@ interface CallMessage<N extends string, C> {
 }
 interface CallModel<S, Op extends Call, Out extends Result> extends Model<S, Op, Out> {
   read(call: Call, result: Result | undefined): E.Either<string, ReadCall<Op, Out>>;
+  isAbort?(call: Call, result: Result): boolean;
 }
 interface CallOptions {
   readonly timeoutMs?: number;
@@ -708,6 +712,8 @@ interface CampaignResult {
   readonly unreachedActions?: readonly string[];
   readonly checked?: Readonly<Record<string, number>>;
   readonly completed?: Readonly<Record<string, number>>;
+  readonly aborted?: Readonly<Record<string, number>>;
+  readonly monitor?: MonitorCoverage;
   readonly inconclusive?: string;
   readonly linkCosts?: LinkCosts;
   readonly guidance?: GuidanceResult;
@@ -1235,6 +1241,7 @@ declare class ClusterJudge<T extends SystemTypes> {
   setTime(time: ClusterTime): void;
   checkTimed(): Check;
   environmentSends(packet: Packet<T["message"]>): Check;
+  sendsEarly(packet: Packet<T["message"]>): Check;
   returns(host: EndPoint, state: T["state"]): void;
   observe(t: Transition<T>): Check;
   justifies(packet: Packet<T["message"]>): Check;
@@ -1347,7 +1354,7 @@ interface ComparedState {
 declare class Comparison {
   #private;
   readonly untold: StateDigest[];
-  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"], copies?: StoredCopies, historyOf?: AnyApplication["historyOf"]);
+  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"], copies?: StoredCopies, historyOf?: AnyApplication["historyOf"], quiet?: QuietParts);
   replied(reply: Uint8Array): void;
   executed(state: ComparedState, before?: unknown): void;
   heartbeat(): void;
@@ -1818,6 +1825,7 @@ interface Disk {
   names(folder: string): readonly string[];
   makeFolder(path: string): void;
   syncFolder(path: string): void;
+  syncFolderLater?(path: string, done: (error: NodeJS.ErrnoException | null) => void): void;
   open(path: string, how: "r" | "w" | "wx"): number;
   size(file: number): number;
   read(file: number, bytes: Uint8Array, from: number, length: number, position: number): number;
@@ -1882,6 +1890,14 @@ interface EarlierVersion<C = unknown> {
   readonly migrate?: (state: never, constants: C) => unknown;
   readonly revert?: (state: never, constants: C) => unknown;
 }
+declare class EarlyRequests {
+  #private;
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, members: Members$host);
+  led(ballot: Ballot, logEnd: number): void;
+  allows(ballot: Ballot): boolean;
+  proposes(ballot: Ballot, opn: number): boolean;
+  awaitsOwnVote(opn: number, slot: Slot$ironrsm | undefined): boolean;
+}
 declare class Edit {
   #private;
   constructor(inPlace: boolean);
@@ -1929,6 +1945,7 @@ declare class Election$ironrsm {
   endEpoch(): void;
   checkSuspicions(): boolean;
   handOver(to: number): void;
+  leave(to: number): void;
 }
 interface EmbeddedNode {
   readonly ready: Promise<void>;
@@ -2015,6 +2032,7 @@ interface EngineSnapshots<S> {
 }
 interface EngineTools extends Pick<BenchTool, "judge"> {
   readonly label: string;
+  readonly answersReads?: boolean;
   readonly parameters?: Readonly<Record<string, number>>;
 }
 interface EngineTransition {
@@ -2953,6 +2971,7 @@ type HistoryVerdict = {
   readonly answer: "linearizable";
   readonly model?: string;
   readonly completed?: Readonly<Record<string, number>>;
+  readonly aborted?: Readonly<Record<string, number>>;
   readonly isEmpty?: boolean;
 } | {
   readonly answer: "not";
@@ -3580,6 +3599,10 @@ declare class JournalWriter<W> {
   flush(): void;
   sync(done: (error: JournalWriteError | undefined) => void, waits?: boolean): void;
   turnPage(step: number): number;
+  turnPageLater(step: number): number;
+  get isRotating(): boolean;
+  afterRotation(done: (error: JournalWriteError | undefined) => void): void;
+  suspend(): void;
 }
 interface JournalWriterOptions<W> {
   readonly disk?: Disk;
@@ -4247,6 +4270,8 @@ interface Linked<T extends HostTypes> {
   readonly state: T["state"];
   readonly variables: Readonly<Record<string, unknown>>;
   readonly hostSteps?: number;
+  readonly step?: number;
+  readonly durableStep?: number;
   carry(channel: string, value: unknown): void;
   take(action: string, ...args: unknown[]): void;
   set(elements: readonly unknown[]): Table;
@@ -4628,8 +4653,10 @@ declare class MainLoop<M, W> {
   constructor(parts: LoopParts<M, W>);
   get steps(): number;
   get durableStep(): number;
+  get awaitsSync(): boolean;
   get stopped(): boolean;
   readonly wake: () => void;
+  wakeAfterSync(step: number): void;
   stop(): void;
   step(): void;
 }
@@ -4694,6 +4721,7 @@ interface Meaning<State, Args, Result, Context = never, Input = Args> {
   ] | Refusal$ironkeel>;
   readonly read?: RequestFunction<State, Args, Context, Result | Refusal$ironkeel>;
   readonly examples?: readonly (Args | Input)[];
+  readonly aborts?: readonly string[];
 }
 interface MeasuredLoad {
   measure(): void;
@@ -4966,6 +4994,12 @@ interface Monitor<S, C, R> {
   called(state: MonitorState<S, C>, key: string, call: C): MonitorState<S, C>;
   returned(state: MonitorState<S, C>, key: string, result: R): MonitorState<S, C>;
 }
+interface MonitorCoverage {
+  readonly modules: readonly string[];
+  readonly sent: Readonly<Record<string, number>>;
+  readonly adoptions: number;
+  readonly warnings: readonly string[];
+}
 interface MonitorLink<T extends HostTypes> {
   readonly protocol: object;
   readonly module: CompiledModule;
@@ -4974,7 +5008,8 @@ interface MonitorLink<T extends HostTypes> {
   readonly constants: (linked: Linked<T>) => object;
   readonly packet: (packet: Packet<T["message"]>, linked: Linked<T>) => void;
   readonly observe?: (transition: Transition<T>, linked: Linked<T>) => void;
-  readonly waitsForDisk?: (state: T["state"], target: EndPoint, message: () => T["message"]) => boolean;
+  readonly waitsForDisk?: (state: T["state"], target: EndPoint, message: () => T["message"], linked?: Linked<T>) => boolean;
+  readonly restart?: (linked: Linked<T>) => void;
   readonly needs?: (channel: string, value: unknown, transition: Transition<T>) => boolean;
   readonly tidy?: (transition: Transition<T>, linked: Linked<T>) => void;
   readonly adopt: (state: T["state"]) => Readonly<Record<string, unknown>>;
@@ -5207,6 +5242,10 @@ interface NodeDefinition<T extends HostTypes> {
   readonly varying?: readonly string[];
   readonly toleratesClockLeap?: (state: T["state"]) => boolean;
   readonly sendsEveryVote?: (state: T["state"]) => boolean;
+  readonly earlyRequests?: {
+    readonly tags: readonly string[];
+    readonly afterRestart: (state: T["state"]) => T["message"] | undefined;
+  };
   readonly acceptsByteViews?: (constants: T["constants"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
   readonly answersFirst?: AnswersFirst<T["message"]>;
@@ -5330,6 +5369,7 @@ interface NodeTimes {
   readonly step: Durations;
   readonly judge: Durations;
   readonly sync: Durations;
+  readonly diskCalls?: Int32Array;
 }
 type NodeTrace = t$ironkeel.TypeOf<typeof traceFile>;
 type NumberChoice = number | {
@@ -5401,6 +5441,7 @@ interface ObservedNode {
   readonly service?: ServiceStatus | undefined;
   readonly confirmation?: ConfirmationStatus | undefined;
   readonly monitor?: MonitorStatus | undefined;
+  readonly syncs?: SyncStatus | undefined;
 }
 interface ObservedStep<M> {
   readonly host: EndPoint;
@@ -5481,6 +5522,7 @@ interface OperationContext extends ToolContext {
   readonly timeoutMs: number;
   readonly hex: boolean;
   readonly absent: boolean;
+  readonly isRead?: boolean;
 }
 declare class Operations {
   #private;
@@ -5722,7 +5764,7 @@ interface Part$ironkeel<T> {
   readonly hi: number;
   readonly lo: number;
 }
-type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode" | "sendsEveryVote" | "monitor">;
+type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs" | "userCode" | "sendsEveryVote" | "earlyRequests" | "monitor">;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -5748,6 +5790,7 @@ interface PassedStep<T extends HostTypes> {
   readonly wakeAtMs: number;
   readonly isToStop: boolean;
   readonly isInTransit?: boolean;
+  readonly awaitsSync?: boolean;
 }
 interface PastState extends KnownSessions {
   readonly roster: Roster;
@@ -6150,6 +6193,7 @@ declare class PhasedStepIo<M, W> implements StepIo<M, W> {
   readonly me: EndPoint;
   readonly links?: Links | undefined;
   readonly durability?: StepIo<M, W>["durability"];
+  readonly early?: SyncProgress | undefined;
   constructor(parts: StepIoParts<M>);
   begin(step: number): StepIo<M, W>;
   finish(): StepRecord<W>;
@@ -6372,7 +6416,7 @@ declare class Proposer$ironrsm {
   ahead: number;
   readonly promises: Map<number, PromiseReport>;
   queue: PositionQueue<Request$shared>;
-  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, acceptor: Acceptor$ironrsm, election: Election$ironrsm, executor: Executor);
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, acceptor: Acceptor$ironrsm, election: Election$ironrsm, executor: Executor, early: EarlyRequests);
   resume(first: number, requests: readonly Request$shared[]): void;
   isMine(): boolean;
   leading(): boolean;
@@ -6484,6 +6528,10 @@ interface QueuedRead {
   readonly round: number;
   readonly index: number;
   readonly time: number;
+}
+interface QuietParts {
+  readonly isBuiltIn: boolean;
+  readonly nowMs: () => number;
 }
 interface Quota {
   readonly limitBytes: number;
@@ -6675,7 +6723,7 @@ declare class Reads$ironrsm {
   round: number;
   confirmed: number[];
   queue: PositionQueue<WaitingRead>;
-  constructor(service: Service$ironrsm, roles: Roles);
+  constructor(service: Service$ironrsm, roles: Roles, early: EarlyRequests);
   onRead(client: EndPoint, { reader, number, value }: Message$ironrsm<"read">): void;
   onConfirm(sender: number, { ballot, round }: Message$ironrsm<"confirm">): void;
   onConfirmed(sender: number, { ballot, round }: Message$ironrsm<"confirmed">): void;
@@ -7229,6 +7277,9 @@ interface RespStoreParts<T extends HostTypes> {
   readonly openDoor: OpenDoor<T["message"]>;
   readonly timeoutMs: number;
 }
+type Restarted = {
+  readonly tag: "restarted";
+};
 interface Resting {
   comeToRest(): void;
   readonly rests: boolean;
@@ -7415,7 +7466,7 @@ declare class RsmHistory extends ServiceHistory {
   proposed(opn: number, ballot: Ballot): Proposed | undefined;
 }
 type RsmIo = StepIo<RsmMessage, ReplicaAction>;
-type RsmMessage = ServiceMessage | PaxosMessage;
+type RsmMessage = ServiceMessage | PaxosMessage | Restarted;
 interface RsmSpec {
   readonly time: number;
   readonly pausedMs?: number;
@@ -7557,7 +7608,9 @@ interface RunResult {
   readonly reached: Readonly<Record<string, number>>;
   readonly checked?: Readonly<Record<string, boolean>>;
   readonly completed?: Readonly<Record<string, number>>;
+  readonly aborted?: Readonly<Record<string, number>>;
   readonly actions?: Readonly<Record<string, number>>;
+  readonly monitor?: MonitorCoverage;
   readonly linkCosts?: LinkCosts;
   readonly coverage?: Coverage$ironkeel | undefined;
   readonly traceHash: string;
@@ -8212,9 +8265,7 @@ interface ServiceStep {
   readonly before: ServiceReplica;
   readonly step: object;
   readonly after: ServiceReplica;
-  readonly sends: readonly Packet<{
-    readonly tag: string;
-  }>[];
+  readonly sends: readonly AnyPacket[];
 }
 interface ServiceTool {
   readonly nodes: number;
@@ -8626,6 +8677,7 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly askedService?: ((constants: T["constants"]) => SimulatedService<T["message"]>) | undefined;
   readonly eventually?: ((constants: T["constants"], healed: Healed<T["state"]>) => Progress) | undefined;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
+  readonly declaresMonitor?: boolean;
   readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   readonly conduct?: Conduct<T> | undefined;
   readonly decisions?: Decisions<T> | undefined;
@@ -8866,6 +8918,7 @@ interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultS
   readonly provedModules?: boolean;
   readonly monitored?: boolean;
   readonly autoJoin?: boolean;
+  readonly slowSyncMsMax?: number;
   readonly withoutChecks?: readonly OptionalCheck[];
 }
 interface Step {
@@ -8911,6 +8964,7 @@ interface StepIo<M, W> {
   readonly me: EndPoint;
   readonly links?: Links | undefined;
   readonly durability?: ((syncMsMax?: number) => () => boolean) | undefined;
+  readonly early?: SyncProgress | undefined;
   receiveAll(countMax: number): readonly Packet<M>[];
   receive(): Packet<M> | undefined;
   clock(): number;
@@ -8925,6 +8979,7 @@ interface StepIoParts<M> {
   readonly inbox: Pick<Inbox<M>, "shift" | "putBack">;
   readonly links?: Links | undefined;
   readonly durableStep?: (() => number) | undefined;
+  readonly early?: SyncProgress | undefined;
   readonly recentSyncMs?: (() => number) | undefined;
   readonly codec: Codec<M>;
   readonly nowMs: () => number;
@@ -8958,9 +9013,10 @@ declare class StepScope<M, A> {
   answeredBytes: number;
   links?: Links | undefined;
   durability?: ((syncMsMax?: number) => () => boolean) | undefined;
+  early?: SyncProgress | undefined;
   constructor(cluster: Cluster$host);
   begin(io: StepIo<M, A>, now: number): void;
-  sendToAll(message: M): void;
+  sendToAll(message: M, isEarly?: boolean): void;
   sendToOthers(message: M): void;
   answer(client: EndPoint, message: M, settled: boolean): void;
   send(target: EndPoint, message: M): void;
@@ -9175,6 +9231,17 @@ interface Switchover<S, M> {
   readonly results?: ResultAccess<S, M> | undefined;
   readonly runningService?: (state: S) => RunningService$ironkeel<M> | undefined;
 }
+interface SyncProgress {
+  step(): number;
+  durableStep(): number;
+  recentSyncMs(): number;
+  wakeAfterSync(step: number): void;
+}
+interface SyncStatus {
+  readonly pendingMs: number;
+  readonly slowCount: number;
+  readonly lastSlowMs: number;
+}
 interface System extends SystemShape, StoredMessages {
   readonly hosted: boolean;
   readonly settingPlaces?: ReadonlyMap<string, string>;
@@ -9250,6 +9317,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly varying?: NodeDefinition<T>["varying"];
   readonly toleratesClockLeap?: NodeDefinition<T>["toleratesClockLeap"];
   readonly sendsEveryVote?: NodeDefinition<T>["sendsEveryVote"];
+  readonly earlyRequests?: NodeDefinition<T>["earlyRequests"];
   readonly acceptsByteViews?: NodeDefinition<T>["acceptsByteViews"];
   readonly health?: {
     readonly host?: Hosted<T>["health"];
@@ -9332,6 +9400,8 @@ interface SystemTypes extends HostTypes {
 declare class Table {
   #private;
   constructor(keys: readonly string[], elements?: readonly unknown[]);
+  static fieldOf(argument: unknown): string;
+  static argumentOf(field: string): unknown;
   get size(): number;
   has(element: unknown): boolean;
   some(test: Test, field?: string, value?: () => unknown): boolean;
@@ -10090,6 +10160,10 @@ interface WaitingRead$transformer extends ReadBarrier {
   readonly source: EndPoint;
   readonly message: InnerMessage;
 }
+declare class WaitingReads<R> {
+  #private;
+  follow(was: Queue<R>, is: Queue<R>, answered: number, isReceived: (read: R) => boolean): void;
+}
 interface WalStep {
   readonly wal: number;
   readonly step: number;
@@ -10380,6 +10454,7 @@ declare const addressMax: number;
 declare const addressOf: (e: EndPoint) => string;
 declare const addressOf$protocol: (s: ServiceReplica, index: number) => EndPoint;
 declare const addressOf$wormspace: (segment: number, offset: number) => number;
+declare const administratorRefusal: (config: ClusterConfig) => Promise<string | undefined>;
 declare const admit: (s: ServiceReplica, source: EndPoint, m: AdmittedMessage) => Admission;
 declare const adoptionCauses: {
   readonly unmonitored: "its data was written without a monitor";
@@ -10633,8 +10708,8 @@ declare const changesSchema: Schema<readonly {
   readonly account: string;
   readonly amount: number;
 }[]>;
+declare const checkAnswers: (taken: ServiceStep) => number;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
-declare const checkReplies: ({ before, after, sends }: ServiceStep) => void;
 declare const checkTla: (path: string, options?: TlaCheckOptions) => Promise<TlaCheckResult>;
 declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out> | "none") => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
 declare const choice: <const N extends string>(names: readonly [
@@ -11128,7 +11203,7 @@ declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, sendsEveryVote, acceptsByteViews, health, answersFirst, monitor, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, userCode, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, sendsEveryVote, earlyRequests, acceptsByteViews, health, answersFirst, monitor, }: NodeDefinition<T>, hosted: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
@@ -11738,6 +11813,8 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration<ParametersIn<{
     "own"
   ];
 }>>, ReplicaHost, Replica, {
+  readonly tag: "restarted";
+} | {
   readonly tag: "open";
   readonly token: number;
   readonly ordered: boolean;
@@ -12074,6 +12151,7 @@ declare const isOwed: (s: ServiceReplica, r: Request$shared) => boolean;
 declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvOperation) => boolean;
+declare const isReceivedRead: (read: Read$protocol, taken: ServiceStep) => boolean;
 declare const isStateOf: (s: ServiceReplica, { head, tail }: ByteParts, app: unknown) => boolean;
 declare const isTableFull: <S extends Pick<ServiceReplica, "constants">>(s: S, count: number, length: number, bytesOf: (s: S) => number) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
@@ -14104,7 +14182,12 @@ declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Sp
 declare const protocolOf: <C, S, T extends Table$ironkeel<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T & Table$ironkeel<S>) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const protocolVersion: number;
 declare const proveTla: (path: string, options: TlaProofOptions) => Promise<TlaProofResult>;
-declare const provedModule: <T extends HostTypes>(file: string | URL, { link, ...claims }: ProvedModuleOptions<T>) => SystemProof<T>;
+declare function provedModule(file: string | URL, options: Omit<ProvedModule, "path"> & {
+  readonly link?: never;
+}): ProvedModule & {
+  readonly checkRun?: never;
+};
+declare function provedModule<T extends HostTypes>(file: string | URL, options: ProvedModuleOptions<T>): SystemProof<T>;
 declare const put: (f: Data, key: Data, value: Data) => Data;
 declare const putAt: (f: Data, path: readonly Data[], value: Data, depth?: number) => Data;
 declare const putOffMax = 8;
@@ -14312,9 +14395,11 @@ declare const serviceHosted: {
 };
 declare const serviceInvariants: <S extends ServiceReplica, M extends Tagged, G extends ServiceHistory>() => readonly ClusterInvariant<S, M, G>[];
 declare const serviceMonitoring: {
-  checkReplies: typeof checkReplies;
+  checkAnswers: typeof checkAnswers;
   executedBatch: typeof executedBatch;
+  isReceivedRead: typeof isReceivedRead;
   isStateOf: typeof isStateOf;
+  WaitingReads: typeof WaitingReads;
 };
 declare const serviceNodes: <T extends EngineTypes>(engineNodes: EngineNodes<T>) => ServiceNodes<T>;
 declare const serviceParameterTable: {
@@ -14448,7 +14533,7 @@ declare const serviceRefinement: <S, M extends Tagged, G extends ServiceHistory>
 declare const serviceSimulation: <T extends EngineTypes>(engine: SimulatedEngine<T>) => (place?: string) => Promise<ServiceSimulation<T>>;
 declare const serviceSimulationOf: <T extends EngineTypes>(engine: SimulatedEngine<T>, fixed: Scenario<T["constants"]["parameters"]>) => ServiceSimulation<T>;
 declare const serviceSnapshots: <S extends ServiceReplica>(engine: EngineSnapshots<S>) => SnapshotParts<S>;
-declare const serviceTools: ({ label, parameters, judge, }: EngineTools) => Required<Pick<SystemTools, "operations" | "store" | "bench" | "service">>;
+declare const serviceTools: ({ label, parameters, judge, answersReads, }: EngineTools) => Required<Pick<SystemTools, "operations" | "store" | "bench" | "service">>;
 declare const serviceUsers: <M>(random: Random, options: DrawOptions, service: SimulatedService<M>) => ServiceUsers<M>;
 declare const serviceWireName = "ironrsm";
 declare const sessionExpired: SessionExpired;
@@ -20592,6 +20677,7 @@ declare namespace entry_ironkeel_replication {
   export { RsmClient };
   export type { RsmClientOptions };
   export type { ServiceParts };
+  export { administratorRefusal };
   export { applications };
   export { askStatus };
   export { counter };

@@ -1,4 +1,4 @@
-// Preloaded into a node: each sync takes 5 ms longer. While the file `stall` is in its data directory, background syncs hang.
+// Preloaded into a node: each sync takes 5 ms longer. Background syncs hang while its data directory has `stall`.
 const fs = require('node:fs');
 const { join } = require('node:path');
 

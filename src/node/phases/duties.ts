@@ -1,4 +1,4 @@
-/** What a running node does beside its steps: it agrees on a quota, switches a service's code, and compares its state. */
+/** What a running node does beside its steps: it agrees on a quota, switches a service's code, and compares states. */
 import { thrown } from '../../host/main-loop.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { RunningService } from '../../refinement/running-service.js';
