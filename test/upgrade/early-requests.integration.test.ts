@@ -10,7 +10,7 @@ import { packageRoot } from '../../src/system/modules/package-root.js';
 import { isCampaign } from '../campaign-size.js';
 
 it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
-  'loses no write if the leader is killed before and after the switch, and then commits past a stalled leader',
+  'loses no write if the leader is killed before the switch, and after it with a stalled disk',
   async () => {
     const { bin } = earlierBuild(releases['0.6.0']);
     const cluster = await ProcessCluster.start({
@@ -50,7 +50,7 @@ it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
 
     const stall = join(cluster.dataDirOf(cluster.node('r1')) as string, 'stall');
     writeFileSync(stall, '');
-    for (let i = 0; i < 3; i++) await load.freshAnswer();
+    await expect.poll(() => logged('r1', 'diskStalled')).toBeDefined();
     expect(successor()).toBeUndefined();
     await cluster.node('r1').end('SIGKILL');
     rmSync(stall);

@@ -174,6 +174,7 @@ export class Running<T extends HostTypes> {
       step: () => loop().steps,
       durableStep: () => loop().durableStep,
       recentSyncMs: () => gate.recentSyncMs,
+      pendingSyncMs: () => gate.status.pendingMs,
       wakeAfterSync: (step) => loop().wakeAfterSync(step),
     };
   }
@@ -197,7 +198,7 @@ export class Running<T extends HostTypes> {
         inbox,
         links,
         durableStep,
-        early: kept && durableStep && definition.earlyRequests && this.#syncProgress(kept.gate),
+        early: kept && durableStep && judge.earlyRequests && this.#syncProgress(kept.gate),
         recentSyncMs: kept && (() => kept.gate.recentSyncMs),
         codec: definition.refinement.codec,
         ghost,

@@ -26,8 +26,10 @@ export class UnsyncedSteps {
   readonly #independent: (readonly Packet<RsmMessage>[])[] = [];
   #sentIn = 0;
 
-  constructor(linked: Linked<RsmTypes>) {
+  /** As for every adoption, the steps before the monitor's start are taken on trust, so `adopted` counts as on disk. */
+  constructor(linked: Linked<RsmTypes>, adopted: Omit<Held, 'step'> | undefined) {
     this.#linked = linked;
+    this.#held = adopted && { ...adopted, step: 0 };
   }
 
   get #step(): number {
