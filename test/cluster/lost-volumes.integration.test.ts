@@ -1,5 +1,5 @@
 /** With the arguments of the Kubernetes manifest, readiness says what clients get, whichever volumes are lost. */
-import { renameSync } from 'node:fs';
+import { renameSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -137,12 +137,14 @@ for (const [name, settings, group] of systems) {
       expect(await status()).toMatchObject({ code: 4, stderr: advice });
       expect((await bench.run('snapshot', 'save', '--data-dir', at('data-0'), at('saved'))).code).toBe(0);
       await remount(all, 'gone');
+      // A node also replies LOADING while it starts, which says nothing about what it does next.
+      for (const pod of cluster.running) await pod.printed('is waiting for a member');
       await refuses();
       expect((await status()).code).toBe(4);
       await stop(all);
       configure('cluster: second');
       for (const i of all) {
-        renameSync(at(`data-${i}`), at(`empty-${i}`));
+        rmSync(at(`data-${i}`), { recursive: true, force: true });
         const node = ['--config', config, '--node', `ironkeel-${i}`, '--data-dir', at(`data-${i}`)];
         expect((await bench.run('snapshot', 'restore', ...node, at('saved'))).code).toBe(0);
         start(i);
