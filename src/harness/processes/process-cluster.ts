@@ -266,11 +266,11 @@ export class ProcessCluster {
   }
 
   /** Deletes the node's data directory, if any, and starts the node. It is ready once it is a voting member. */
-  join(id: string): NodeProcess {
+  join(id: string, changed: Pick<NodeProcessOptions, 'bin'> = {}): NodeProcess {
     const made = this.#made.find((options) => options.id === id);
     if (made === undefined) throw new Error(`the cluster configuration has no node ${id}`);
     if (made.dataDir !== undefined) rmSync(made.dataDir, { recursive: true, force: true });
-    const node = new NodeProcess({ ...made, join: made.dataDir !== undefined });
+    const node = new NodeProcess({ ...made, ...changed, join: made.dataDir !== undefined });
     const before = this.#nodes.find((other) => other.id === id);
     if (before !== undefined) this.#before.push(before);
     this.#nodes = [...this.#nodes.filter((other) => other !== before), node];
