@@ -7277,9 +7277,6 @@ interface RespStoreParts<T extends HostTypes> {
   readonly openDoor: OpenDoor<T["message"]>;
   readonly timeoutMs: number;
 }
-type Restarted = {
-  readonly tag: "restarted";
-};
 interface Resting {
   comeToRest(): void;
   readonly rests: boolean;
@@ -7466,7 +7463,7 @@ declare class RsmHistory extends ServiceHistory {
   proposed(opn: number, ballot: Ballot): Proposed | undefined;
 }
 type RsmIo = StepIo<RsmMessage, ReplicaAction>;
-type RsmMessage = ServiceMessage | PaxosMessage | Restarted;
+type RsmMessage = ServiceMessage | PaxosMessage;
 interface RsmSpec {
   readonly time: number;
   readonly pausedMs?: number;
@@ -9235,6 +9232,7 @@ interface SyncProgress {
   step(): number;
   durableStep(): number;
   recentSyncMs(): number;
+  pendingSyncMs(): number;
   wakeAfterSync(step: number): void;
 }
 interface SyncStatus {
@@ -11813,8 +11811,6 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration<ParametersIn<{
     "own"
   ];
 }>>, ReplicaHost, Replica, {
-  readonly tag: "restarted";
-} | {
   readonly tag: "open";
   readonly token: number;
   readonly ordered: boolean;
