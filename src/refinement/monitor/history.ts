@@ -2,7 +2,7 @@
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HostTypes } from '../system-types.js';
-import { Monitor, type MonitorLink, type SavedMonitor } from './monitor.js';
+import { continues, Monitor, type MonitorLink, type SavedMonitor } from './monitor.js';
 
 /** Why a monitor had to take the protocol's word for the node's past, by the name in reports. */
 export const adoptionCauses = {
@@ -48,11 +48,11 @@ export const toAdopt = (adopted: AdoptionCause, life?: number): StoredMonitor =>
 
 /** `stored` if this module can continue it, and otherwise a monitor that must adopt. */
 export const usable = (
-  { module }: Pick<MonitorLink<HostTypes>, 'module'>,
+  link: Pick<MonitorLink<HostTypes>, 'module' | 'earlierDigests'>,
   stored: StoredMonitor | undefined,
 ): StoredMonitor => {
   if (stored?.digest === undefined) return toAdopt(stored?.adopted ?? 'unmonitored', stored?.life);
-  return stored.digest === module.digest ? stored : toAdopt('changed', stored.life);
+  return continues(link, stored.digest) ? stored : toAdopt('changed', stored.life);
 };
 
 /** A running monitor, and its history. */
