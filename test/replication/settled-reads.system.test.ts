@@ -8,8 +8,8 @@ import { campaignOnly, isCampaign } from '../campaign-size.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-const withPowerLoss = async (system: string, seed: number, nodes = 3) =>
-  (await simulationNamed(system, 'host')).run({
+const withPowerLoss = async (system: string, seed: number, nodes = 3, monitored = true) =>
+  (await simulationNamed(system, 'host', undefined, { monitored })).run({
     seed,
     nodes,
     steps: 500,
@@ -46,15 +46,18 @@ it.each([
   expect(powerLosses).toBeGreaterThan(0);
 });
 
-it('reports a lone replica that answers before its own vote is on disk', async () => {
+it.each([
+  ['LEFT_TOO_EARLY', false],
+  ['MONITOR_REFUSED', true],
+])('reports %s if a lone replica answers before its own vote is on disk', async (expected, monitored) => {
   const { send } = PhasedStepIo.prototype;
   vi.spyOn(PhasedStepIo.prototype, 'send').mockImplementation(function (this: unknown, target, message, settled) {
     send.call(this, target, message, settled || (message as { tag: string }).tag === 'answer');
   });
   let code: string | undefined;
   for (let seed = 1; seed <= 12 && code === undefined; seed++)
-    code = (await withPowerLoss('ironrsm', 5 * seed, 1)).found?.code;
-  expect(code).toBe('LEFT_TOO_EARLY');
+    code = (await withPowerLoss('ironrsm', 5 * seed, 1, monitored)).found?.code;
+  expect(code).toBe(expected);
 });
 
 it.each(['ironrsm', ...campaignOnly('raft')])(
