@@ -24,6 +24,7 @@ const guards: Readonly<Record<string, readonly [action: string, guard: string]>>
 /** theorems.integration.test.ts proves these, because they are slow. */
 const theorems = [
   'Replica',
+  'Crashes',
   'LiveLock',
   'Execution',
   'Replicated',

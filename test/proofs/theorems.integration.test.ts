@@ -35,6 +35,7 @@ const theorems: readonly Theorem[] = [
   // the lock's.
   ...campaignOnly<Theorem>(
     ['Replica', 'ironrsm', []],
+    ['Crashes', 'ironrsm', [['the end of the ballot', 'Retire(n)', 'UNCHANGED <<lead, promised, recovered>>']]],
     ['Host', 'ironkv', []],
     ['Server', 'raft', []],
     [
