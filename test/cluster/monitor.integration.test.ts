@@ -68,9 +68,9 @@ const refusing = async (node: Running): Promise<Ended> => {
 };
 
 /** Starts two replicas, sets a key, and returns the first, which has the bug. */
-const leaderOfTwo = async (...flags: readonly string[]): Promise<Running> => {
+const leaderOfTwo = async (flags: readonly string[] = [], flagsOfOther: readonly string[] = []): Promise<Running> => {
   config = await bench.cluster(2, 'system: ironrsm\napplication: kv\nparameters: { viewTimeoutMs: 3000 }\n');
-  const [a] = await Promise.all([ready(start('a', flags, planted)), ready(start('b'))]);
+  const [a] = await Promise.all([ready(start('a', flags, planted)), ready(start('b', flagsOfOther))]);
   await client('set', 'key', 'value');
   return a;
 };
@@ -102,7 +102,8 @@ it('stops a leader before a wrong answer, keeps it stopped, and lets it copy the
 });
 
 it('serves again after a false alarm, and reports the steps that no monitor has checked', async () => {
-  const first = await leaderOfTwo();
+  // In protocol version 6 the node with the bug still leads after each restart.
+  const first = await leaderOfTwo([], ['--hold-version', '6']);
   expect((await refusing(first)).code).toBe(1);
   expect(readFileSync(markOf('a'), 'utf8')).toContain('SayAnswer');
 
@@ -162,7 +163,7 @@ it('adopts the state that a node wrote without a monitor, and then keeps its own
 });
 
 it('also checks a node that runs the protocol without host code', async () => {
-  const node = await leaderOfTwo('--run', 'protocol');
+  const node = await leaderOfTwo(['--run', 'protocol']);
   const [violation] = eventsIn(await refusing(node), 'violation');
   expect(violation).toMatchObject({ code: 'MONITOR_REFUSED' });
   expect(existsSync(String(violation?.trace))).toBe(true);
@@ -170,7 +171,7 @@ it('also checks a node that runs the protocol without host code', async () => {
 
 it('lets an audit find a step that a node took without its monitor', async () => {
   const journal = join(bench.folder, 'journal');
-  const node = await leaderOfTwo('--monitor', 'off', '--journal', journal);
+  const node = await leaderOfTwo(['--monitor', 'off', '--journal', journal]);
   // The first reads may wait for a batch, as in `refusing`.
   for (let i = 0; i < 10; i++) await sleep(100).then(() => read(node));
   await end([node], 'SIGTERM');
