@@ -64,7 +64,8 @@ const tagsJoined = (administrator: SimulatedAdministrator, { running, stateOf }:
     const starts = owners.flatMap(({ parts }) => parts.map(({ lo }) => lo));
     split = starts.filter((lo) => isInsideTag(lo) && !oversized.some((text) => text.includes(lo.slice(0, 4))));
     const move = moves.find(({ reason }) => reason === 'tag');
-    if (move !== undefined) administrator.move(move.from.address, move.lo, move.hi, move.to.address);
+    // The simulator asks only after a host's step, and none may follow the reply that ends this move.
+    if (move !== undefined) administrator.move(move.from.address, move.lo, move.hi, move.to.address, reached);
     return split.length === 0 && move === undefined;
   };
   const waitingFor = (): readonly string[] => [`the rebalancer to remove the bounds inside tags: ${split.join(', ')}`];
