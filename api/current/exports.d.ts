@@ -5013,6 +5013,7 @@ interface MonitorLink<T extends HostTypes> {
   readonly needs?: (channel: string, value: unknown, transition: Transition<T>) => boolean;
   readonly tidy?: (transition: Transition<T>, linked: Linked<T>) => void;
   readonly adopt: (state: T["state"]) => Readonly<Record<string, unknown>>;
+  readonly earlierDigests?: readonly string[];
   readonly sinceSimulatorVersion?: number;
   readonly inner?: InnerLink<T>;
 }
