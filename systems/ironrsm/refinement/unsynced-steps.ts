@@ -3,8 +3,8 @@ import type { Linked } from '../../../src/refinement/monitor/monitor.js';
 import { equalValues } from '../../../src/refinement/values/index.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import type { RsmTypes } from '../refinement/types.js';
 import type { RsmMessage } from '../shared/messages.js';
+import type { RsmTypes } from './types.js';
 
 /** A ballot that a restart would end, and the step since which that is so. */
 interface Held {
