@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../src/network/inbox.js';
 import { NodeJudge } from '../../src/node/node-judge.js';
+import { Monitor } from '../../src/refinement/monitor/monitor.js';
 import { bootSource } from '../../src/spec/boot.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { ironrsmConstants } from '../../systems/ironrsm/nodes.js';
@@ -37,6 +38,7 @@ const newReplica = (state = inVersion7(), definition = ironrsmDefinition) => {
     wakeAfterSync: vi.fn(),
   };
   const inbox = new Inbox(99);
+  const records = [];
   const io = new PhasedStepIo({ me, inbox, codec, ghost: true, nowMs: () => 1, early });
   /** Syncs the earlier steps, and takes one. Returns its violation, or the requests that it sent. */
   const step = (...packets) => {
@@ -48,9 +50,11 @@ const newReplica = (state = inVersion7(), definition = ironrsmDefinition) => {
     const sent = record.events.flatMap((event) =>
       event.tag === 'send' ? `${event.settled ? 'early ' : ''}${codec.decode(event.bytes).right.tag}` : [],
     );
-    return judge.judge(record).left?.code ?? [...new Set(sent)].filter((tag) => /2a|confirm$/.test(tag)).join();
+    const verdict = judge.judge(record);
+    records.push({ events: record.events, taken: verdict.right });
+    return verdict.left?.code ?? [...new Set(sent)].filter((tag) => /2a|confirm$/.test(tag)).join();
   };
-  return { judge, disk, step };
+  return { judge, disk, step, records };
 };
 
 const open = (token: number) => [client, { tag: 'open', token, ordered: false, opener: '' }];
@@ -88,6 +92,14 @@ it('is not refused by a monitor that adopts its state while it leads', () => {
   const { step, judge } = newLeader();
   judge.monitor.start(judge.state, undefined, 1, { onResumed: vi.fn(), onWarning: vi.fn() });
   expect(step(read(1))).toBe('early confirm');
+});
+
+it('is not refused by the replay of a trace with an early request', () => {
+  const { step, judge, records } = newLeader();
+  const replayed = new Monitor(ironrsmDefinition.monitor, constants, me, judge.state, undefined);
+  expect(step(open(1), read(1))).toBe('early 2a,early confirm');
+  const { events, taken } = records.at(-1);
+  expect(replayed.check(events, taken, ironrsmDefinition.refinement).left).toBeUndefined();
 });
 
 it('passes its leadership on after a restart, and is refused if it does not hear of it', () => {
