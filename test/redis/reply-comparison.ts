@@ -37,6 +37,16 @@ const withoutQuota = (value: Value): Value => {
   return { type: value.type, items: value.items.map((item, i) => (isQuota(i) ? shape(item) : item)) };
 };
 
+/** COMMAND INFO's reply with each command's name, arity and key positions, and whether it writes. */
+const briefInfo = (value: Value): Value => {
+  const brief = (entry: Value): Value => {
+    if (typeof entry === 'string') return entry;
+    const field = (item: Value, i: number): Value => (i === 2 ? String(itemsOf(item).includes('+write')) : item);
+    return { type: entry.type, items: entry.items.slice(0, 6).map(field) };
+  };
+  return typeof value === 'string' ? value : { type: value.type, items: value.items.map(brief) };
+};
+
 /** DUMP's reply without its encoding and version. */
 const dumped = (value: Value): Value => {
   const decoded = decodePayload(Buffer.from(String(value).slice(1), 'latin1'));
@@ -93,6 +103,7 @@ export class ReplyComparison {
     if (name === 'dump') return same(dumped);
     if (name === 'hello') return same(anonymous);
     if (name === 'config') return same(withoutQuota);
+    if (name === 'command' && subcommand === 'info') return same(briefInfo);
     const isAboutServer =
       ['time', 'info'].includes(name) ||
       ['client id', 'client info', 'command count'].includes(`${name} ${subcommand}`);
