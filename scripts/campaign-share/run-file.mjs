@@ -1,7 +1,7 @@
 /** Runs one test file, by default at campaign size, and removes its processes and temporary files. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -39,6 +39,8 @@ const killAll = ({ pid, exitCode, signalCode }) => {
 export const runFile = async (file, signal, mode = 'campaign') => {
   console.log(`Running ${file}`);
   const scratch = mkdtempSync(join(tmpdir(), 'campaign-'));
+  // Some tests run a program as another user, who must reach the directories that the test gives it.
+  chmodSync(scratch, 0o711);
   const report = join(scratch, 'report.json');
   // Without --bail, a cut-off would hide a failure earlier in the file.
   const flags = [`--mode=${mode}`, '--bail=1', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`];

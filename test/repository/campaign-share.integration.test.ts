@@ -22,7 +22,12 @@ beforeEach(() => {
   project = mkdtempSync(join(tmpdir(), 'ironkeel-share-'));
   write('package.json', '{ "version": "1.0.0" }');
   write('vitest.config.mjs', 'export default { test: { globals: true, testTimeout: 600000 } };');
-  write('test/passes.campaign.test.ts', "it('passes', () => expect(import.meta.env.MODE).toBe('campaign'));");
+  write(
+    'test/passes.campaign.test.ts',
+    `import { statSync } from 'node:fs';
+    it('runs as a campaign', () => expect(import.meta.env.MODE).toBe('campaign'));
+    it('has a directory that other users can pass', () => expect(statSync(process.env.TMPDIR).mode & 1).toBe(1));`,
+  );
 });
 afterEach(() => rmSync(project, { recursive: true, force: true }));
 
