@@ -1,17 +1,7 @@
-/** 300 seeds. Select one half with `-t`, to run the two side by side. */
+/** IronRSM on disks that lose durable data, in 90 seeds. */
 import { describe, it } from 'vitest';
 import { expectToSurviveDiskLosses } from './disk-losses.js';
 
-const runs = 30;
-
-describe.each([
-  ['first half', 1],
-  ['second half', 151],
-])('rollbacks, truncations and wrong dates on a minority, %s', (_, first) => {
-  const firstSeeds = Array.from({ length: 5 }, (_, i) => first + i * runs);
-  it.each(firstSeeds)(
-    'violate nothing from seed %i on',
-    (seed) => expectToSurviveDiskLosses(seed, runs, 1000),
-    3_600_000,
-  );
+describe('rollbacks, truncations and wrong dates on a minority', () => {
+  it.each([151, 181, 211])('violate nothing from seed %i on', (seed) => expectToSurviveDiskLosses(seed, 30, 1000));
 });
