@@ -11,7 +11,7 @@ export const projectedProof = <T extends SystemTypes, O extends SystemTypes>(
 ): SystemProof<O> => ({
   ...claims,
   ...(checkRun && {
-    checkRun: ({ constants, transitions, ...run }) => {
+    checkRun: ({ constants, transitions, sentFromOutside: _, ...run }) => {
       const inner = transitions.map(innerTransition);
       const taken = inner.filter((transition) => transition !== undefined);
       const refused = checkRun({ ...run, constants: innerConstants(constants), transitions: taken });

@@ -28,7 +28,8 @@ const firstFound = async (steering = {}) => {
 
 it('passes every check, and the proved modules, in runs that lose the steps of early requests', async () => {
   let lost = 0;
-  for (let seed = 1; seed <= sized(1, 30) || (lost === 0 && seed <= 30); seed++) {
+  // In seed 10, the followers execute a request whose receipt the leader's crash has erased.
+  for (let seed = sized(10, 1); seed <= sized(10, 30) || (lost === 0 && seed <= 30); seed++) {
     const options = { nodes: seed % 3 === 0 ? 5 : 3, changes: seed % 4 === 0 };
     const { found, reached, linkedSteps } = await onSlowDisks(seed, options, { provedModules: true });
     expect(found).toBeUndefined();

@@ -5,6 +5,7 @@
 import { basename } from 'node:path';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
 import type { Transition } from '../host/transition.js';
 import type { HostTypes } from '../system-types.js';
 
@@ -34,6 +35,8 @@ export interface ProtocolRun<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly transitions: readonly Transition<T>[];
+  /** The packets that no node sent. A crash can erase the only step that received one, but not an early request. */
+  readonly sentFromOutside?: readonly Packet<T['message']>[] | undefined;
   /** `checkRun` calls this with the number of steps that it could not map to the module, and so did not check. */
   readonly onUnlinked?: ((steps: number) => void) | undefined;
 }
@@ -69,12 +72,17 @@ export class RunRecord<T extends HostTypes, Place> {
   readonly linkedSteps: Record<string, LinkedSteps> = {};
   readonly #transitions: Transition<T>[] = [];
   readonly #places: Place[] = [];
+  readonly #sentFromOutside: Packet<T['message']>[] = [];
   #total = 0;
 
   add(transition: Transition<T>, place: Place): void {
     if (++this.#total > transitionsMax) return;
     this.#transitions.push(transition);
     this.#places.push(place);
+  }
+
+  addFromOutside(packet: Packet<T['message']>): void {
+    if (this.#total < transitionsMax) this.#sentFromOutside.push(packet);
   }
 
   /** The earliest step that one of the modules refuses. */
@@ -90,7 +98,7 @@ export class RunRecord<T extends HostTypes, Place> {
       const onUnlinked = (steps: number): void => {
         linked -= steps;
       };
-      const refusal = checkRun({ constants, hosts, transitions, onUnlinked });
+      const refusal = checkRun({ constants, hosts, transitions, sentFromOutside: this.#sentFromOutside, onUnlinked });
       const name = basename(path, '.tla');
       this.linkedSteps[name] = {
         linked: Math.min(linked, this.linkedSteps[name]?.linked ?? linked),

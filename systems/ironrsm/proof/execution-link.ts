@@ -52,6 +52,12 @@ const batchExecutedIn = ({ step, before }: Step): Uint8Array | undefined =>
 const requestReceivedIn = ({ step }: Step): ModuleRequest | undefined =>
   'packet' in step && step.packet.message.tag === 'request' ? requestOf(step.packet.message) : undefined;
 
+/** A crash may erase the steps that received these requests, after their proposal has left as an early request. */
+const requestsProposedEarlyIn = ({ before, after, sends }: Step): readonly ModuleRequest[] =>
+  (before === after ? sends : [])
+    .flatMap(({ message }) => (message.tag === '2a' ? batchIn(message.batch).requests : []))
+    .flatMap((request) => (request.tag === 'execute' ? [requestOf(request)] : []));
+
 /** A step executes a whole batch, so the effect of one request is the difference between two of its prefixes. */
 const itemsOf = ({ constants: { configuration }, executor }: Replica, bytes: Uint8Array): Item[] => {
   const batch = batchIn(bytes);
@@ -122,6 +128,7 @@ export class ExecutionLink {
   readonly #slots: readonly Slot[];
   /** The executed requests that no replica has received yet. The module needs no others. */
   readonly #unsent: Set<string>;
+  readonly #sentByClients: ReadonlySet<string>;
   /** For each slot that has been reached, the index of its first machine in the module's `past`. */
   readonly #starts = [1];
   readonly #positions = new Map<string, number>();
@@ -129,13 +136,17 @@ export class ExecutionLink {
   constructor(run: LinkedRun<RsmTypes>) {
     this.#slots = slotsOf(run.transitions);
     this.#unsent = new Set(this.#slots.flatMap(({ items }) => items.map(({ request }) => JSON.stringify(request))));
+    const sent = (run.sentFromOutside ?? []).flatMap(({ message: m }) => (m.tag === 'request' ? [requestOf(m)] : []));
+    this.#sentByClients = new Set(sent.map((request) => JSON.stringify(request)));
     this.#module = run.start(constantsOf(run, this.#slots));
   }
 
   follow(transition: Step): void {
     const { host, before, after, sends } = transition;
     const request = requestReceivedIn(transition);
-    if (request !== undefined && this.#unsent.delete(JSON.stringify(request))) this.#module.take('Send', request);
+    if (request !== undefined) this.#send(request);
+    for (const proposed of requestsProposedEarlyIn(transition))
+      if (this.#sentByClients.has(JSON.stringify(proposed))) this.#send(proposed);
     const replies = sends.flatMap(({ message: m }) =>
       m.tag === 'reply' ? [{ session: m.session, seq: m.seqno, result: nameOf(m.value) }] : [],
     );
@@ -145,6 +156,10 @@ export class ExecutionLink {
     this.#moveTo(host, after);
     for (const reply of replies) this.#module.take('Answer', host, reply);
     if (after.executor.machine !== before.executor.machine) this.#compare(host, after);
+  }
+
+  #send(request: ModuleRequest): void {
+    if (this.#unsent.delete(JSON.stringify(request))) this.#module.take('Send', request);
   }
 
   /** Follows a state transfer, or a restart with an empty disk. */
