@@ -21,12 +21,13 @@ export const requestScreen = <M>(
   { service, offer }: Pick<RolloutParts<M>, 'service' | 'offer'>,
   rollout: Pick<ServiceRollout<M>, 'leads' | 'stackSlots' | 'delaysRequests'>,
 ): ((message: M) => boolean) => {
-  const { requestIdOf } = service();
+  const { requestIdOf, suppliesEntries } = service();
   // A slow request is retried while it executes, and trying every copy would slow it further.
   const passed = new Set<string>();
   return (message) => {
     const id = requestIdOf(message);
-    if (id === undefined) return true;
+    // A peer that lags behind the first switch still has the log from its start, which another build may have executed.
+    if (id === undefined) return suppliesEntries?.(message) !== true || service().awaitsTransfer?.() !== true;
     if (rollout.delaysRequests) return false;
     if (!rollout.leads || passed.has(id)) return true;
     const slots = rollout.stackSlots;

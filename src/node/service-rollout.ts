@@ -113,6 +113,8 @@ export class ServiceRollout<M> {
   #leads = false;
   #tick = 0;
   #nextOfferTick = 0;
+  /** For how many ticks all members have been ready. */
+  #readyTicks = 0;
   #dryRun: { readonly round: string; readonly tick: number; readonly mistake: string | undefined } | undefined;
 
   constructor(parts: RolloutParts<M>) {
@@ -205,6 +207,9 @@ export class ServiceRollout<M> {
       (builds !== undefined && code !== before.code);
     if (isDue && (code !== '' || acceptsInputs())) this.#announceTo(this.#peers);
     const areAllReady = readyIn !== '' && this.#awaited.every((peer) => this.#received.get(peer)?.readyIn === readyIn);
+    this.#readyTicks = areAllReady ? this.#readyTicks + 1 : 0;
+    // The leader may be the member that has lost its state, and that joins only after the switch.
+    builds?.onNeedsLeader?.(!this.#leads && this.#readyTicks > ticks.announce);
     if (!this.#leads || !areAllReady || this.#tick < this.#nextOfferTick) return;
     this.#nextOfferTick = this.#tick + ticks.announce;
     offer(service.switchInput());

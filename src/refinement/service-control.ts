@@ -37,6 +37,8 @@ export interface ServiceBuilds {
   readonly changedInputs?: readonly string[] | undefined;
   /** The findings on the peers that have answered in this round so far. A switch needs all of them to be empty. */
   readonly compare?: ((peers: readonly EndPoint[], round: string) => ReadonlyMap<EndPoint, PeerFinding>) | undefined;
+  /** Tells the replica whether a switch waits only for a leader, so that it checks on the present one. */
+  readonly onNeedsLeader?: ((needsLeader: boolean) => void) | undefined;
   /** Whether the WAL may hold entries of another build than `active`. */
   hasSeveral(): boolean;
 }
@@ -61,6 +63,10 @@ export interface ServiceControl<M> {
   switchMistake(): string | undefined;
   /** The input that switches to `supported`. */
   switchInput(): M;
+  /** Whether a message supplies entries of the log to a replica that lags. */
+  suppliesEntries?(message: M): boolean;
+  /** Whether a transfer will replace the state. The node may lack the build that executed the entries after it. */
+  awaitsTransfer?(): boolean;
   /** Equal for a client's request and its retries; `undefined` for other messages. */
   requestIdOf(message: M): string | undefined;
   /**

@@ -3,6 +3,7 @@
 import { compileFunction } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
+import { requestScreen } from '../../src/node/request-screen.js';
 import { stackSlots, withLessStack } from '../../src/protocol/purity/call-stack.js';
 import { writesTo } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
@@ -106,6 +107,17 @@ describe('a build', () => {
     };
     expect(joined(2)).toEqual(E.left(expect.stringContaining('no longer active')));
     expect(() => joined(0)).toThrow('needs build');
+  });
+
+  it('that a lagging peer ran before the first switch supplies no entries to a new node', () => {
+    const takesEntries = (node, peerSwitches: number) => {
+      Object.assign(node.app.serviceCode().deployment, { peerSwitches });
+      const screen = requestScreen({ service: node.control, offer: () => {} }, {});
+      return [screen({ tag: 'catchUpSupply' }), screen({ tag: 'statePiece' })];
+    };
+    expect(takesEntries(replica(counter(1)), 1)).toEqual([false, true]);
+    expect(takesEntries(replica(counter(1)), 0)).toEqual([true, true]);
+    expect(takesEntries(replica(counter(1)).switch(), 1)).toEqual([true, true]);
   });
 
   it('without version 1 can join a cluster that was restored at version 1 and has switched since', () => {

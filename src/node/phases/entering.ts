@@ -101,7 +101,8 @@ export class Entering<T extends HostTypes> {
     const isSearching = this.#search !== undefined;
     const { definition, cluster, terms, environment, listener, me, contacts, isStopped, passed } = this.#context;
     const { durable, host, watch, time, onBegin } = this.#parts;
-    const { transport, draw } = environment;
+    const { transport, draw, codeCheck } = environment;
+    const { writing } = this.#context;
     const store = durable?.store;
     const { life = draw(), birth = null } = store ?? {};
     const isNewIncarnation = ({ lives }: BootstrapRecord): boolean => lives[contacts.indexOf(me)] !== life;
@@ -133,7 +134,11 @@ export class Entering<T extends HostTypes> {
         if (!isStopped()) store?.take(taken);
         if (!isStopped() && marked !== undefined) clearJoining(marked);
       },
-      onBegin,
+      onBegin: (taken) => {
+        const joins = start.joins === true || isNewIncarnation(taken);
+        if (joins && codeCheck?.beforeJoin !== undefined) codeCheck.beforeJoin(() => writing(() => onBegin(taken)));
+        else onBegin(taken);
+      },
       onRefused: isSearching ? (refusal) => this.#search?.refused(refusal) : listener.onExcluded,
       onWaiting: listener.onWaiting,
       onViolation: (violation) => this.#context.refused(violation),

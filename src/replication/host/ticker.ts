@@ -42,7 +42,8 @@ export class Ticker {
     const { members, app } = this.#executor;
     if (members.version < 2 || !members.includeMe) return Infinity;
     const { expiry, takesTime = false } = this.#application;
-    if (!(expiry?.isPending(app) ?? takesTime)) return Infinity;
+    // Without a tick, an idle IronRSM cluster would never notice that its leader is gone.
+    if (!(expiry?.isPending(app) ?? takesTime) && this.#application.needsLeader?.() !== true) return Infinity;
     if (this.#leadership.leading()) return Math.min(this.#tickAtMs + tickPeriodMs, this.#timerDueMs);
     // Not simulated: in Raft, only the leader polls; IronRSM's followers do too.
     this.#batchAtMs ??= this.#scope.now;

@@ -145,6 +145,7 @@ export const serviceApplication = (
     storedCopies: storedCopiesOf(code),
     restoredService: (app) => restored(code, isManaged(app) ? withHistory(app, false) : app),
     upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),
+    needsLeader: () => code.deployment.needsLeader,
     historyOf: (app) => (isManaged(app) ? app.history : undefined),
     command: (app, command, nowMs) => {
       const before = managed(app, code.firstVersion);

@@ -164,6 +164,8 @@ export interface AnyApplication extends Application<unknown> {
   readonly storedCopies?: StoredCopies;
   /** Services only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
   restoredService?(state: unknown): E.Either<string, unknown>;
+  /** Whether this node waits for a leader to switch the service's code. It is not a part of the replicated state. */
+  needsLeader?(): boolean;
   /** Built-in applications and services only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }

@@ -63,6 +63,10 @@ export class Deployment {
   changedInputs: readonly string[] = [];
   /** Absent unless the node stores builds. */
   compare: ServiceBuilds['compare'];
+  /** Whether all members are ready for a switch that no leader has logged. */
+  needsLeader = false;
+  /** Absent in the simulator, which replays a host's steps from its inputs alone. */
+  onNeedsLeader: ServiceBuilds['onNeedsLeader'];
   /** Called before a build executes for the first time after a start or a switch. */
   onExecuting: ((id: number) => void) | undefined;
   /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */

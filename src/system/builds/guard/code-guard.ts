@@ -59,7 +59,8 @@ interface Description {
   readonly active?: ActiveCode | undefined;
   /** Whether its code runs by the rules of release 0.5.0, as on the nodes of that release, which leave this out. */
   readonly isFormer?: boolean;
-  /** Release 0.6.0 sends neither this nor the next field. */
+  /** The build that executes requests, also if the state names none. Release 0.6.0 sends no field from here on. */
+  readonly executing?: number | undefined;
   readonly runtimeParts?: typeof runtimeParts;
   readonly inputs?: PendingInputs | undefined;
 }
@@ -71,6 +72,9 @@ interface Reference extends Description {
 
 const peersWaitMs = 1500;
 const switchPollMs = 200;
+
+/** How often a joining node asks the members before it takes them for nodes of a release that describes no code. */
+const joinQueriesMax = 25;
 
 const override = 'To override this check, use --accept-changed-code';
 
@@ -104,6 +108,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   /** Set once the node runs. */
   #layout: Uint8Array | undefined;
   #description: readonly [active: string, bytes: Uint8Array] | undefined;
+  #isClosed = false;
 
   constructor(parts: GuardParts<T>) {
     this.#parts = parts;
@@ -217,6 +222,13 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return why.replace(editAdvice, () => found + (this.#stored ? runtimeAdvice(this.#stored) : '') + editAdvice);
   }
 
+  /** The members may have been down or starting during `prepare`, or have ignored this node until `member add`. */
+  beforeJoin(join: () => void): void {
+    const service = this.#service;
+    if (service === undefined || !this.#isNewcomer || (this.#peer && !this.#lacksBuildOf(this.#peer))) join();
+    else void this.#reviewMembers(service).then(join);
+  }
+
   commit(): E.Either<string, void> {
     const [{ dataDir, journal, me }, service] = [this.#parts.options, this.#service];
     const requests = service?.hasRetired ? this.#record?.requests : this.#code.requests;
@@ -248,6 +260,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#query?.stop();
     this.#survey.stop();
   }
@@ -255,6 +268,12 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   get #peerIds(): ReadonlyMap<EndPoint, string> {
     const { config, options } = this.#parts;
     return new Map(config.nodes.flatMap(({ address, id }) => (address === options.me ? [] : [[address, id] as const])));
+  }
+
+  /** Whether the node stores builds, has never run, and is not forced to accept the configured code. */
+  get #isNewcomer(): boolean {
+    const isForced = this.#parts.options.acceptChangedCode === true;
+    return this.#builds !== undefined && !this.#stored && this.#layout === undefined && !isForced;
   }
 
   get #active(): ActiveCode | undefined {
@@ -313,6 +332,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     deployment.own = this.#builds === undefined ? unstoredBuild : own;
     if (this.#builds !== undefined && acceptChangedCode !== true)
       deployment.compare = (peers, round) => this.#compare(peers, round);
+    deployment.onNeedsLeader = (needsLeader) => void Object.assign(deployment, { needsLeader });
     deployment.isLenient = acceptChangedCode === true;
     deployment.isMajorityEnough = acceptChangedCode === true || switchWithMajority === true;
   }
@@ -397,7 +417,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #describe(topic: Topic): Uint8Array | undefined {
     if (topic === 'layout') return this.#layout;
     if (this.#layout === undefined) return packed(null);
-    const now = { activeVersion: this.#activeVersion, active: this.#active, isFormer: this.#runsFormerRules };
+    const [active, deployment] = [this.#active, this.#service?.deployment];
+    const executing = active && deployment?.originalOf(deployment.executing(active));
+    const now = { activeVersion: this.#activeVersion, active, isFormer: this.#runsFormerRules, executing };
     const key = JSON.stringify(now);
     if (this.#description?.[0] !== key) {
       const pending = now.active && this.#builds?.pendingInputs(now.active);
@@ -433,6 +455,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
 
   #objectionToPeer(peer: Reference): string | undefined {
     const [service, { active, record }] = [this.#service, peer];
+    const unnamed = this.#unnamedBuildOf(peer);
+    if (unnamed !== undefined)
+      return `${peer.origin} build ${buildName(unnamed)}, but the configured code is build ${buildName(service?.configured.id ?? unstoredBuild)}. Use the code of that build first, and deploy other code afterwards (docs/code-changes.md)`;
     if (service === undefined || active === undefined || (active.build === undefined && !service.hasRetired))
       return this.#objectionTo(peer, false);
     if ((record.firstVersion ?? Infinity) < service.firstVersion)
@@ -461,8 +486,20 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return undefined;
   }
 
-  #lacksBuildOf({ active }: Description): boolean {
-    return active !== undefined && this.#service?.lacks(active) === true;
+  /**
+   * The peer's build, if its state names none and this node would run another in its place. That happens in a new or
+   * restored cluster before its first switch, where a newcomer would execute the earlier requests with its own code.
+   */
+  #unnamedBuildOf({ active, record, executing = record.deployment?.standIns[0] }: Description): number | undefined {
+    // Under earlier protocol versions, the switch may never come.
+    if (!this.#isNewcomer || active?.isExact !== true || active.build !== undefined) return undefined;
+    const { id, origin } = this.#service?.configured ?? {};
+    return [unstoredBuild, id, origin?.former?.id].includes(executing) ? undefined : executing;
+  }
+
+  #lacksBuildOf(peer: Description): boolean {
+    const { active } = peer;
+    return active !== undefined && (this.#service?.lacks(active) === true || this.#unnamedBuildOf(peer) !== undefined);
   }
 
   /** Whether a peer runs a build that this node lacks, and is about to switch to this node's. */
@@ -479,14 +516,32 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     this.#parts.options.onAwaitingSwitch?.(
       `The cluster has not switched to this node's build ${buildName(id)} yet. The node joins once all other members have that build (see ironkeel status). To join now, start it with the active build.`,
     );
-    while (this.#peer?.active !== undefined && this.#isDeploying(this.#peer)) {
+    while (this.#peer?.active !== undefined && this.#isDeploying(this.#peer) && !this.#isClosed) {
       const fingerprint = service.fingerprint(this.#peer.active);
       this.#consent = (bytes) => consentTo(bytes, own, latest.version, fingerprint);
-      this.#query?.stop();
-      await sleep(switchPollMs);
-      await this.#askPeers();
+      await this.#askAgain();
     }
     this.#consent = undefined;
+  }
+
+  /** Makes up for the steps of `prepare` and `admit` that need a peer's description. */
+  async #reviewMembers(service: ServiceCode): Promise<void> {
+    // That description may be old, and a switch may have happened since.
+    this.#peer = undefined;
+    for (let i = 0; i < joinQueriesMax && !this.#peer && !this.#isClosed; i++) await this.#askAgain();
+    await this.#awaitSwitch(service);
+    const [peer, active] = [this.#peer as Reference | undefined, this.#active];
+    if (peer === undefined || active === undefined || this.#isClosed) return;
+    const objection = this.#lacksBuildOf(peer) ? this.#objectionToPeer(peer) : undefined;
+    if (objection !== undefined) this.#parts.onLateObjection(objection);
+    service.deployment.peerSwitches = peer.active?.switches ?? 0;
+    service.deployment.start(active, false);
+  }
+
+  async #askAgain(): Promise<void> {
+    this.#query?.stop();
+    await sleep(switchPollMs);
+    if (!this.#isClosed) await this.#askPeers();
   }
 
   async #askPeers(): Promise<void> {
@@ -507,7 +562,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
             this.#peer = { ...answer, record: activeRecord(answer), origin: `node ${peers.get(source)} runs` };
           hasDeployingPeer ||= this.#isDeploying(answer);
           if (isWaiting && this.#service) this.#service.deployment.firstVersion ??= answer.record.firstVersion;
-          const objection = this.#record && this.#peer && this.#objectionToPeer(this.#peer);
+          // The members may be about to switch to this node's build, which `beforeJoin` finds out.
+          const isDeferred = this.#isNewcomer && this.#lacksBuildOf(answer);
+          const objection = isDeferred ? undefined : this.#record && this.#peer && this.#objectionToPeer(this.#peer);
           if (objection !== undefined) onLateObjection(objection);
         }
         if (this.#query?.isOver) resolve();
