@@ -130,6 +130,27 @@ describe('a build', () => {
     expect([problem(0), problem(2)]).toEqual([expect.stringContaining('the data is at version 1'), undefined]);
   });
 
+  it('keeps its earlier inputs at the first switch, which may be older than their change', () => {
+    const [own, earlier] = [1, 9];
+    const at = (switches: number) => ({ version: 1, ...(switches > 0 && { build: own, switches }) });
+    const start = (record, switches: number, isForced = false) => {
+      const deployment = Object.assign(new Deployment(), { own, record });
+      deployment.originals.set(earlier, own);
+      if (switches === 0) deployment.renamed.set(own, earlier);
+      else deployment.executing(at(0));
+      deployment.start(at(switches), isForced);
+      return deployment;
+    };
+    const executed = (deployment) => [0, 1, 2].map((switches) => deployment.executing(at(switches)));
+    const changed = start({ recent: [own], standIns: { 0: own } }, 0);
+    expect(executed(changed)).toEqual([earlier, earlier, own]);
+    expect(executed(start(changed.record, 1))).toEqual([earlier, earlier, own]);
+    const forced = start(changed.record, 1, true);
+    expect(executed(forced)).toEqual([earlier, own, own]);
+    expect(executed(start(forced.record, 1))).toEqual([earlier, own, own]);
+    expect(changed.executing({ version: 1, build: 2, switches: 1 })).toBe(2);
+  });
+
   it('is kept while the log may switch to it', () => {
     const neededAfter = (recent: number[], build: number, own: number) => {
       const deployment = Object.assign(new Deployment(), { own, record: { recent, standIns: {} } });

@@ -85,11 +85,20 @@ export class Deployment {
 
   /** The build that executes requests in a state. */
   executing({ build = unstoredBuild, switches = 0 }: ActiveCode): number {
-    const named = this.record.standIns[switches] ?? build;
+    const named = this.record.standIns[switches] ?? this.#keptByFirstSwitch(build, switches) ?? build;
     const id = this.renamed.get(named) ?? named;
     if (this.#used.get(switches) !== id) this.onExecuting?.(id);
     this.#used.set(switches, id);
     return id;
+  }
+
+  /**
+   * The first switch applies no changed inputs. It may have been proposed before this node restarted with them, only to
+   * name the build, and the other members would then keep their earlier ones.
+   */
+  #keptByFirstSwitch(build: number, switches: number): number | undefined {
+    const first = this.record.standIns[0];
+    return switches === 1 && first !== undefined && this.originals.get(first) === build ? first : undefined;
   }
 
   originalOf(id: number): number {
@@ -140,7 +149,8 @@ export class Deployment {
     for (const [at, id] of this.#used) if (this.originals.has(id)) standIns[at] = id;
     const keepsInputs = !isForced && this.runsEarlierInputs(active);
     this.renamed.clear();
-    if (build === own && !keepsInputs) delete standIns[switches];
+    const isKept = this.#keptByFirstSwitch(own, switches) !== undefined;
+    if (build === own && !keepsInputs && !isKept) delete standIns[switches];
     else if (isForced) standIns[switches] = own;
     else if (executing === unstoredBuild) standIns[switches] = this.unnamed ?? own;
     const recent = latestOf([...this.record.recent, own]);
