@@ -22,6 +22,8 @@ const moving = { ...plain, busyAdministrators: true, machines: 1 };
 
 const hunt: Hunt = { runs: 50, steps: 1000, nodes: 2, faults: ['delay'], systemOptions: moving };
 
+const outages: Hunt = { ...hunt, slowSyncMsMax: 25, faults: ['power', 'loss'], systemOptions: plain };
+
 const followerSends = inProtocol(
   'front',
   'this.#engine.leads(s) ? this.#sent(s, state, sends) : silently(state)',
@@ -131,6 +133,26 @@ export const plants: readonly Plant[] = [
     checks: ['REF'],
     patches: [{ file: 'systems/ironkv/refinement/nodes.js', find: 'since: 3', replace: 'since: Infinity' }],
     hunt: { runs: 100, steps: 1000 },
+  },
+  {
+    id: 'GE1',
+    title: "a group's leader commits an entry and replies before its own copy is synced",
+    seenIn: 'etcd 14370',
+    planted: 'the host',
+    checks: ['DUR', 'INV'],
+    patches: [
+      { file: 'systems/raft/host/early.js', find: 'disk !== undefined && this.#awaits(disk, index)', replace: 'false' },
+    ],
+    hunt: outages,
+  },
+  {
+    id: 'GE2',
+    title: "a follower confirms a read round before the read's time is on its disk",
+    seenIn: 'no known case; a risk of reads that carry a time',
+    planted: 'the host',
+    checks: ['DUR'],
+    patches: [inHost('group-host', 'mayAppendEarly:', 'mayConfirmEarly: () => true, mayAppendEarly:')],
+    hunt: outages,
   },
   {
     id: 'GH1',

@@ -330,6 +330,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       cluster: (constants) => groupsCluster(checked, constants),
       ...(snapshots && { snapshots }),
       ...(versions && { versions }),
+      ...(inner.earlyAppendsSince !== undefined && { earlyRequests: { tags: ['append'] } }),
       ...(clients && { clients: (constants) => groupClients(clients(constants), constants) }),
       ...(claims && { claims: claimsFrom(system.name, claims) }),
       simulation: async (application) => {

@@ -57,7 +57,8 @@ export const raftSystem = systemOf<ReplicaTypes>({
   }),
   ...nodes,
   stored: { ...storedServer(nodes.fixed), continuesWalSince: streamingVersion },
-  // A quorum of several voters includes a follower, whose acknowledgment shows that the leader had synced the entry.
+  earlyRequests: { tags: ['append', 'appended'] },
+  // A quorum of several voters includes a follower. The leader synced the entry before it sent or committed it.
   // An uncommitted configuration may be lost, together with the quorum that it defined.
   sendsEveryVote: (s) => {
     const { index, members } = configOf(s.raft);

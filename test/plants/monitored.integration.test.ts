@@ -53,6 +53,7 @@ it.each([
   ...campaignOnly<readonly [string, string]>(
     ...['K1', 'K10', 'K22', 'K23', 'KV1'].map((id) => ['ironkv', id] as const),
     ...['V1', 'V6', 'V16'].map((id) => ['vard', id] as const),
+    ...['VE1', 'VE2', 'VE3', 'VE4'].map((id) => ['raft', id] as const),
     ['ironkv-replicated', 'G1'],
   ),
 ])('the monitor of %s refuses the plant %s', async (name, id) => {

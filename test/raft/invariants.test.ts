@@ -26,14 +26,20 @@ const committed = [{ entry: entry(1), inTerm: 1 }];
 const twoConfigs = [...fresh.configs, { index: 1, members: { voters: [], learners: [], former: [] } }];
 
 /** Whether `invariant` accepts a step of node a between these states. */
-const accepts = (invariant: unknown, before: object, after: object, history: Partial<RaftHistory> = {}): boolean => {
+const accepts = (
+  invariant: unknown,
+  before: object,
+  after: object,
+  history: Partial<RaftHistory> = {},
+  sends: readonly object[] = [],
+): boolean => {
   const hosts = new Map(nodes.map((node) => [node, node === a ? after : { life: 0, raft: fresh }]));
   const cluster = {
     hosts,
     sent: new SentPackets(() => new Uint8Array()),
     history: { raft: { ...noHistory(), ...history } },
   };
-  const change = { host: a, before, after, consumed: undefined, sends: [] };
+  const change = { host: a, before, after, consumed: undefined, sends };
   return E.isRight((invariant as ClusterInvariant<object, never, unknown>).checkChange(cluster as never, change));
 };
 
@@ -66,7 +72,9 @@ describe('the invariants of Raft', () => {
   const serverWith = (parts: Partial<Raft>) => ({ life: 0, raft: { ...fresh, ...parts } });
 
   it('all have a case here', () => {
-    expect(cases.map(([name]) => name)).toEqual(raftInvariants().map(({ name }) => name));
+    expect([...cases.map(([name]) => name), 'EarlyPacketsRestOnDisk']).toEqual(
+      raftInvariants().map(({ name }) => name),
+    );
   });
 
   it.each(cases.map((one) => [one[0], one] as const))(
@@ -77,6 +85,20 @@ describe('the invariants of Raft', () => {
       expect(accepts(invariant, serverWith(before), serverWith(after), history)).toBe(false);
     },
   );
+
+  const append = { tag: 'append', term: 2, prevIndex: 1, entries: [entry(2)], commit: 1 };
+  const appended = { tag: 'appended', term: 2, match: 1 };
+  it.each([
+    ['an append of a term that the disk does not lead', append, { term: 3 }],
+    ['a commit index beyond the disk', append, { commit: 2 }],
+    ['an unsynced configuration', append, { entries: [{ ...entry(2), members: twoConfigs[1]?.members }] }],
+    ['an acknowledgment in an unsynced term', appended, { term: 3 }],
+    ['an acknowledgment beyond the disk', appended, { match: 2 }],
+  ])('EarlyPacketsRestOnDisk fails for %s', (_, message, wrong) => {
+    const [invariant, disk] = [named(raftInvariants(), 'EarlyPacketsRestOnDisk'), serverWith(leader)];
+    expect(accepts(invariant, disk, disk, {}, [{ message }])).toBe(true);
+    expect(accepts(invariant, disk, disk, {}, [{ message: { ...message, ...wrong } }])).toBe(false);
+  });
 
   it('StateMachineCorrect fails after a snapshot with the wrong state', () => {
     const { invariants } = machineCluster(vardMachine, { nodes, parameters: defaultParameters });

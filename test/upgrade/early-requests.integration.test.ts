@@ -1,4 +1,4 @@
-/** Real IronRSM nodes on slow disks, from release 0.6.0 to the protocol version whose requests leave early. */
+/** Real nodes on slow disks, from release 0.6.0 to the protocol version whose requests leave early. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,9 @@ import { Load, mistakeIn } from '../../bench/restarts/load.js';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
-import { isCampaign } from '../campaign-size.js';
+import { KvStoreClient } from '../../systems/ironkv/index.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
+import { must } from './fixtures.js';
 
 it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
   'loses no write if the leader is killed before the switch, and after it with a stalled disk',
@@ -61,5 +63,64 @@ it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
     expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
     await cluster.node('r1').end('SIGTERM');
     await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 7/);
+  },
+);
+
+const groups = ['g1', 'g1', 'g1'];
+
+// In CI, rolling.integration.test.ts upgrades a group.
+it
+  .skipIf(whyNoBuild(releases['0.6.0']) !== undefined)
+  .each(campaignOnly(['raft', 7, { application: 'counter' }], ['ironkv-replicated', 4, { groups }]))(
+  '%s rolls back while its version is held, and loses no write with an early append',
+  async (system, version, more) => {
+    const { bin } = earlierBuild(releases['0.6.0']);
+    const cluster = await ProcessCluster.start({
+      ...{ name: 'early', nodes: 3, system, check: 'inline', durable: true, bin, ...more },
+      within: `${packageRoot}/.ironkeel`,
+      execArgv: ['--require', fileURLToPath(new URL('slow-syncs.cjs', import.meta.url))],
+    });
+    onTestFinished(async () => void (await cluster.stop()));
+    const load = new Load(300_000);
+    if (system === 'raft') await load.open(cluster.name, cluster.replicas);
+    else {
+      const store = must(await KvStoreClient.open({ cluster: cluster.name, groups: { g1: cluster.replicas } }));
+      load.drive(store, () => store.increment(Buffer.from('counter'), 1, { timeoutMs: 300_000 }), 32);
+    }
+    load.goOn(200);
+    const logged = (id: string, event: string) =>
+      cluster
+        .node(id)
+        .log()
+        .findLast((line) => line.event === event);
+    // Whichever node leads, it is killed in its turn.
+    const replaceAll = async (changed: Parameters<typeof cluster.restart>[1], beforeKill?: (id: string) => unknown) => {
+      for (const id of ['r1', 'r2', 'r3']) {
+        await load.freshAnswer();
+        await beforeKill?.(id);
+        await cluster.node(id).end('SIGKILL');
+        rmSync(join(cluster.dataDirOf(cluster.node(id)) as string, 'stall'), { force: true });
+        await cluster.restart(cluster.node(id), changed);
+      }
+    };
+
+    await replaceAll({ bin: undefined, holdVersion: version - 1 });
+    await replaceAll({ bin, holdVersion: undefined });
+    await replaceAll({ bin: undefined, holdVersion: undefined });
+    const versions = () => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version);
+    await expect.poll(versions).toEqual([version, version, version]);
+    await replaceAll({ bin: undefined, holdVersion: undefined }, async (id) => {
+      writeFileSync(join(cluster.dataDirOf(cluster.node(id)) as string, 'stall'), '');
+      await expect.poll(() => logged(id, 'diskStalled')).toBeDefined();
+      // The others replace a leader whose disk hangs.
+      await load.freshAnswer();
+    });
+
+    await load.freshAnswer();
+    await load.close();
+    expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
+    await cluster.node('r1').end('SIGTERM');
+    const refused = new RegExp(`version ${version}`);
+    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(refused);
   },
 );

@@ -87,7 +87,7 @@ export class ResumedHost<T extends HostTypes> {
     const stored = kept === undefined ? shortStart?.monitor : kept.store.recoveredMonitor;
     this.#startMonitor(state, link && state === undefined ? unstarted(link, 0) : stored);
     if (state !== undefined) {
-      this.#restartInput = judge.earlyRequests?.afterRestart(state);
+      this.#restartInput = judge.earlyRequests?.afterRestart?.(state);
       judge.monitor?.restarted();
     }
     if (codeCheck && !passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return false;

@@ -175,6 +175,7 @@ export class Running<T extends HostTypes> {
       durableStep: () => loop().durableStep,
       recentSyncMs: () => gate.recentSyncMs,
       pendingSyncMs: () => gate.status.pendingMs,
+      syncStep: () => loop().syncStep(),
       wakeAfterSync: (step) => loop().wakeAfterSync(step),
     };
   }

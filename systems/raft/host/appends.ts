@@ -40,5 +40,6 @@ export const acceptAppend = (s: Server, leader: EndPoint, m: Peered<'append'>): 
   const known = Math.min(m.commit, match);
   if (known > s.commit) s.commit = known;
   s.stable = m.stable;
-  s.send(leader, { tag: 'appended', term: s.term, life: s.life, match, round: m.round });
+  const isEarly = s.early.confirms(match, m.round);
+  s.send(leader, { tag: 'appended', term: s.term, life: s.life, match, round: m.round }, isEarly);
 };

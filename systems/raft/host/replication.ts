@@ -95,6 +95,7 @@ export class Replication {
     if (s.commit === s.log.last) return;
     const index = this.#reachedByQuorum(s.log.last, matchOf);
     if (index <= s.commit || s.log.termAt(index) !== s.term) return;
+    if (s.early.postponesCommit(index)) return;
     s.record(actions.commit);
     s.commit = index;
   }
@@ -106,6 +107,10 @@ export class Replication {
   replicate(): void {
     const s = this.#server;
     const { peers } = this.#lead;
+    if (s.early.postponesAppends()) {
+      this.noticeAtMs = Infinity;
+      return;
+    }
     for (const peer of peers) {
       for (let count = this.#sendable(peer); count > 0; count = this.#sendable(peer)) this.#stream(peer, count);
     }
@@ -219,10 +224,13 @@ export class Replication {
     const isSame = last !== undefined && last.prevIndex === peer.next - 1 && last.entries.length === count;
     this.#lastAppend = isSame ? last : this.#appendAt(peer.next, count);
     this.#large.sent(peer, this.#lastAppend.entries);
-    this.#sendAppend(peer, this.#lastAppend);
+    this.#sendAppend(peer, this.#lastAppend, this.#server.early.streams);
   }
 
-  /** Sends a message that the follower answers: an empty append, or the offer of a snapshot. */
+  /**
+   * Sends a message that the follower answers: an empty append, or the offer of a snapshot. It is never early, so that
+   * a leader whose disk hangs is replaced.
+   */
   #contact(peer: Follower): void {
     if (peer.mode === 'snapshot') this.offer(peer.address);
     else this.#sendAppend(peer, this.#appendAt(peer.next, 0));
@@ -235,9 +243,9 @@ export class Replication {
     return { tag: 'append', term, prevIndex: next - 1, prevTerm, entries, commit, stable: this.stableIndex, round };
   }
 
-  #sendAppend(peer: Follower, append: Peered<'append'>): void {
+  #sendAppend(peer: Follower, append: Peered<'append'>, isEarly = false): void {
     const s = this.#server;
-    s.send(peer.address, append);
+    s.send(peer.address, append, isEarly);
     s.roundSent = true;
     peer.next += append.entries.length;
     peer.sentCommit = s.commit;

@@ -4,6 +4,7 @@ import { type ActionRecord, drawInt, type EndPoint, largeMessageBytes, type Step
 import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
+import { EarlyMessages } from './early.js';
 import { Log } from './log.js';
 import { RepeatedHeartbeats } from './repeated-heartbeats.js';
 
@@ -11,7 +12,10 @@ import { RepeatedHeartbeats } from './repeated-heartbeats.js';
 export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
 
 /** What the core does with the I/O of a step. */
-export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch' | 'links' | 'durability'>;
+export type PeerIo = Pick<
+  StepIo<PeerMessage, ActionRecord>,
+  'send' | 'record' | 'touch' | 'links' | 'durability' | 'early'
+>;
 
 /** What a server knows from its cluster configuration. */
 export interface ServerOptions {
@@ -38,6 +42,10 @@ export interface HostFront {
   mayStream?(): boolean;
   /** Whether a repeated heartbeat may leave without a sync; by default it may not. */
   mayRepeat?(): boolean;
+  /** Whether a leader's appends may leave during its sync; by default they may not. */
+  mayAppendEarly?(): boolean;
+  /** Whether a follower may confirm a read round without a sync; by default it may not. */
+  mayConfirmEarly?(): boolean;
 }
 
 /** What a leader knows of one follower. */
@@ -122,6 +130,7 @@ export class Server {
   io: PeerIo | undefined;
   /** The time of the last message to a peer. */
   sentMs = -1;
+  readonly early = new EarlyMessages(this);
   readonly #repeated = new RepeatedHeartbeats();
   /** The transport's hints, if there are any. */
   links?: PeerIo['links'];
@@ -184,10 +193,10 @@ export class Server {
     return this.lead?.peers.find((peer) => peer.address === address);
   }
 
-  send(target: EndPoint, message: PeerMessage): void {
+  send(target: EndPoint, message: PeerMessage, isEarly = false): void {
     const isSettled =
       this.front.mayRepeat?.() && this.#repeated.isSettled(target, message, this.now, this.io?.durability);
-    this.io?.send(target, message, isSettled);
+    this.io?.send(target, message, isEarly || isSettled);
     this.sentMs = this.now;
   }
 

@@ -1,4 +1,4 @@
-/** Raft's proved module. monitor.ts links each step of a server to it. */
+/** Raft's proved modules. monitor.ts links each step of a server to them. */
 import { fileURLToPath } from 'node:url';
 
 /**
@@ -7,4 +7,10 @@ import { fileURLToPath } from 'node:url';
  */
 export const proofs = [
   { path: fileURLToPath(new URL('Server.tla', import.meta.url)), invariant: 'Inv', safety: 'Safety' },
+  {
+    path: fileURLToPath(new URL('Crashes.tla', import.meta.url)),
+    spec: 'CrashSpec',
+    invariant: 'Inv',
+    safety: 'Safety',
+  },
 ];

@@ -85,7 +85,10 @@ const commitUpTo = ({ written, committed }: RaftHistory, index: number, term: nu
   for (const one of entries.reverse()) committed.push(one);
 };
 
-/** An entry is committed when a quorum has it, which is before its leader knows. Early replies rely on that. */
+/**
+ * An entry is committed when its leader and a quorum have it, which is before the leader knows. Early replies rely on
+ * that.
+ */
 const count = (history: RaftHistory, term: number): void => {
   const record = history.terms[term];
   if (record === undefined) return;
@@ -95,7 +98,7 @@ const count = (history: RaftHistory, term: number): void => {
       ? last
       : (history.acknowledged[serverName(term, address, life)] ?? 0),
   );
-  const index = held.sort((a, b) => b - a)[voters.length >> 1] ?? 0;
+  const index = Math.min(last, held.sort((a, b) => b - a)[voters.length >> 1] ?? 0);
   if (index <= history.counted.index || history.written[entryName(index, term)] === undefined) return;
   history.counted = { index, term };
   commitUpTo(history, index, term, term);
@@ -126,6 +129,13 @@ const rememberPacket = (
   count(history, m.term);
 };
 
+/** An append that leaves before its step is durable may be the only trace of its entries. */
+const rememberEarly = ({ written }: RaftHistory, { message: m }: Packet<{ readonly tag: string }>): void => {
+  if (!isPeerMessage(m) || m.tag !== 'append') return;
+  for (const [i, entry] of m.entries.entries())
+    written[entryName(m.prevIndex + 1 + i, entry.term)] ??= { entry, prevTerm: m.entries[i - 1]?.term ?? m.prevTerm };
+};
+
 /** Updates the history after a change. */
 export const rememberRaft = <S extends WithRaft, M extends { readonly tag: string }>(
   history: RaftHistory,
@@ -133,6 +143,7 @@ export const rememberRaft = <S extends WithRaft, M extends { readonly tag: strin
 ): void => {
   if (host === undefined || before === undefined || after === undefined) return;
   const { raft, life } = after;
+  if (before === after) for (const packet of sends) rememberEarly(history, packet);
   if (raft.role === 'leader') rememberLeader(history, { address: host, life }, before.raft, raft);
   if (raft.role === 'candidate') history.votes[serverName(raft.term, host, life)] ??= { address: host, life };
   for (const packet of sends) rememberPacket(history, packet);

@@ -16,7 +16,7 @@ import {
 } from '../../../src/refinement/index.js';
 import type { WithRaft } from '../protocol/core.js';
 import type { Raft } from '../protocol/state.js';
-import { type Entry, isPeerMessage, type ServerId } from '../shared/messages.js';
+import { type Entry, isPeerMessage, type PeerMessage, type ServerId } from '../shared/messages.js';
 import { entryName, type RaftHistory, serverName, termIn, votersIn } from './history.js';
 
 const verdi = 'verdi-raft';
@@ -256,10 +256,46 @@ const ofConfigs: Invariant = (() => {
   };
 })();
 
+/** Whether a packet may leave a server whose disk holds `r`, whichever later steps a crash erases. */
+const restsOnDisk = (r: Raft, m: PeerMessage, { written }: RaftHistory): boolean => {
+  if (m.tag === 'appended') {
+    const isOfLeader = written[entryName(m.match, m.term)] !== undefined && m.match >= r.log.base;
+    return m.term === r.term && m.match <= r.log.last && (!isOfLeader || termIn(r, m.match) === m.term);
+  }
+  if (m.tag !== 'append') return true;
+  const keepsMembers = m.entries.every(({ members }, i) => members === null || m.prevIndex + 1 + i <= r.log.last);
+  return r.role === 'leader' && m.term === r.term && m.commit <= r.log.last && keepsMembers;
+};
+
+/** An early packet appears as a change that leaves its sender's durable state as it is. */
+const earlyPacketsRestOnDisk: Invariant = {
+  name: 'EarlyPacketsRestOnDisk',
+  source: 'Ongaro, 2014, section 10.2.1',
+  check: () => holds,
+  checkChange: ({ history }, { host, before, after, sends }) => {
+    if (after === undefined || before !== after) return holds;
+    const { raft: r } = after;
+    const sent = sends.find(({ message: m }) => isPeerMessage(m) && !restsOnDisk(r, m, history.raft));
+    if (sent === undefined) return holds;
+    return violated('INVARIANT', 'EarlyPacketsRestOnDisk', {
+      host,
+      tag: sent.message.tag,
+      term: r.term,
+      last: r.log.last,
+    });
+  },
+};
+
 /** All invariants, for any state that contains a `Raft` and any history that contains Raft's. */
 export const raftInvariants = <
   S extends WithRaft,
   M extends Tagged,
   G extends WithHistory,
 >(): readonly ClusterInvariant<S, M, G>[] =>
-  [...ofOneServer, ...ofThePaper, ...ofCommitment, ofConfigs] as unknown as readonly ClusterInvariant<S, M, G>[];
+  [
+    ...ofOneServer,
+    ...ofThePaper,
+    ...ofCommitment,
+    ofConfigs,
+    earlyPacketsRestOnDisk,
+  ] as unknown as readonly ClusterInvariant<S, M, G>[];

@@ -60,8 +60,8 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
   /** The last append and its timed form. Followers at the same index get the same object, which is encoded once. */
   #lastAppend: { readonly plain: Peered<'append'>; readonly timed: TimedAppend } | undefined;
 
-  readonly #peerIo: PeerIo = {
-    send: (target, message) => this.#io?.send(target, this.#timed(message)),
+  readonly #peerIo: { -readonly [Part in keyof PeerIo]: PeerIo[Part] } = {
+    send: (target, message, settled) => this.#io?.send(target, this.#timed(message), settled),
     record: (action) => this.#io?.record(action),
     touch: (component, key) => this.#io?.touch(component, key),
   };
@@ -103,6 +103,8 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
         plainState: () => replica.plainState(),
         install: (_, image) => replica.install(image),
         firstEntry: () => this.#firstEntry(),
+        // A confirmation of a read round still waits, because the follower's clock has advanced to the read's time.
+        mayAppendEarly: () => (replica.machine.version ?? 1) >= (inner.earlyAppendsSince ?? Infinity),
       },
     );
     this.constants = constants;
@@ -131,6 +133,7 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     const { server } = consensus;
     const packets = io.receiveAll(server.parameters.receiveMax);
     this.#io = io;
+    this.#peerIo.early = io.early;
     consensus.begin(this.#peerIo, io.clock(), io.links);
     for (let i = 0; i < packets.length; i++) this.#process(io, packets[i] as Packet<ReplicatedMessage>, i);
     if (this.#referred.size > 0) this.#referred.clear();

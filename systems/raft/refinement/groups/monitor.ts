@@ -88,10 +88,11 @@ export const groupMonitor = (
   });
   const own: MonitorLink<ReplicatedTypes> = {
     ...ofServer,
-    // A leader counts its own entry before the sync. After a power failure, its group could forget a piece that it had
-    // already sent or acknowledged.
-    waitsForDisk: (s, target, message) =>
-      ofServer.waitsForDisk?.(s, target, message) === true || (mayGetRelays(s, target) && message().tag === 'relay'),
+    // A leader may count its own entry before the sync. After a power failure, its group could forget a piece that it
+    // had already sent or acknowledged.
+    waitsForDisk: (s, target, message, linked) =>
+      ofServer.waitsForDisk?.(s, target, message, linked) === true ||
+      (mayGetRelays(s, target) && message().tag === 'relay'),
   };
   if (link === undefined) return own;
   return monitorAround(own, {

@@ -16,11 +16,14 @@ export const memberVersion = (versions: InnerVersions, innerVersion = 1): number
   innerVersion > startVersionOf(versions) ? innerVersion : 1;
 
 /** What a member's protocol and host know of the inner versions. */
-export const innerVersions = (versions: InnerVersions): Pick<Inner, 'versionOf' | 'clockAction'> => {
-  const change = versions?.inGroups?.clockChange;
+export const innerVersions = (
+  versions: InnerVersions,
+): Pick<Inner, 'versionOf' | 'clockAction' | 'earlyAppendsSince'> => {
+  const { clockChange: change, earlyAppendsSince } = versions?.inGroups ?? {};
   return {
     ...(versions?.switchover && { versionOf: versions.switchover.active }),
     ...(change && { clockAction: (version) => (version >= change.since ? change.action : undefined) }),
+    ...(earlyAppendsSince !== undefined && { earlyAppendsSince }),
   };
 };
 

@@ -14,6 +14,8 @@ export interface InnerMessages {
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
   /** The action that tells the inner host of a change of clocks, under this version of its protocol, if any. */
   readonly clockAction?: (version: number) => string | undefined;
+  /** The version of its protocol from which a leader's appends leave during its sync, if any. */
+  readonly earlyAppendsSince?: number;
 }
 
 /** The effects of a `HostMachine`. */
