@@ -2,8 +2,8 @@ cluster: fixture
 system: ironkv-replicated
 nodes:
   - id: a
-    address: 127.0.0.1:21114
+    address: 127.0.0.1:13845
     group: g1
   - id: b
-    address: 127.0.0.1:15367
+    address: 127.0.0.1:32730
     group: g1

@@ -6,14 +6,14 @@ parameters:
   sessionsPerMessageMax: 1
   resendMs: 400
 administrators:
-  - 127.0.0.1:21359
+  - 127.0.0.1:28669
 nodes:
   - id: a
-    address: 127.0.0.1:21300
+    address: 127.0.0.1:13244
   - id: b
-    address: 127.0.0.1:23330
+    address: 127.0.0.1:21996
   - id: c
-    address: 127.0.0.1:29080
+    address: 127.0.0.1:11386
   - id: d
-    address: 127.0.0.1:13031
+    address: 127.0.0.1:17463
     joined: true

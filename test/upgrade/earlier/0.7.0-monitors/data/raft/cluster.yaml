@@ -3,6 +3,6 @@ system: raft
 application: kv
 nodes:
   - id: a
-    address: 127.0.0.1:23875
+    address: 127.0.0.1:21684
   - id: b
-    address: 127.0.0.1:15387
+    address: 127.0.0.1:20620
