@@ -3,7 +3,7 @@
 // prettier-ignore
 export const compiled = {
   name: 'Server',
-  version: 'cd394dda126f09ab',
+  version: '8af069f95d527069',
   digest: 'cbcb0f94aef67cc3',
   keys: ["from"],
   create: (n, K, { same, set }) => {
@@ -50,7 +50,7 @@ export const compiled = {
     const HearRequest$ = (m$1) => {
       let at;
       try {
-        at = "HearRequest, Server.tla:113:3: asked' = [asked EXCEPT ![n] = {m}]";
+        at = "HearRequest, Server.tla:116:3: asked' = [asked EXCEPT ![n] = {m}]";
         const asked$new = set([m$1]);
         S.asked = asked$new;
       } catch (error) {
@@ -60,11 +60,11 @@ export const compiled = {
     const HearVote$ = (m$1) => {
       let at;
       try {
-        at = "HearVote, Server.tla:121:6: m.to = n";
+        at = "HearVote, Server.tla:124:6: m.to = n";
         if (!same((asRecord(m$1).to ?? missing()), n)) return at;
-        at = "HearVote, Server.tla:121:18: m.term = term[n]";
+        at = "HearVote, Server.tla:124:18: m.term = term[n]";
         if (!same((asRecord(m$1).term ?? missing()), S.term)) return at;
-        at = "HearVote, Server.tla:122:6: tally' = [tally EXCEPT ![n] = @ \\cup {m.from}]";
+        at = "HearVote, Server.tla:125:6: tally' = [tally EXCEPT ![n] = @ \\cup {m.from}]";
         const tally$new = { of: asSet(S.tally), dropped: [], added: [(asRecord(m$1).from ?? missing())] };
         tally$new.of.change(tally$new.dropped, tally$new.added);
       } catch (error) {
@@ -74,15 +74,15 @@ export const compiled = {
     const HearMore$ = (m$1) => {
       let at;
       try {
-        at = "HearMore, Server.tla:196:6: IsNext(n, m)";
+        at = "HearMore, Server.tla:199:6: IsNext(n, m)";
         if (!(((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term)) && (S.cut === (0)) && ((asRecord(m$1).index ?? missing()) === asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1))) && same((asRecord(m$1).prev ?? missing()), (asRecord(S.top).term ?? missing())))) return at;
-        at = "HearMore, Server.tla:196:22: m.of = m.prev";
+        at = "HearMore, Server.tla:199:22: m.of = m.prev";
         if (!same((asRecord(m$1).of ?? missing()), (asRecord(m$1).prev ?? missing()))) return at;
-        at = "HearMore, Server.tla:196:39: m.voters = Same";
+        at = "HearMore, Server.tla:199:39: m.voters = Same";
         if (!same((asRecord(m$1).voters ?? missing()), defined(K.Same))) return at;
-        at = "HearMore, Server.tla:65:14: top' = [top EXCEPT ![n] = RunOf(@.from, @.to + 1, @.term, @.cfg, @.voters)]";
+        at = "HearMore, Server.tla:66:14: top' = [top EXCEPT ![n] = RunOf(@.from, @.to + 1, @.term, @.cfg, @.voters)]";
         const top$new = ({ term: (asRecord(S.top).term ?? missing()), from: (asRecord(S.top).from ?? missing()), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(S.top).voters ?? missing()), cfg: (asRecord(S.top).cfg ?? missing()) });
-        at = "HearMore, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "HearMore, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.top = top$new;
         S.role = role$new;
@@ -93,13 +93,13 @@ export const compiled = {
     const HearTurn$ = (m$1) => {
       let at;
       try {
-        at = "HearTurn, Server.tla:199:6: IsNext(n, m)";
+        at = "HearTurn, Server.tla:202:6: IsNext(n, m)";
         if (!(((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term)) && (S.cut === (0)) && ((asRecord(m$1).index ?? missing()) === asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1))) && same((asRecord(m$1).prev ?? missing()), (asRecord(S.top).term ?? missing())))) return at;
-        at = "HearTurn, Server.tla:67:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
+        at = "HearTurn, Server.tla:68:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
         const top$new = copy((same((asRecord(m$1).voters ?? missing()), defined(K.Same)) ? ({ term: (asRecord(m$1).of ?? missing()), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(S.top).voters ?? missing()), cfg: (asRecord(S.top).cfg ?? missing()) }) : ({ term: (asRecord(m$1).of ?? missing()), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(m$1).voters ?? missing()), cfg: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)) })));
-        at = "HearTurn, Server.tla:68:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
+        at = "HearTurn, Server.tla:69:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
         const runs$new = { of: asSet(S.runs), dropped: [], added: [copy(S.top)] };
-        at = "HearTurn, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "HearTurn, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.top = top$new;
         runs$new.of.change(runs$new.dropped, runs$new.added);
@@ -111,15 +111,15 @@ export const compiled = {
     const HearConflict$ = (m$1) => {
       let at;
       try {
-        at = "HearConflict, Server.tla:202:6: Follows(n, m)";
+        at = "HearConflict, Server.tla:205:6: Follows(n, m)";
         if (!((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "HearConflict, Server.tla:202:23: Differs(n, m.index, m.of)";
+        at = "HearConflict, Server.tla:205:23: Differs(n, m.index, m.of)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && (!same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing())))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && (!same((asRecord(r$2).term ?? missing()), (asRecord(m$1).of ?? missing())))))))) return at;
-        at = "HearConflict, Server.tla:202:52: Has(n, m.index - 1, m.prev)";
+        at = "HearConflict, Server.tla:205:52: Has(n, m.index - 1, m.prev)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1))) && (asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1)) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).prev ?? missing()))) || (asSet(S.runs).some((r$3) => (((asInteger((asRecord(r$3).from ?? missing())) <= asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1))) && (asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1)) <= asInteger((asRecord(r$3).to ?? missing())))) && same((asRecord(r$3).term ?? missing()), (asRecord(m$1).prev ?? missing()))))))) return at;
-        at = "HearConflict, Server.tla:203:6: cut' = [cut EXCEPT ![n] = m.index]";
+        at = "HearConflict, Server.tla:206:6: cut' = [cut EXCEPT ![n] = m.index]";
         const cut$new = copy((asRecord(m$1).index ?? missing()));
-        at = "HearConflict, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "HearConflict, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.cut = cut$new;
         S.role = role$new;
@@ -130,17 +130,17 @@ export const compiled = {
     const HearTip$ = (m$1) => {
       let at;
       try {
-        at = "HearTip, Server.tla:213:6: Follows(n, m)";
+        at = "HearTip, Server.tla:216:6: Follows(n, m)";
         if (!((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "HearTip, Server.tla:213:24: Has(n, m.index, m.of) \\/ m.index <= commit[n]";
+        at = "HearTip, Server.tla:216:24: Has(n, m.index, m.of) \\/ m.index <= commit[n]";
         if (!(((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing()))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), (asRecord(m$1).of ?? missing())))))) || (asInteger((asRecord(m$1).index ?? missing())) <= asInteger(S.commit)))) return at;
-        at = "HearTip, Server.tla:214:6: commit' = [commit EXCEPT ![n] = Max(@, m.commit)]";
+        at = "HearTip, Server.tla:217:6: commit' = [commit EXCEPT ![n] = Max(@, m.commit)]";
         const commit$new = copy(((asInteger(S.commit) > asInteger((asRecord(m$1).commit ?? missing()))) ? S.commit : (asRecord(m$1).commit ?? missing())));
-        at = "HearTip, Server.tla:214:59: round' = [round EXCEPT ![n] = Max(@, m.round)]";
+        at = "HearTip, Server.tla:217:59: round' = [round EXCEPT ![n] = Max(@, m.round)]";
         const round$new = copy(((asInteger(S.round) > asInteger((asRecord(m$1).round ?? missing()))) ? S.round : (asRecord(m$1).round ?? missing())));
-        at = "HearTip, Server.tla:211:18: matched' = [matched EXCEPT ![n] = Max(@, i)]";
+        at = "HearTip, Server.tla:214:18: matched' = [matched EXCEPT ![n] = Max(@, i)]";
         const matched$new = copy(((asInteger(S.matched) > asInteger((asRecord(m$1).index ?? missing()))) ? S.matched : (asRecord(m$1).index ?? missing())));
-        at = "HearTip, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "HearTip, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.commit = commit$new;
         S.round = round$new;
@@ -153,11 +153,11 @@ export const compiled = {
     const HearAck$ = (m$1) => {
       let at;
       try {
-        at = "HearAck, Server.tla:177:6: Leads(n, m)";
+        at = "HearAck, Server.tla:180:6: Leads(n, m)";
         if (!((S.role === "leads") && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "HearAck, Server.tla:177:21: \\A a \\in acked[n] : ~Implies(a, m)";
+        at = "HearAck, Server.tla:180:21: \\A a \\in acked[n] : ~Implies(a, m)";
         if (!(!asSet(S.acked).some((a$2) => !(!(same((asRecord(a$2).from ?? missing()), (asRecord(m$1).from ?? missing())) && (asInteger((asRecord(a$2).index ?? missing())) >= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(a$2).round ?? missing())) >= asInteger((asRecord(m$1).round ?? missing())))))))) return at;
-        at = "HearAck, Server.tla:178:6: acked' = [acked EXCEPT ![n] = {a \\in @ : ~Implies(m, a)} \\cup {m}]";
+        at = "HearAck, Server.tla:181:6: acked' = [acked EXCEPT ![n] = {a \\in @ : ~Implies(m, a)} \\cup {m}]";
         const acked$new = { of: asSet(S.acked), dropped: asSet(S.acked).select((a$4) => !(!(same((asRecord(m$1).from ?? missing()), (asRecord(a$4).from ?? missing())) && (asInteger((asRecord(m$1).index ?? missing())) >= asInteger((asRecord(a$4).index ?? missing()))) && (asInteger((asRecord(m$1).round ?? missing())) >= asInteger((asRecord(a$4).round ?? missing())))))), added: [m$1] };
         acked$new.of.change(acked$new.dropped, acked$new.added);
       } catch (error) {
@@ -167,7 +167,7 @@ export const compiled = {
     const HearSnapshot$ = (m$1) => {
       let at;
       try {
-        at = "HearSnapshot, Server.tla:222:3: offer' = [offer EXCEPT ![n] = {m}]";
+        at = "HearSnapshot, Server.tla:225:3: offer' = [offer EXCEPT ![n] = {m}]";
         const offer$new = set([m$1]);
         S.offer = offer$new;
       } catch (error) {
@@ -177,15 +177,15 @@ export const compiled = {
     const SayRequest$ = (m$1) => {
       let at;
       try {
-        at = "SayRequest, Server.tla:262:15: m \\in Request";
+        at = "SayRequest, Server.tla:265:15: m \\in Request";
         if (!(fieldCount(m$1) === 4 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.from !== undefined && asBoolean(apply(K.Nodes, m$1.from)) && m$1.of !== undefined && (Number.isSafeInteger(m$1.of) && m$1.of >= 0) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0))) return at;
-        at = "SayRequest, Server.tla:109:6: m.from = n";
+        at = "SayRequest, Server.tla:112:6: m.from = n";
         if (!same((asRecord(m$1).from ?? missing()), n)) return at;
-        at = "SayRequest, Server.tla:109:20: m.term = term[n]";
+        at = "SayRequest, Server.tla:112:20: m.term = term[n]";
         if (!same((asRecord(m$1).term ?? missing()), S.term)) return at;
-        at = "SayRequest, Server.tla:109:40: m.of = top[n].term";
+        at = "SayRequest, Server.tla:112:40: m.of = top[n].term";
         if (!same((asRecord(m$1).of ?? missing()), (asRecord(S.top).term ?? missing()))) return at;
-        at = "SayRequest, Server.tla:109:62: m.index = top[n].to";
+        at = "SayRequest, Server.tla:112:62: m.index = top[n].to";
         if (!same((asRecord(m$1).index ?? missing()), (asRecord(S.top).to ?? missing()))) return at;
       } catch (error) {
         return undefinedAt(at, error);
@@ -194,17 +194,17 @@ export const compiled = {
     const SayVote$ = (m$1) => {
       let at;
       try {
-        at = "SayVote, Server.tla:263:15: m \\in Vote";
+        at = "SayVote, Server.tla:266:15: m \\in Vote";
         if (!(fieldCount(m$1) === 3 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.from !== undefined && asBoolean(apply(K.Nodes, m$1.from)) && m$1.to !== undefined && asBoolean(apply(K.Nodes, m$1.to)))) return at;
-        at = "SayVote, Server.tla:115:6: m.from = n";
+        at = "SayVote, Server.tla:118:6: m.from = n";
         if (!same((asRecord(m$1).from ?? missing()), n)) return at;
-        at = "SayVote, Server.tla:115:20: m.term = term[n]";
+        at = "SayVote, Server.tla:118:20: m.term = term[n]";
         if (!same((asRecord(m$1).term ?? missing()), S.term)) return at;
-        at = "SayVote, Server.tla:115:40: voted[n] \\subseteq {m.to}";
+        at = "SayVote, Server.tla:118:40: voted[n] \\subseteq {m.to}";
         if (!(!asSet(S.voted).some((x$2) => !set([(asRecord(m$1).to ?? missing())]).has(x$2)))) return at;
-        at = "SayVote, Server.tla:116:6: \\E r \\in asked[n] : r.from = m.to /\\ r.term = m.term /\\ NotBelow(r.of, r.index, top[n].term, top[n].to)";
+        at = "SayVote, Server.tla:119:6: \\E r \\in asked[n] : r.from = m.to /\\ r.term = m.term /\\ NotBelow(r.of, r.index, top[n].term, top[n].to)";
         if (!(asSet(S.asked).some((r$3) => (same((asRecord(r$3).from ?? missing()), (asRecord(m$1).to ?? missing())) && same((asRecord(r$3).term ?? missing()), (asRecord(m$1).term ?? missing())) && ((asInteger((asRecord(r$3).of ?? missing())) > asInteger((asRecord(S.top).term ?? missing()))) || (same((asRecord(r$3).of ?? missing()), (asRecord(S.top).term ?? missing())) && (asInteger((asRecord(r$3).index ?? missing())) >= asInteger((asRecord(S.top).to ?? missing())))))), 'from', () => (asRecord(m$1).to ?? missing())))) return at;
-        at = "SayVote, Server.tla:117:6: voted' = [voted EXCEPT ![n] = {m.to}]";
+        at = "SayVote, Server.tla:120:6: voted' = [voted EXCEPT ![n] = {m.to}]";
         const voted$new = set([(asRecord(m$1).to ?? missing())]);
         S.voted = voted$new;
       } catch (error) {
@@ -214,15 +214,15 @@ export const compiled = {
     const SayEntry$ = (m$1) => {
       let at;
       try {
-        at = "SayEntry, Server.tla:264:15: m \\in Entry";
+        at = "SayEntry, Server.tla:267:15: m \\in Entry";
         if (!(fieldCount(m$1) === 5 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.of !== undefined && (Number.isSafeInteger(m$1.of) && m$1.of >= 0) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0) && m$1.prev !== undefined && (Number.isSafeInteger(m$1.prev) && m$1.prev >= 0) && m$1.voters !== undefined && asBoolean(apply(K.Configs, m$1.voters)))) return at;
-        at = "SayEntry, Server.tla:160:6: Leads(n, m)";
+        at = "SayEntry, Server.tla:163:6: Leads(n, m)";
         if (!((S.role === "leads") && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "SayEntry, Server.tla:160:21: m.index > 0";
+        at = "SayEntry, Server.tla:163:21: m.index > 0";
         if (!(asInteger((asRecord(m$1).index ?? missing())) > (0))) return at;
-        at = "SayEntry, Server.tla:160:36: Has(n, m.index - 1, m.prev)";
+        at = "SayEntry, Server.tla:163:36: Has(n, m.index - 1, m.prev)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1))) && (asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1)) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).prev ?? missing()))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1))) && (asInteger(asInteger((asRecord(m$1).index ?? missing())) - (1)) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), (asRecord(m$1).prev ?? missing()))))))) return at;
-        at = "SayEntry, Server.tla:161:6: Carries(top[n], m) \\/ \\E r \\in runs[n] : Carries(r, m)";
+        at = "SayEntry, Server.tla:164:6: Carries(top[n], m) \\/ \\E r \\in runs[n] : Carries(r, m)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing())) && asBoolean((same((asRecord(m$1).voters ?? missing()), defined(K.Same)) ? (asInteger((asRecord(S.top).cfg ?? missing())) < asInteger((asRecord(m$1).index ?? missing()))) : (same((asRecord(S.top).cfg ?? missing()), (asRecord(m$1).index ?? missing())) && same((asRecord(S.top).voters ?? missing()), (asRecord(m$1).voters ?? missing())))))) || (asSet(S.runs).some((r$3) => (((asInteger((asRecord(r$3).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$3).to ?? missing())))) && same((asRecord(r$3).term ?? missing()), (asRecord(m$1).of ?? missing())) && asBoolean((same((asRecord(m$1).voters ?? missing()), defined(K.Same)) ? (asInteger((asRecord(r$3).cfg ?? missing())) < asInteger((asRecord(m$1).index ?? missing()))) : (same((asRecord(r$3).cfg ?? missing()), (asRecord(m$1).index ?? missing())) && same((asRecord(r$3).voters ?? missing()), (asRecord(m$1).voters ?? missing())))))))))) return at;
       } catch (error) {
         return undefinedAt(at, error);
@@ -231,17 +231,17 @@ export const compiled = {
     const SayTip$ = (m$1) => {
       let at;
       try {
-        at = "SayTip, Server.tla:265:15: m \\in Tip";
+        at = "SayTip, Server.tla:268:15: m \\in Tip";
         if (!(fieldCount(m$1) === 5 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.commit !== undefined && (Number.isSafeInteger(m$1.commit) && m$1.commit >= 0) && m$1.round !== undefined && (Number.isSafeInteger(m$1.round) && m$1.round >= 0) && m$1.of !== undefined && (Number.isSafeInteger(m$1.of) && m$1.of >= 0) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0))) return at;
-        at = "SayTip, Server.tla:165:6: Leads(n, m)";
+        at = "SayTip, Server.tla:168:6: Leads(n, m)";
         if (!((S.role === "leads") && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "SayTip, Server.tla:165:21: Has(n, m.index, m.of)";
+        at = "SayTip, Server.tla:168:21: Has(n, m.index, m.of)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing()))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), (asRecord(m$1).of ?? missing()))))))) return at;
-        at = "SayTip, Server.tla:165:46: m.commit <= commit[n]";
+        at = "SayTip, Server.tla:168:46: m.commit <= commit[n]";
         if (!(asInteger((asRecord(m$1).commit ?? missing())) <= asInteger(S.commit))) return at;
-        at = "SayTip, Server.tla:165:71: m.commit <= m.index";
+        at = "SayTip, Server.tla:168:71: m.commit <= m.index";
         if (!(asInteger((asRecord(m$1).commit ?? missing())) <= asInteger((asRecord(m$1).index ?? missing())))) return at;
-        at = "SayTip, Server.tla:166:6: round' = [round EXCEPT ![n] = Max(@, m.round)]";
+        at = "SayTip, Server.tla:169:6: round' = [round EXCEPT ![n] = Max(@, m.round)]";
         const round$new = copy(((asInteger(S.round) > asInteger((asRecord(m$1).round ?? missing()))) ? S.round : (asRecord(m$1).round ?? missing())));
         S.round = round$new;
       } catch (error) {
@@ -251,15 +251,15 @@ export const compiled = {
     const SayAck$ = (m$1) => {
       let at;
       try {
-        at = "SayAck, Server.tla:266:15: m \\in Ack";
+        at = "SayAck, Server.tla:269:15: m \\in Ack";
         if (!(fieldCount(m$1) === 4 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.round !== undefined && (Number.isSafeInteger(m$1.round) && m$1.round >= 0) && m$1.from !== undefined && asBoolean(apply(K.Nodes, m$1.from)) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0))) return at;
-        at = "SayAck, Server.tla:218:6: m.from = n";
+        at = "SayAck, Server.tla:221:6: m.from = n";
         if (!same((asRecord(m$1).from ?? missing()), n)) return at;
-        at = "SayAck, Server.tla:218:20: Follows(n, m)";
+        at = "SayAck, Server.tla:221:20: Follows(n, m)";
         if (!((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "SayAck, Server.tla:218:37: m.index <= matched[n]";
+        at = "SayAck, Server.tla:221:37: m.index <= matched[n]";
         if (!(asInteger((asRecord(m$1).index ?? missing())) <= asInteger(S.matched))) return at;
-        at = "SayAck, Server.tla:218:62: m.round <= round[n]";
+        at = "SayAck, Server.tla:221:62: m.round <= round[n]";
         if (!(asInteger((asRecord(m$1).round ?? missing())) <= asInteger(S.round))) return at;
       } catch (error) {
         return undefinedAt(at, error);
@@ -268,13 +268,13 @@ export const compiled = {
     const SaySnapshot$ = (m$1) => {
       let at;
       try {
-        at = "SaySnapshot, Server.tla:267:15: m \\in Snapshot";
+        at = "SaySnapshot, Server.tla:270:15: m \\in Snapshot";
         if (!(fieldCount(m$1) === 5 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.of !== undefined && (Number.isSafeInteger(m$1.of) && m$1.of >= 0) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0) && m$1.voters !== undefined && asBoolean(apply(K.Configs, m$1.voters)) && m$1.cfg !== undefined && (Number.isSafeInteger(m$1.cfg) && m$1.cfg >= 0))) return at;
-        at = "SaySnapshot, Server.tla:171:6: Leads(n, m)";
+        at = "SaySnapshot, Server.tla:174:6: Leads(n, m)";
         if (!((S.role === "leads") && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "SaySnapshot, Server.tla:171:21: m.index <= commit[n]";
+        at = "SaySnapshot, Server.tla:174:21: m.index <= commit[n]";
         if (!(asInteger((asRecord(m$1).index ?? missing())) <= asInteger(S.commit))) return at;
-        at = "SaySnapshot, Server.tla:172:6: Is(top[n], m.index, m.of, m.cfg, m.voters) \\/ \\E r \\in runs[n] : Is(r, m.index, m.of, m.cfg, m.voters)";
+        at = "SaySnapshot, Server.tla:175:6: Is(top[n], m.index, m.of, m.cfg, m.voters) \\/ \\E r \\in runs[n] : Is(r, m.index, m.of, m.cfg, m.voters)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing())) && same((asRecord(S.top).cfg ?? missing()), (asRecord(m$1).cfg ?? missing())) && same((asRecord(S.top).voters ?? missing()), (asRecord(m$1).voters ?? missing()))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), (asRecord(m$1).of ?? missing())) && same((asRecord(r$2).cfg ?? missing()), (asRecord(m$1).cfg ?? missing())) && same((asRecord(r$2).voters ?? missing()), (asRecord(m$1).voters ?? missing()))))))) return at;
       } catch (error) {
         return undefinedAt(at, error);
@@ -283,29 +283,29 @@ export const compiled = {
     const Install$ = (m$1) => {
       let at;
       try {
-        at = "Install, Server.tla:267:15: m \\in Snapshot";
+        at = "Install, Server.tla:270:15: m \\in Snapshot";
         if (!(fieldCount(m$1) === 5 && m$1.term !== undefined && (Number.isSafeInteger(m$1.term) && m$1.term >= 0) && m$1.of !== undefined && (Number.isSafeInteger(m$1.of) && m$1.of >= 0) && m$1.index !== undefined && (Number.isSafeInteger(m$1.index) && m$1.index >= 0) && m$1.voters !== undefined && asBoolean(apply(K.Configs, m$1.voters)) && m$1.cfg !== undefined && (Number.isSafeInteger(m$1.cfg) && m$1.cfg >= 0))) return at;
-        at = "Install, Server.tla:224:6: m \\in offer[n]";
+        at = "Install, Server.tla:227:6: m \\in offer[n]";
         if (!asSet(S.offer).has(m$1)) return at;
-        at = "Install, Server.tla:224:24: Follows(n, m)";
+        at = "Install, Server.tla:227:24: Follows(n, m)";
         if (!((!(S.role === "leads")) && same((asRecord(m$1).term ?? missing()), S.term))) return at;
-        at = "Install, Server.tla:224:41: m.index > commit[n]";
+        at = "Install, Server.tla:227:41: m.index > commit[n]";
         if (!(asInteger((asRecord(m$1).index ?? missing())) > asInteger(S.commit))) return at;
-        at = "Install, Server.tla:224:65: m.index > top[n].to \\/ Differs(n, m.index, m.of)";
+        at = "Install, Server.tla:227:65: m.index > top[n].to \\/ Differs(n, m.index, m.of)";
         if (!((asInteger((asRecord(m$1).index ?? missing())) > asInteger((asRecord(S.top).to ?? missing()))) || ((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && (!same((asRecord(S.top).term ?? missing()), (asRecord(m$1).of ?? missing())))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(m$1).index ?? missing()))) && (asInteger((asRecord(m$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && (!same((asRecord(r$2).term ?? missing()), (asRecord(m$1).of ?? missing()))))))))) return at;
-        at = "Install, Server.tla:225:6: top' = [top EXCEPT ![n] = RunOf(m.index, m.index, m.of, m.cfg, m.voters)]";
+        at = "Install, Server.tla:228:6: top' = [top EXCEPT ![n] = RunOf(m.index, m.index, m.of, m.cfg, m.voters)]";
         const top$new = ({ term: (asRecord(m$1).of ?? missing()), from: (asRecord(m$1).index ?? missing()), to: (asRecord(m$1).index ?? missing()), voters: (asRecord(m$1).voters ?? missing()), cfg: (asRecord(m$1).cfg ?? missing()) });
-        at = "Install, Server.tla:225:83: runs' = [runs EXCEPT ![n] = {}]";
+        at = "Install, Server.tla:228:83: runs' = [runs EXCEPT ![n] = {}]";
         const runs$new = set([]);
-        at = "Install, Server.tla:226:6: commit' = [commit EXCEPT ![n] = m.index]";
+        at = "Install, Server.tla:229:6: commit' = [commit EXCEPT ![n] = m.index]";
         const commit$new = copy((asRecord(m$1).index ?? missing()));
-        at = "Install, Server.tla:226:50: applied' = [applied EXCEPT ![n] = m.index]";
+        at = "Install, Server.tla:229:50: applied' = [applied EXCEPT ![n] = m.index]";
         const applied$new = copy((asRecord(m$1).index ?? missing()));
-        at = "Install, Server.tla:226:96: cut' = [cut EXCEPT ![n] = 0]";
+        at = "Install, Server.tla:229:96: cut' = [cut EXCEPT ![n] = 0]";
         const cut$new = (0);
-        at = "Install, Server.tla:211:18: matched' = [matched EXCEPT ![n] = Max(@, i)]";
+        at = "Install, Server.tla:214:18: matched' = [matched EXCEPT ![n] = Max(@, i)]";
         const matched$new = copy(((asInteger(S.matched) > asInteger((asRecord(m$1).index ?? missing()))) ? S.matched : (asRecord(m$1).index ?? missing())));
-        at = "Install, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "Install, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.top = top$new;
         S.runs = runs$new;
@@ -321,25 +321,25 @@ export const compiled = {
     const Enter$ = (i$1) => {
       let at;
       try {
-        at = "Enter, Server.tla:268:15: i \\in Nat";
+        at = "Enter, Server.tla:271:15: i \\in Nat";
         if (!(Number.isSafeInteger(i$1) && i$1 >= 0)) return at;
-        at = "Enter, Server.tla:103:6: t > term[n]";
+        at = "Enter, Server.tla:106:6: t > term[n]";
         if (!(asInteger(i$1) > asInteger(S.term))) return at;
-        at = "Enter, Server.tla:104:6: term' = [term EXCEPT ![n] = t]";
+        at = "Enter, Server.tla:107:6: term' = [term EXCEPT ![n] = t]";
         const term$new = copy(i$1);
-        at = "Enter, Server.tla:104:40: role' = [role EXCEPT ![n] = \"open\"]";
+        at = "Enter, Server.tla:107:40: role' = [role EXCEPT ![n] = \"open\"]";
         const role$new = "open";
-        at = "Enter, Server.tla:105:6: voted' = [voted EXCEPT ![n] = {}]";
+        at = "Enter, Server.tla:108:6: voted' = [voted EXCEPT ![n] = {}]";
         const voted$new = set([]);
-        at = "Enter, Server.tla:105:43: tally' = [tally EXCEPT ![n] = {}]";
+        at = "Enter, Server.tla:108:43: tally' = [tally EXCEPT ![n] = {}]";
         const tally$new = set([]);
-        at = "Enter, Server.tla:105:80: acked' = [acked EXCEPT ![n] = {}]";
+        at = "Enter, Server.tla:108:80: acked' = [acked EXCEPT ![n] = {}]";
         const acked$new = set([]);
-        at = "Enter, Server.tla:106:6: cut' = [cut EXCEPT ![n] = 0]";
+        at = "Enter, Server.tla:109:6: cut' = [cut EXCEPT ![n] = 0]";
         const cut$new = (0);
-        at = "Enter, Server.tla:106:38: matched' = [matched EXCEPT ![n] = 0]";
+        at = "Enter, Server.tla:109:38: matched' = [matched EXCEPT ![n] = 0]";
         const matched$new = (0);
-        at = "Enter, Server.tla:106:78: round' = [round EXCEPT ![n] = 0]";
+        at = "Enter, Server.tla:109:78: round' = [round EXCEPT ![n] = 0]";
         const round$new = (0);
         S.term = term$new;
         S.role = role$new;
@@ -356,13 +356,13 @@ export const compiled = {
     const Commit$ = (i$1) => {
       let at;
       try {
-        at = "Commit, Server.tla:268:15: i \\in Nat";
+        at = "Commit, Server.tla:271:15: i \\in Nat";
         if (!(Number.isSafeInteger(i$1) && i$1 >= 0)) return at;
-        at = "Commit, Server.tla:183:6: i > commit[n]";
+        at = "Commit, Server.tla:186:6: i > commit[n]";
         if (!(asInteger(i$1) > asInteger(S.commit))) return at;
-        at = "Commit, Server.tla:183:23: Counted(n, i)";
+        at = "Commit, Server.tla:186:23: Counted(n, i)";
         if (!(((S.role === "leads") && ((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger(i$1)) && (asInteger(i$1) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), S.term)) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger(i$1)) && (asInteger(i$1) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), S.term)))))) && asBoolean(defined(apply(K.Quorums, (asRecord(S.top).voters ?? missing()))).within((a$3) => (same(a$3, n) || (asSet(S.acked).some((k$4) => (same((asRecord(k$4).from ?? missing()), a$3) && (asInteger((asRecord(k$4).index ?? missing())) >= asInteger(i$1))), 'from', () => a$3))))))) return at;
-        at = "Commit, Server.tla:184:6: commit' = [commit EXCEPT ![n] = i]";
+        at = "Commit, Server.tla:187:6: commit' = [commit EXCEPT ![n] = i]";
         const commit$new = copy(i$1);
         S.commit = commit$new;
       } catch (error) {
@@ -372,13 +372,13 @@ export const compiled = {
     const Apply$ = (i$1) => {
       let at;
       try {
-        at = "Apply, Server.tla:268:15: i \\in Nat";
+        at = "Apply, Server.tla:271:15: i \\in Nat";
         if (!(Number.isSafeInteger(i$1) && i$1 >= 0)) return at;
-        at = "Apply, Server.tla:234:6: i <= commit[n]";
+        at = "Apply, Server.tla:237:6: i <= commit[n]";
         if (!(asInteger(asInteger(S.applied) + (1)) <= asInteger(S.commit))) return at;
-        at = "Apply, Server.tla:234:24: Has(n, i, t)";
+        at = "Apply, Server.tla:237:24: Has(n, i, t)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger(asInteger(S.applied) + (1))) && (asInteger(asInteger(S.applied) + (1)) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), i$1)) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger(asInteger(S.applied) + (1))) && (asInteger(asInteger(S.applied) + (1)) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), i$1)))))) return at;
-        at = "Apply, Server.tla:235:6: applied' = [applied EXCEPT ![n] = i]";
+        at = "Apply, Server.tla:238:6: applied' = [applied EXCEPT ![n] = i]";
         const applied$new = asInteger(asInteger(S.applied) + (1));
         S.applied = applied$new;
       } catch (error) {
@@ -388,13 +388,13 @@ export const compiled = {
     const Forget$ = (i$1, k$2) => {
       let at;
       try {
-        at = "Forget, Server.tla:268:15: i \\in Nat";
+        at = "Forget, Server.tla:271:15: i \\in Nat";
         if (!(Number.isSafeInteger(i$1) && i$1 >= 0)) return at;
-        at = "Forget, Server.tla:268:76: k \\in Nat";
+        at = "Forget, Server.tla:271:76: k \\in Nat";
         if (!(Number.isSafeInteger(k$2) && k$2 >= 0)) return at;
-        at = "Forget, Server.tla:252:6: runs' = [runs EXCEPT ![n] = {r \\in @ : r.to >= i}]";
+        at = "Forget, Server.tla:255:6: runs' = [runs EXCEPT ![n] = {r \\in @ : r.to >= i}]";
         const runs$new = { of: asSet(S.runs), dropped: asSet(S.runs).select((r$3) => !(asInteger((asRecord(r$3).to ?? missing())) >= asInteger(i$1))), added: [] };
-        at = "Forget, Server.tla:252:60: pending' = [pending EXCEPT ![n] = {b \\in @ : b.round >= k}]";
+        at = "Forget, Server.tla:255:60: pending' = [pending EXCEPT ![n] = {b \\in @ : b.round >= k}]";
         const pending$new = { of: asSet(S.pending), dropped: asSet(S.pending).select((b$4) => !(asInteger((asRecord(b$4).round ?? missing())) >= asInteger(k$2))), added: [] };
         runs$new.of.change(runs$new.dropped, runs$new.added);
         pending$new.of.change(pending$new.dropped, pending$new.added);
@@ -405,21 +405,21 @@ export const compiled = {
     const Reconfigure$ = (c$1) => {
       let at;
       try {
-        at = "Reconfigure, Server.tla:269:15: c \\in Configs";
+        at = "Reconfigure, Server.tla:272:15: c \\in Configs";
         if (!asBoolean(apply(K.Configs, c$1))) return at;
-        at = "Reconfigure, Server.tla:152:6: role[n] = \"leads\"";
+        at = "Reconfigure, Server.tla:155:6: role[n] = \"leads\"";
         if (!(S.role === "leads")) return at;
-        at = "Reconfigure, Server.tla:152:27: voters # Same";
+        at = "Reconfigure, Server.tla:155:27: voters # Same";
         if (!(!same(c$1, defined(K.Same)))) return at;
-        at = "Reconfigure, Server.tla:152:44: Near[top[n].voters][voters]";
+        at = "Reconfigure, Server.tla:155:44: Near[top[n].voters][voters]";
         if (!asBoolean(defined(apply(apply(K.Near, (asRecord(S.top).voters ?? missing())), c$1)))) return at;
-        at = "Reconfigure, Server.tla:153:6: top[n].cfg <= commit[n]";
+        at = "Reconfigure, Server.tla:156:6: top[n].cfg <= commit[n]";
         if (!(asInteger((asRecord(S.top).cfg ?? missing())) <= asInteger(S.commit))) return at;
-        at = "Reconfigure, Server.tla:153:33: Has(n, commit[n], u)";
+        at = "Reconfigure, Server.tla:156:33: Has(n, commit[n], u)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger(S.commit)) && (asInteger(S.commit) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), S.term)) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger(S.commit)) && (asInteger(S.commit) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), S.term)))))) return at;
-        at = "Reconfigure, Server.tla:67:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
+        at = "Reconfigure, Server.tla:68:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
         const top$new = copy((same(c$1, defined(K.Same)) ? ({ term: copy(S.term), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(S.top).voters ?? missing()), cfg: (asRecord(S.top).cfg ?? missing()) }) : ({ term: copy(S.term), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: c$1, cfg: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)) })));
-        at = "Reconfigure, Server.tla:68:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
+        at = "Reconfigure, Server.tla:69:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
         const runs$new = { of: asSet(S.runs), dropped: [], added: [copy(S.top)] };
         S.top = top$new;
         runs$new.of.change(runs$new.dropped, runs$new.added);
@@ -430,21 +430,21 @@ export const compiled = {
     const Rewind$ = (r$1) => {
       let at;
       try {
-        at = "Rewind, Server.tla:270:15: r \\in Run";
+        at = "Rewind, Server.tla:273:15: r \\in Run";
         if (!(fieldCount(r$1) === 5 && r$1.term !== undefined && (Number.isSafeInteger(r$1.term) && r$1.term >= 0) && r$1.from !== undefined && (Number.isSafeInteger(r$1.from) && r$1.from >= 0) && r$1.to !== undefined && (Number.isSafeInteger(r$1.to) && r$1.to >= 0) && r$1.voters !== undefined && asBoolean(apply(K.Configs, r$1.voters)) && r$1.cfg !== undefined && (Number.isSafeInteger(r$1.cfg) && r$1.cfg >= 0))) return at;
-        at = "Rewind, Server.tla:206:6: cut[n] = r.to + 1";
+        at = "Rewind, Server.tla:209:6: cut[n] = r.to + 1";
         if (!(S.cut === asInteger(asInteger((asRecord(r$1).to ?? missing())) + (1)))) return at;
-        at = "Rewind, Server.tla:206:27: r.to >= commit[n]";
+        at = "Rewind, Server.tla:209:27: r.to >= commit[n]";
         if (!(asInteger((asRecord(r$1).to ?? missing())) >= asInteger(S.commit))) return at;
-        at = "Rewind, Server.tla:206:48: r.from <= r.to";
+        at = "Rewind, Server.tla:209:48: r.from <= r.to";
         if (!(asInteger((asRecord(r$1).from ?? missing())) <= asInteger((asRecord(r$1).to ?? missing())))) return at;
-        at = "Rewind, Server.tla:207:6: \\E x \\in runs[n] \\cup {top[n]} : x.from = r.from /\\ Is(x, r.to, r.term, r.cfg, r.voters)";
+        at = "Rewind, Server.tla:210:6: \\E x \\in runs[n] \\cup {top[n]} : x.from = r.from /\\ Is(x, r.to, r.term, r.cfg, r.voters)";
         if (!(set([...asSet(S.runs).toJSON(), ...[copy(S.top)]]).some((x$2) => (same((asRecord(x$2).from ?? missing()), (asRecord(r$1).from ?? missing())) && (((asInteger((asRecord(x$2).from ?? missing())) <= asInteger((asRecord(r$1).to ?? missing()))) && (asInteger((asRecord(r$1).to ?? missing())) <= asInteger((asRecord(x$2).to ?? missing())))) && same((asRecord(x$2).term ?? missing()), (asRecord(r$1).term ?? missing())) && same((asRecord(x$2).cfg ?? missing()), (asRecord(r$1).cfg ?? missing())) && same((asRecord(x$2).voters ?? missing()), (asRecord(r$1).voters ?? missing())))), 'from', () => (asRecord(r$1).from ?? missing())))) return at;
-        at = "Rewind, Server.tla:208:6: top' = [top EXCEPT ![n] = r]";
+        at = "Rewind, Server.tla:211:6: top' = [top EXCEPT ![n] = r]";
         const top$new = copy(r$1);
-        at = "Rewind, Server.tla:208:38: runs' = [runs EXCEPT ![n] = {x \\in @ : x.to < r.from}]";
+        at = "Rewind, Server.tla:211:38: runs' = [runs EXCEPT ![n] = {x \\in @ : x.to < r.from}]";
         const runs$new = { of: asSet(S.runs), dropped: asSet(S.runs).select((x$3) => !(asInteger((asRecord(x$3).to ?? missing())) < asInteger((asRecord(r$1).from ?? missing())))), added: [] };
-        at = "Rewind, Server.tla:208:96: cut' = [cut EXCEPT ![n] = 0]";
+        at = "Rewind, Server.tla:211:96: cut' = [cut EXCEPT ![n] = 0]";
         const cut$new = (0);
         S.top = top$new;
         runs$new.of.change(runs$new.dropped, runs$new.added);
@@ -456,17 +456,17 @@ export const compiled = {
     const Admit$ = (b$1) => {
       let at;
       try {
-        at = "Admit, Server.tla:271:15: b \\in Read";
+        at = "Admit, Server.tla:274:15: b \\in Read";
         if (!(fieldCount(b$1) === 3 && b$1.term !== undefined && (Number.isSafeInteger(b$1.term) && b$1.term >= 0) && b$1.round !== undefined && (Number.isSafeInteger(b$1.round) && b$1.round >= 0) && b$1.index !== undefined && (Number.isSafeInteger(b$1.index) && b$1.index >= 0))) return at;
-        at = "Admit, Server.tla:239:6: Leads(n, b)";
+        at = "Admit, Server.tla:242:6: Leads(n, b)";
         if (!((S.role === "leads") && same((asRecord(b$1).term ?? missing()), S.term))) return at;
-        at = "Admit, Server.tla:239:21: b.round > round[n]";
+        at = "Admit, Server.tla:242:21: b.round > round[n]";
         if (!(asInteger((asRecord(b$1).round ?? missing())) > asInteger(S.round))) return at;
-        at = "Admit, Server.tla:239:43: b.index >= commit[n]";
+        at = "Admit, Server.tla:242:43: b.index >= commit[n]";
         if (!(asInteger((asRecord(b$1).index ?? missing())) >= asInteger(S.commit))) return at;
-        at = "Admit, Server.tla:239:67: Has(n, b.index, b.term)";
+        at = "Admit, Server.tla:242:67: Has(n, b.index, b.term)";
         if (!((((asInteger((asRecord(S.top).from ?? missing())) <= asInteger((asRecord(b$1).index ?? missing()))) && (asInteger((asRecord(b$1).index ?? missing())) <= asInteger((asRecord(S.top).to ?? missing())))) && same((asRecord(S.top).term ?? missing()), (asRecord(b$1).term ?? missing()))) || (asSet(S.runs).some((r$2) => (((asInteger((asRecord(r$2).from ?? missing())) <= asInteger((asRecord(b$1).index ?? missing()))) && (asInteger((asRecord(b$1).index ?? missing())) <= asInteger((asRecord(r$2).to ?? missing())))) && same((asRecord(r$2).term ?? missing()), (asRecord(b$1).term ?? missing()))))))) return at;
-        at = "Admit, Server.tla:240:6: pending' = [pending EXCEPT ![n] = @ \\cup {b}]";
+        at = "Admit, Server.tla:243:6: pending' = [pending EXCEPT ![n] = @ \\cup {b}]";
         const pending$new = { of: asSet(S.pending), dropped: [], added: [b$1] };
         pending$new.of.change(pending$new.dropped, pending$new.added);
       } catch (error) {
@@ -476,11 +476,11 @@ export const compiled = {
     const Answer$ = (b$1) => {
       let at;
       try {
-        at = "Answer, Server.tla:271:15: b \\in Read";
+        at = "Answer, Server.tla:274:15: b \\in Read";
         if (!(fieldCount(b$1) === 3 && b$1.term !== undefined && (Number.isSafeInteger(b$1.term) && b$1.term >= 0) && b$1.round !== undefined && (Number.isSafeInteger(b$1.round) && b$1.round >= 0) && b$1.index !== undefined && (Number.isSafeInteger(b$1.index) && b$1.index >= 0))) return at;
-        at = "Answer, Server.tla:246:6: b \\in pending[n]";
+        at = "Answer, Server.tla:249:6: b \\in pending[n]";
         if (!asSet(S.pending).has(b$1)) return at;
-        at = "Answer, Server.tla:246:26: IsReady(n, b)";
+        at = "Answer, Server.tla:249:26: IsReady(n, b)";
         if (!((((S.role === "leads") && same((asRecord(b$1).term ?? missing()), S.term)) && (asInteger((asRecord(b$1).index ?? missing())) <= asInteger(S.applied))) && asBoolean(defined(apply(K.Quorums, (asRecord(S.top).voters ?? missing()))).within((a$2) => (same(a$2, n) || (asSet(S.acked).some((k$3) => (same((asRecord(k$3).from ?? missing()), a$2) && (asInteger((asRecord(k$3).round ?? missing())) >= asInteger((asRecord(b$1).round ?? missing())))), 'from', () => a$2))))))) return at;
       } catch (error) {
         return undefinedAt(at, error);
@@ -489,15 +489,15 @@ export const compiled = {
     const Elect$ = () => {
       let at;
       try {
-        at = "Elect, Server.tla:127:6: Wins(n)";
+        at = "Elect, Server.tla:130:6: Wins(n)";
         if (!(((S.role === "open") && (asInteger((asRecord(S.top).term ?? missing())) < asInteger(S.term)) && (!asSet(S.voted).some((x$1) => !set([n]).has(x$1)))) && asBoolean(defined(apply(K.Quorums, (asRecord(S.top).voters ?? missing()))).within((a$2) => (same(a$2, n) || asSet(S.tally).has(a$2)))))) return at;
-        at = "Elect, Server.tla:128:6: role' = [role EXCEPT ![n] = \"leads\"]";
+        at = "Elect, Server.tla:131:6: role' = [role EXCEPT ![n] = \"leads\"]";
         const role$new = "leads";
-        at = "Elect, Server.tla:128:46: voted' = [voted EXCEPT ![n] = {n}]";
+        at = "Elect, Server.tla:131:46: voted' = [voted EXCEPT ![n] = {n}]";
         const voted$new = set([n]);
-        at = "Elect, Server.tla:67:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
+        at = "Elect, Server.tla:68:6: top' = [top EXCEPT ![n] = IF voters = Same THEN RunOf(i, i, t, @.cfg, @.voters) ELSE RunOf(i, i, t, i, voters)]";
         const top$new = copy((same(defined(K.Same), defined(K.Same)) ? ({ term: copy(S.term), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(S.top).voters ?? missing()), cfg: (asRecord(S.top).cfg ?? missing()) }) : ({ term: copy(S.term), from: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: defined(K.Same), cfg: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)) })));
-        at = "Elect, Server.tla:68:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
+        at = "Elect, Server.tla:69:6: runs' = [runs EXCEPT ![n] = @ \\cup {top[n]}]";
         const runs$new = { of: asSet(S.runs), dropped: [], added: [copy(S.top)] };
         S.role = role$new;
         S.voted = voted$new;
@@ -510,9 +510,9 @@ export const compiled = {
     const Append$ = () => {
       let at;
       try {
-        at = "Append, Server.tla:148:6: role[n] = \"leads\"";
+        at = "Append, Server.tla:151:6: role[n] = \"leads\"";
         if (!(S.role === "leads")) return at;
-        at = "Append, Server.tla:65:14: top' = [top EXCEPT ![n] = RunOf(@.from, @.to + 1, @.term, @.cfg, @.voters)]";
+        at = "Append, Server.tla:66:14: top' = [top EXCEPT ![n] = RunOf(@.from, @.to + 1, @.term, @.cfg, @.voters)]";
         const top$new = ({ term: (asRecord(S.top).term ?? missing()), from: (asRecord(S.top).from ?? missing()), to: asInteger(asInteger((asRecord(S.top).to ?? missing())) + (1)), voters: (asRecord(S.top).voters ?? missing()), cfg: (asRecord(S.top).cfg ?? missing()) });
         S.top = top$new;
       } catch (error) {
@@ -522,9 +522,9 @@ export const compiled = {
     const Restart$ = () => {
       let at;
       try {
-        at = "Restart, Server.tla:150:15: role[n] = \"leads\"";
+        at = "Restart, Server.tla:153:15: role[n] = \"leads\"";
         if (!(S.role === "leads")) return at;
-        at = "Restart, Server.tla:64:17: role' = [role EXCEPT ![n] = \"follows\"]";
+        at = "Restart, Server.tla:65:17: role' = [role EXCEPT ![n] = \"follows\"]";
         const role$new = "follows";
         S.role = role$new;
       } catch (error) {
