@@ -382,7 +382,11 @@ export class NodeServer {
         step,
       );
     else {
-      const what = `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
+      // The early requests of a step may have left before its sync failed.
+      const what =
+        violation.code === 'JOURNAL_NOT_WRITTEN'
+          ? `Step ${step} of node ${node} could not be stored${then}`
+          : `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
       this.#logViolation(what, violation, step, this.#saved(step, trace));
     }
     if (goesOn) return;

@@ -2,19 +2,22 @@
 import { beforeEach, expect, it } from 'vitest';
 import { UnsyncedLog } from '../../systems/raft/refinement/unsynced-log.js';
 
-const leading = { term: 2, role: 'leads', top: { from: 5, to: 5 }, commit: 5, matched: 0 };
+const leading = { term: 2, role: 'leads', top: { from: 5, to: 5 }, commit: 5, applied: 5, matched: 0 };
 const following = { ...leading, role: 'follows', matched: 5 };
 const append = (prevIndex: number, count: number, commit = 5, term = 2) =>
   ({ term, prevIndex, entries: Array.from({ length: count }), commit }) as never;
 const ack = (match: number, term = 2) => ({ term, match }) as never;
 
-const steps = { step: 0, durableStep: 0 };
+const steps = { hostSteps: 0, step: 0, durableStep: 0 };
 beforeEach(() => void Object.assign(steps, { step: 0, durableStep: 0 }));
 
-const stepped = (log: UnsyncedLog, state: typeof leading) => {
+const client = '10.0.0.9:7000' as never;
+const stepped = (log: UnsyncedLog, state: typeof leading, ...messages: string[]) => {
   steps.step++;
-  log.follow(state);
+  steps.hostSteps++;
+  log.follow(state, messages.map((message) => ({ target: client, message })) as never);
 };
+const depends = (log: UnsyncedLog, message: string) => log.dependsOnUnsynced(client, () => message);
 const sync = () => Object.assign(steps, { durableStep: steps.step });
 
 it('releases the entries of a leader only once its election is on disk', () => {
@@ -34,21 +37,37 @@ it('releases only a heartbeat that the disk justifies while a configuration is n
   expect(log.releases(append(5, 1))).toBe(true);
 });
 
-it('holds everything after the commit of an early entry that the disk lacks', () => {
+it('holds appends and replies after the commit of an entry that the disk lacks', () => {
   const log = new UnsyncedLog(steps, leading);
-  const longer = { ...leading, top: { from: 5, to: 6 } };
-  stepped(log, longer);
-  expect([log.releases(append(5, 1)), log.hasCountedTooEarly]).toEqual([true, false]);
-  stepped(log, { ...longer, commit: 6 });
-  expect([log.releases(append(6, 0, 6)), log.hasCountedTooEarly]).toEqual([false, true]);
+  const committed = { ...leading, top: { from: 5, to: 6 }, commit: 6, applied: 6 };
+  stepped(log, committed, 'reply');
+  expect([log.releases(append(6, 0, 6)), depends(log, 'reply')]).toEqual([false, true]);
   sync();
-  expect([log.releases(append(6, 0, 6)), log.hasCountedTooEarly]).toEqual([true, false]);
+  stepped(log, committed, 'reply');
+  expect([log.releases(append(6, 0, 6)), depends(log, 'reply')]).toEqual([true, false]);
 });
 
-it('lets a lone voter answer for its synced entries, although it has committed a later one', () => {
+it('tells the replies for synced entries from later ones of the same host step', () => {
   const log = new UnsyncedLog(steps, leading);
-  stepped(log, { ...leading, top: { from: 5, to: 6 }, commit: 6 });
-  expect([log.hasCountedTooEarly, log.releases(append(5, 1))]).toEqual([false, false]);
+  const committed = { ...leading, top: { from: 5, to: 6 }, commit: 6 };
+  stepped(log, committed, 'first');
+  log.follow({ ...committed, applied: 6 }, [{ target: client, message: 'second' }] as never);
+  expect([depends(log, 'first'), depends(log, 'second')]).toEqual([false, true]);
+});
+
+it('holds a reply for a synced entry that only an unsynced configuration has committed', () => {
+  const log = new UnsyncedLog(steps, { ...leading, top: { from: 5, to: 6 } });
+  stepped(log, { ...leading, top: { from: 7, to: 7 }, commit: 6, applied: 6 }, 'reply');
+  expect(depends(log, 'reply')).toBe(true);
+});
+
+it('releases a reply once its entry and the configuration are synced, although the commit is not', () => {
+  const log = new UnsyncedLog(steps, leading);
+  const changed = { ...leading, top: { from: 7, to: 7 } };
+  stepped(log, changed);
+  sync();
+  stepped(log, { ...changed, commit: 7, applied: 7 }, 'reply');
+  expect(depends(log, 'reply')).toBe(false);
 });
 
 it('releases an acknowledgment only of what the disk has matched in that term', () => {

@@ -60,13 +60,13 @@ export class EarlyMessages {
   }
 
   get #ofLeader(): SyncProgress | undefined {
-    const { front, io, quorum } = this.#server;
-    return quorum > 1 && front.mayAppendEarly?.() === true ? io?.early : undefined;
+    const s = this.#server;
+    return s.front.mayAppendEarly?.() === true && (s.quorum > 1 || !s.isVoter) ? s.io?.early : undefined;
   }
 
   /** A server whose disk hangs must fall silent, or its read rounds would keep the others from replacing it. */
   #isStalled(disk: SyncProgress): boolean {
-    return disk.pendingSyncMs() > this.#server.parameters.electionTimeoutMs;
+    return disk.pendingSyncMs() > 2 * this.#server.parameters.heartbeatPeriodMs;
   }
 
   /** -1 if the disk has no mark of the current term. */
