@@ -1890,6 +1890,14 @@ interface EarlierVersion<C = unknown> {
   readonly migrate?: (state: never, constants: C) => unknown;
   readonly revert?: (state: never, constants: C) => unknown;
 }
+declare class EarlyMessages {
+  #private;
+  constructor(server: Server);
+  get streams(): boolean;
+  postponesAppends(): boolean;
+  postponesCommit(index: number): boolean;
+  confirms(match: number, round: number): boolean;
+}
 declare class EarlyRequests {
   #private;
   constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, members: Members$host);
@@ -3034,6 +3042,8 @@ interface HostFront {
   firstEntry?(): Uint8Array;
   mayStream?(): boolean;
   mayRepeat?(): boolean;
+  mayAppendEarly?(): boolean;
+  mayConfirmEarly?(): boolean;
 }
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
@@ -3347,6 +3357,7 @@ interface InnerMessages {
   readonly isRead: (message: InnerMessage) => boolean;
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
   readonly clockAction?: (version: number) => string | undefined;
+  readonly earlyAppendsSince?: number;
 }
 interface InnerView<T extends SystemTypes, O extends SystemTypes> extends Envelope$transformers<T["message"], O["message"]> {
   readonly constants: (constants: O["constants"]) => T["constants"];
@@ -4656,6 +4667,7 @@ declare class MainLoop<M, W> {
   get awaitsSync(): boolean;
   get stopped(): boolean;
   readonly wake: () => void;
+  syncStep(): void;
   wakeAfterSync(step: number): void;
   stop(): void;
   step(): void;
@@ -5245,7 +5257,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly sendsEveryVote?: (state: T["state"]) => boolean;
   readonly earlyRequests?: {
     readonly tags: readonly string[];
-    readonly afterRestart: (state: T["state"]) => T["message"] | undefined;
+    readonly afterRestart?: (state: T["state"]) => T["message"] | undefined;
   };
   readonly acceptsByteViews?: (constants: T["constants"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
@@ -5998,7 +6010,7 @@ interface PeerFinding {
   readonly difference?: string | undefined;
   readonly lacksChange?: boolean | undefined;
 }
-type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links" | "durability">;
+type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch" | "links" | "durability" | "early">;
 type PeerMessage = {
   readonly tag: "preVote";
   readonly term: number;
@@ -7917,6 +7929,7 @@ declare class Server {
   now: number;
   io: PeerIo | undefined;
   sentMs: number;
+  readonly early: EarlyMessages;
   links?: PeerIo["links"];
   readonly me: EndPoint;
   readonly parameters: CoreParameters;
@@ -7931,7 +7944,7 @@ declare class Server {
   counts(address: EndPoint, life: number): boolean;
   known(): ReadonlySet<EndPoint>;
   follower(address: EndPoint): Follower | undefined;
-  send(target: EndPoint, message: PeerMessage): void;
+  send(target: EndPoint, message: PeerMessage, isEarly?: boolean): void;
   record(action: ActionRecord): void;
   startMeasuring(): void;
   get measured(): Measurement | undefined;
@@ -9234,6 +9247,7 @@ interface SyncProgress {
   durableStep(): number;
   recentSyncMs(): number;
   pendingSyncMs(): number;
+  syncStep(): void;
   wakeAfterSync(step: number): void;
 }
 interface SyncStatus {
@@ -10098,6 +10112,7 @@ interface Versions<C, S, M> extends VersionHistory<C> {
       readonly action: string;
       readonly since: number;
     };
+    readonly earlyAppendsSince?: number;
   };
 }
 type View = Ballot;

@@ -184,6 +184,7 @@ describe("the obligations behind Raft's exceptions", () => {
     const verdictOn = (...steps: readonly [string, string][]) =>
       memberObligations()({
         transitions: steps.map(([tag, source]) => ({ step: { tag, packet: { source } } })),
+        state: { raft: { lead: null } },
       } as never);
     expect(verdictOn(['admit', 'a'], ['drop', 'a'])).toMatchObject({ _tag: 'Right' });
     expect(verdictOn(['admit', 'a'], ['drop', 'b'])).toMatchObject({ left: { code: 'POLICY_BROKEN' } });
