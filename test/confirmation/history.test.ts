@@ -7,7 +7,7 @@ import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { majorityVerdictOn } from '../../src/replication/host/verdict.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
-import { historyCommand } from '../../src/replication/service/history.js';
+import { historyCommand, withReply } from '../../src/replication/service/history.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'toString');
 const { value } = fc.letrec((tie) => ({
@@ -140,6 +140,21 @@ describe("a service's history", () => {
         4356466312306779,
       ]
     `);
+  });
+
+  it('covers every field that a request changes', () => {
+    const later = {
+      timed: true,
+      apply: (s, _, { schedule }) => [`${s}!`, schedule('key', 5, { tag: 'later' }) ?? 'ok'],
+    };
+    const app = serviceApplication(service({ name: 'sample', init: '', requests: { later } }));
+    const before = app.command(app.upgraded(app.initial, 7), historyCommand(true), 0);
+    const after = app.apply(before, Buffer.from('later'), 0).state;
+    const changed = Object.keys(after).filter((key) => key !== 'history' && after[key] !== before[key]);
+    const digestWith = (key?: string) =>
+      withReply(before, key === undefined ? before : { ...before, [key]: after[key] }, 'later', 'ok').history.digest;
+    expect(changed.filter((key) => digestWith(key) !== digestWith())).toEqual(changed);
+    expect(changed).toContain('timers');
   });
 
   it('starts from the whole state, unless that is too large to hash in one step', () => {

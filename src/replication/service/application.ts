@@ -15,11 +15,11 @@ import { type Definition, definitionOf, isTimed } from '../../system/service/def
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf } from '../../system/service/machine.js';
 import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../shared/application.js';
-import { heldToContract } from '../shared/contract.js';
+import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';
 import { executeCommand } from './commands.js';
 import { editMistake } from './edits.js';
-import { applyOperation, fireTimers } from './execution.js';
+import { applyOperation, fireTimers, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
@@ -109,7 +109,7 @@ export const serviceApplication = (
 ): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> & CodeAccess => {
   const code = new ServiceCode(configured, (app) => (isManaged(app) ? codeIn(app) : undefined));
   const activeVersion = (app: unknown): number => code.activeIn(app).version;
-  const checked = heldToContract<unknown>({
+  const checked = heldToContractWith<unknown>(withEntry, {
     name: api.name,
     initial: code.initial,
     apply: (app, operation, nowMs) => applyOperation(code, app, operation, nowMs),

@@ -1,6 +1,8 @@
 /** Keeps a digest of everything that a service has done in its state, so that restarts and transfers carry it. */
 import { differenceDigest } from '../../protocol/maps/difference-digest.js';
 import { everyTurn, leafDigest } from '../../protocol/maps/value-digest.js';
+import { isFreezing } from '../../protocol/purity/storable.js';
+import type { ResultHistory } from '../../spec/result-history.js';
 import type { ServiceCommand } from '../shared/application.js';
 import type { ManagedState } from './state.js';
 
@@ -37,10 +39,27 @@ const chained = (digest: number, next: number): number => {
   return leafDigest(pairBytes, 0, everyTurn);
 };
 
-/** `after`, whose history also covers the change from `before`, and the `reply` if there is one. */
-export const recorded = (before: ManagedState, after: ManagedState, request: string, reply?: string): ManagedState => {
+const extended = ({ digest }: ResultHistory, change: number, request: string, reply?: string): ResultHistory => ({
+  digest: chained(chained(digest, change), leafDigest(reply, 0, everyTurn)),
+  request,
+});
+
+/** `after`, whose history also covers the change from `before`, which a timer or a command has made. */
+export const recorded = (before: ManagedState, after: ManagedState, request: string): ManagedState => {
   const { history } = before;
-  if (history === undefined || (after === before && reply === undefined)) return after;
-  const changed = chained(history.digest, differenceDigest(before, after));
-  return { ...after, history: { digest: chained(changed, leafDigest(reply, 0, everyTurn)), request } };
+  if (history === undefined || after === before) return after;
+  return { ...after, history: extended(history, differenceDigest(before, after), request) };
+};
+
+/** The fields that a request can change. The others would add nothing to the digest of its change. */
+const effectsIn = ({ state, timers, usedBytes }: ManagedState): object => ({ state, timers, usedBytes });
+
+/** Like `recorded`, for a request and its reply. */
+export const withReply = (before: ManagedState, after: ManagedState, request: string, reply: string): ManagedState => {
+  const { history } = before;
+  if (history === undefined) return after;
+  const change = differenceDigest(effectsIn(before), effectsIn(after));
+  const next = { ...after, history: Object.freeze(extended(history, change, request, reply)) };
+  // All its parts are frozen by now, and the next request would otherwise visit each of them to find that out.
+  return isFreezing() ? Object.freeze(next) : next;
 };

@@ -9,7 +9,7 @@ import { ImpureStep } from '../../protocol/purity/pure.js';
 import { storageMistake } from '../../protocol/purity/storable.js';
 import { sampleOf } from '../../protocol/values/sample.js';
 import { E } from '../../spec/prelude.js';
-import type { AnyApplication, Application, AppliedMany } from './application.js';
+import type { AnyApplication, Application, Applied, AppliedMany } from './application.js';
 import { managedVersion } from './requests.js';
 
 /**
@@ -34,7 +34,14 @@ const manyIn = (applied: AppliedMany<unknown> | undefined, pool: BytePool): Appl
 };
 
 /** Wraps `application`, so that `apply` throws an `ImpureStep` if it breaks the contract. */
-export const heldToContract = <A>(application: Application<A>): AnyApplication => {
+export const heldToContract = <A>(application: Application<A>): AnyApplication =>
+  heldToContractWith((_, { state }) => state, application);
+
+/** Like `heldToContract`. `stateOf` makes the next state from a result that has passed the checks. */
+export const heldToContractWith = <A>(
+  stateOf: (before: unknown, applied: Applied<A>) => unknown,
+  application: Application<A>,
+): AnyApplication => {
   const requests = new BytePool();
   const replies = new BytePool();
   settle(undefined, application.initial);
@@ -66,7 +73,7 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
       try {
         const applied = apply(state as A, request, timeMs);
         return {
-          state: applied.state,
+          state: stateOf(state, applied),
           reply: applied.reply,
           timeless: applied.timeless ?? application.apply.length <= 2,
         };
