@@ -81,8 +81,9 @@ export class Consensus {
   }
 
   /**
-   * Whether `nextCommitted` stays committed even if this leader loses its unsynced steps. If a follower has acknowledged
-   * it, the leader synced it before sending it or before committing it. The same must hold for the configuration.
+   * Whether `nextCommitted` stays committed even if this leader loses its unsynced steps. If a follower has
+   * acknowledged it, the leader synced it before sending it or before committing it. The same must hold for the
+   * configuration.
    */
   get isSettled(): boolean {
     return this.isSettledAt(this.server.applied + 1);

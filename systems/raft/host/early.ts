@@ -1,7 +1,23 @@
 /** Lets appends and confirmations of read rounds leave during a sync (docs/reduction.md, "Early requests"). */
-import type { Server } from './server.js';
+import type { ActionRecord, StepIo } from '../../../src/host/index.js';
+import type { CoreParameters } from '../shared/core.js';
+import type { PeerMessage } from '../shared/messages.js';
+import type { Log } from './log.js';
 
-type SyncProgress = NonNullable<NonNullable<Server['io']>['early']>;
+type EarlyIo = Pick<StepIo<PeerMessage, ActionRecord>, 'early'>;
+type SyncProgress = NonNullable<EarlyIo['early']>;
+
+/** What the rule reads of a server. */
+interface Server {
+  readonly term: number;
+  readonly log: Log;
+  readonly lead: { readonly start: number } | null;
+  readonly quorum: number;
+  readonly isVoter: boolean;
+  readonly parameters: CoreParameters;
+  readonly io: EarlyIo | undefined;
+  readonly front: { mayAppendEarly?(): boolean; mayConfirmEarly?(): boolean };
+}
 
 /** The end of a leader's log after one step, or what a follower has acknowledged by then. */
 interface Mark {
