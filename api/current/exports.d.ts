@@ -196,6 +196,7 @@ interface AnyApplication extends Application<unknown> {
   historyOf?(state: unknown): ResultHistory | undefined;
   readonly storedCopies?: StoredCopies;
   restoredService?(state: unknown): E.Either<string, unknown>;
+  needsLeader?(): boolean;
   healthFigures?(state: unknown): Readonly<Record<string, readonly [
     number,
     string
@@ -1283,6 +1284,7 @@ interface Code {
 }
 interface CodeCheck {
   admit(isAlone: boolean, lastStep: number): E.Either<string, void>;
+  beforeJoin?(join: () => void): void;
   commit(): E.Either<string, void>;
 }
 interface CodeInstance {
@@ -1890,9 +1892,10 @@ interface EarlierVersion<C = unknown> {
   readonly migrate?: (state: never, constants: C) => unknown;
   readonly revert?: (state: never, constants: C) => unknown;
 }
+type EarlyIo = Pick<StepIo<PeerMessage, ActionRecord>, "early">;
 declare class EarlyMessages {
   #private;
-  constructor(server: Server);
+  constructor(server: Server$raft);
   get streams(): boolean;
   postponesAppends(): boolean;
   postponesCommit(index: number): boolean;
@@ -6480,6 +6483,7 @@ interface ProtocolRun<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly hosts: readonly EndPoint[];
   readonly transitions: readonly Transition<T>[];
+  readonly sentFromOutside?: readonly Packet<T["message"]>[] | undefined;
   readonly onUnlinked?: ((steps: number) => void) | undefined;
 }
 declare class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
@@ -7956,6 +7960,21 @@ declare class Server {
   enterTerm(term: number): void;
   follow(leader: EndPoint): void;
 }
+interface Server$raft {
+  readonly term: number;
+  readonly log: Log$raft;
+  readonly lead: {
+    readonly start: number;
+  } | null;
+  readonly quorum: number;
+  readonly isVoter: boolean;
+  readonly parameters: CoreParameters;
+  readonly io: EarlyIo | undefined;
+  readonly front: {
+    mayAppendEarly?(): boolean;
+    mayConfirmEarly?(): boolean;
+  };
+}
 interface ServerId {
   readonly address: EndPoint;
   readonly life: number;
@@ -8001,6 +8020,7 @@ interface ServiceBuilds {
   readonly isMajorityEnough: boolean;
   readonly changedInputs?: readonly string[] | undefined;
   readonly compare?: ((peers: readonly EndPoint[], round: string) => ReadonlyMap<EndPoint, PeerFinding>) | undefined;
+  readonly onNeedsLeader?: ((needsLeader: boolean) => void) | undefined;
   hasSeveral(): boolean;
 }
 type ServiceCalls = Readonly<Record<string, {
@@ -8029,6 +8049,8 @@ interface ServiceControl<M> {
   fingerprint(): string;
   switchMistake(): string | undefined;
   switchInput(): M;
+  suppliesEntries?(message: M): boolean;
+  awaitsTransfer?(): boolean;
   requestIdOf(message: M): string | undefined;
   overflowInput(message: M, stackSlots: number): M | undefined;
 }
