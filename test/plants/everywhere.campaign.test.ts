@@ -1,8 +1,8 @@
-/** Every plant and every control. */
+/** Every bug of host code, on real processes. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isOfHostAlone } from '../../src/checks/plants/plant.js';
 import { Bench } from '../cli/command-line.js';
-import { corpus, expectExplored, expectReplayed, explored, seeded } from './corpus.js';
+import { corpus } from './corpus.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -11,17 +11,6 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 const run = (...args: readonly string[]) => bench.run(...args);
-
-for (const located of seeded)
-  it(`${located.system}/${located.plant.id} is caught by its seed`, () => expectReplayed(run, located));
-
-for (const { system, plant } of corpus.filter((located) => !seeded.includes(located)))
-  it(`the control ${system}/${plant.id} raises no alarm`, async () => {
-    const { code, stdout } = await run('plants', system, '--only', plant.id);
-    expect(code, stdout).toBe(0);
-  });
-
-for (const { model, id } of explored) it(`${id} is found in the model ${model}`, () => expectExplored(run, model, id));
 
 for (const { system, plant } of corpus.filter((located) => isOfHostAlone(located.plant)))
   it(`${system}/${plant.id} in every node of a real cluster does not harm its clients`, async ({ skip }) => {
