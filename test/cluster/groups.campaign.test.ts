@@ -210,7 +210,7 @@ it('replaces a lost member, which can then lead its group', async () => {
   });
   await eventually('group transfer-leadership f', {
     code: 0,
-    stdout: expect.stringMatching(/^g1 +healthy +a, b, f +3 of 3 +f$/m),
+    stdout: expect.stringMatching(/^g1 +healthy +a, b, f +3 of 3 +f +0% of /m),
   });
   await expectData();
 });
