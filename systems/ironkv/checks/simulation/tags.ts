@@ -81,7 +81,8 @@ const restoreViolation = (states: readonly HostState[]): Violation | undefined =
   if (made === undefined || E.isLeft(made)) return undefined;
   const { placements, wholeTags } = defaultPlacements([{ facts: { terms: [placementTerm] } }]);
   for (const placement of placements) {
-    const request = { placements: [placement], wholeTags, memoryBytesMax: undefined, limitFor: () => Infinity };
+    // Without a quota, because a restore may split a tag if the keys would not fit otherwise.
+    const request = { placements: [placement], wholeTags, memoryBytesMax: Infinity, limitFor: () => Infinity };
     const placed = ironkvSnapshots.portable?.placed?.(first, made.right.state, request);
     const bounds = boundsInsideTags((placed?.exported as Carried | undefined)?.map ?? []);
     if (bounds.length > 0)
