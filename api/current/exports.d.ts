@@ -3357,7 +3357,7 @@ interface InnerMessage {
 interface InnerMessages {
   readonly envelope: Envelope;
   readonly inputs: Codec<Input>;
-  readonly isRead: (message: InnerMessage) => boolean;
+  readonly isRead: (message: InnerMessage, version?: number) => boolean;
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
   readonly clockAction?: (version: number) => string | undefined;
   readonly earlyAppendsSince?: number;
@@ -7059,7 +7059,7 @@ type ReplicatedKvTypes = ReplicatedTypes<KvTypes, GroupHost<KvMachine>>;
 type ReplicatedMessage = Enveloped | GroupMessage | Relay | GroupIntroduced | PeerMessage | Boot;
 interface ReplicatedOptions<T extends SystemTypes, H = unknown> {
   readonly name?: string;
-  readonly isRead?: (message: T["message"]) => boolean;
+  readonly isRead?: (message: T["message"], version?: number) => boolean;
   readonly first?: readonly string[];
   readonly chosen?: readonly string[];
   readonly image?: StateImage<T["state"]>;

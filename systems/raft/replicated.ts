@@ -45,8 +45,8 @@ import type { Entry } from './shared/messages.js';
 export interface ReplicatedOptions<T extends SystemTypes, H = unknown> {
   /** The system's name; by default `NAME-replicated`. */
   readonly name?: string;
-  /** The messages that a leader tries to answer without the log; by default none. */
-  readonly isRead?: (message: T['message']) => boolean;
+  /** The messages that a leader tries to answer without the log, under this protocol version; by default none. */
+  readonly isRead?: (message: T['message'], version?: number) => boolean;
   /** Actions that each entry also takes before its packets. They do not cause an entry by themselves. */
   readonly first?: readonly string[];
   /** Actions whose witnesses the leader chooses and logs. Every member takes the others with their own witnesses. */

@@ -147,11 +147,12 @@ class GroupModel {
   *moves(state: State): Iterable<Move> {
     for (const [group, { log, members, committed }] of state.groups.entries()) {
       const { address } = this.#constants.groups[group] as Group;
-      for (const { index: member, leads, reads } of members) {
+      for (const { index: member, leads, reads, machine } of members) {
         if (!leads) continue;
+        const version = this.#inner.versionOf?.(machine.inner) ?? 1;
         yield { tag: 'apply', group, member };
         for (const packet of state.network.filter(({ target }) => target === address))
-          yield { tag: this.#inner.isRead(packet.message) ? 'read' : 'deliver', group, member, packet };
+          yield { tag: this.#inner.isRead(packet.message, version) ? 'read' : 'deliver', group, member, packet };
         if (reads.items.size > 0) yield* (['confirm', 'answerRead'] as const).map((tag) => ({ tag, group, member }));
         if (member !== log.leader) yield { tag: 'stepDown', group, member };
       }

@@ -240,7 +240,7 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
       if (this.#referred.has(source)) return false;
       this.#referred.add(source);
       io.send(source, this.membership.status(0, false));
-    } else if (this.#inner.isRead(message)) this.intake.offerRead(source, message);
+    } else if (this.#inner.isRead(message, this.replica.machine.version ?? 1)) this.intake.offerRead(source, message);
     else this.intake.offer({ tag: 'packet', source, message });
     return true;
   }

@@ -135,7 +135,8 @@ class Front<S extends GroupFront> {
     if (!this.#engine.leads(s))
       return { state: s, sends: [{ source: s.me, target: source, message: this.#engine.referral(s) }] };
     const message = this.#inner.envelope.unwrap(outer) as InnerMessage;
-    if (!this.#inner.isRead(message)) return silently(queued(this.#inner, s, { tag: 'packet', source, message }));
+    if (!this.#inner.isRead(message, this.#inner.versionOf?.(s.machine.inner) ?? 1))
+      return silently(queued(this.#inner, s, { tag: 'packet', source, message }));
     if (s.reads.items.size >= s.constants.parameters.requestsHeldMax) return silently(s);
     const { state, barrier } = this.#engine.barrier(s, nowMs);
     const read = { source, message, round: barrier.round, index: barrier.index, time: barrier.time };

@@ -8,8 +8,8 @@ import type { Envelope, InnerMessage } from './messages.js';
 export interface InnerMessages {
   readonly envelope: Envelope;
   readonly inputs: Codec<Input>;
-  /** Whether a leader tries to answer the message without the log. */
-  readonly isRead: (message: InnerMessage) => boolean;
+  /** Whether a leader tries to answer the message without the log, under this version of the inner protocol. */
+  readonly isRead: (message: InnerMessage, version?: number) => boolean;
   /** The inputs that the inner host gets from its runtime before all others. */
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
   /** The action that tells the inner host of a change of clocks, under this version of its protocol, if any. */
