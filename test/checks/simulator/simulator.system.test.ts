@@ -85,6 +85,14 @@ describe('a simulated run', () => {
     expect(stepsChecked).toBe(steps);
     expect(steps - livenessSteps).toBe(shortSteps);
   });
+
+  it('counts the wait for a cluster to be founded in the liveness phase', async () => {
+    for (const seed of [1, 2, 3]) {
+      const run: RunOptions = { ...options(seed, 5), faults: ['forget'], strengths: { forget: 1 } };
+      const { steps, livenessSteps } = await simulate(ironrsmSimulation, run);
+      expect(steps - livenessSteps).toBe(5);
+    }
+  });
 });
 
 describe("a faulty replica is stopped before the step's packets are sent", () => {
