@@ -102,6 +102,21 @@ const versionsOf = ({ systems }: Stack): Parts => {
   };
 };
 
+/** The state machine that the upper layer replicates, so that a node guards its code and stores its builds. */
+const userCodeOf = ({ systems }: Stack): Parts => {
+  const { machineOf, stateOf, stateOfHost } = systems.upper.parts.userCode ?? {};
+  if (machineOf === undefined) return {};
+  return {
+    userCode: {
+      machineOf: ({ upper }) => machineOf(upper),
+      ...(stateOf && { stateOf: ({ upper }: Both) => stateOf(upper) }),
+      ...(stateOfHost && {
+        stateOfHost: (host: unknown) => stateOfHost(((host as { readonly upper?: unknown }).upper ?? host) as never),
+      }),
+    },
+  };
+};
+
 const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack>): RespStoreParts<AnyLayer> => ({
   ...same,
   constants: constants.upper,
@@ -234,6 +249,7 @@ export const nodeParts = (stack: Stack): Parts => {
     ...checksOf(stack),
     ...returningOf(stack),
     ...versionsOf(stack),
+    ...userCodeOf(stack),
     ...(health && { health }),
     ...(gateway && { gateway: gatewayOf(gateway) }),
     ...(snapshots && { snapshots: snapshotsOf(stack, snapshots) }),
