@@ -161,6 +161,19 @@ describe('a difference that is sampled late', () => {
     expect(cluster.stopped()).toEqual([true, true, false]);
   });
 
+  it('is decided alike if a crash erased the step in which a replica switched', () => {
+    const cluster = replicasOf(3, large);
+    const [a, b, c] = cluster.all;
+    cluster.deploy(a, b, c);
+    a.record = { since: a.record.since, until: cluster.opn + 1 };
+    a.restart(cluster.opn);
+    cluster.batches();
+    cluster.switch();
+    differ(a, b);
+    cluster.batches(2);
+    expect(cluster.stopped()).toEqual([true, true, false]);
+  });
+
   it('is decided by the latest deployment', () => {
     const cluster = replicasOf(3, large);
     const [a, b, c] = cluster.all;

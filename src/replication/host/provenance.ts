@@ -43,7 +43,9 @@ export class Provenance {
   /** Called when the replica resumes its own state after `opn` batches. A later record is that of a discarded state. */
   recovered(opn: number): void {
     const copied = this.#copies.recall();
-    this.#copied = copied !== undefined && copied.since <= opn ? copied : undefined;
+    if (copied === undefined || copied.since > opn) this.#copied = undefined;
+    // A crash can erase the step that ended the range. Its repetition must not begin a new one.
+    else this.#copied = (copied.until ?? 0) > opn ? { ...copied, until: null } : copied;
   }
 
   /** Called after a state transfer. Any peer may have computed that state, so it counts as little as the weakest. */
