@@ -1,8 +1,9 @@
 /** Up to release 0.5.0, the judge's copy got no exports from a library whose entry re-exports another file. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { connect } from '../../src/index.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually } from '../service/releases.js';
@@ -60,6 +61,19 @@ it.runIf(isCampaign && whyNoBuild(releases['0.5.0']) === undefined).each([
   },
 );
 
+it.runIf(isCampaign && whyNoBuild(releases['0.6.0']) === undefined)(
+  'a request that worked on wormpaxos under 0.6.0, which stored no builds, works in the replay too',
+  async () => {
+    const { serve, ask } = await counterOn('wormpaxos');
+    const old = await serve('data', { program: earlierBuild(releases['0.6.0']).bin });
+    await old.node.printed('"event":"serviceVersion"');
+    expect(await ask('jump')).toBe('10');
+    await old.kill();
+    await serve('data');
+    expect(await ask('jump')).toBe('20');
+  },
+);
+
 it('a cluster of this release never has such a copy, even after a restore', async () => {
   const { config, place, serve, ask } = await counterOn('ironrsm');
   const first = await serve('data');
@@ -69,8 +83,11 @@ it('a cluster of this release never has such a copy, even after a restore', asyn
   expect(await bench.run('snapshot', 'save', ...place('data').slice(-2), snapshot)).toMatchObject({ code: 0 });
   writeFileSync(config, readFileSync(config, 'utf8').replace(/^cluster: .*/m, 'cluster: restored'));
   expect(await bench.run('snapshot', 'restore', ...place('restored'), snapshot)).toMatchObject({ code: 0 });
-  const restored = await serve('restored');
-  expect(await ask('jump')).toBe('20');
+  // The request arrives before the cluster's first switch of builds.
+  const client = await connect(config, { timeoutMs: 60_000 });
+  onTestFinished(() => client.close());
+  const [restored, sum] = await Promise.all([serve('restored'), client.call('jump')]);
+  expect(sum).toBe(20);
   expect((await restored.kill()).stderr).not.toMatch(/"event":"(violation|runtimeWarning)"/);
 });
 

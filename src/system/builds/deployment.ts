@@ -26,6 +26,9 @@ export interface ActiveCode {
   readonly isExact: boolean;
 }
 
+/** Whether a state that names no build, such as a restored one, has left the rules of release 0.5.0 behind. */
+export const isUnnamedAndExact = ({ build, isExact }: ActiveCode): boolean => build === undefined && isExact;
+
 /** What a data directory remembers of its deployments. */
 export interface DeploymentRecord {
   /** The builds with which the node was last started, oldest first. The log may still switch to one of them. */
@@ -152,7 +155,8 @@ export class Deployment {
     const isKept = this.#keptByFirstSwitch(own, switches) !== undefined;
     if (build === own && !keepsInputs && !isKept) delete standIns[switches];
     else if (isForced) standIns[switches] = own;
-    else if (executing === unstoredBuild) standIns[switches] = this.unnamed ?? own;
+    else if (executing === unstoredBuild)
+      standIns[switches] = (isUnnamedAndExact(active) ? undefined : this.unnamed) ?? own;
     const recent = latestOf([...this.record.recent, own]);
     const known = Math.max(switches, this.peerSwitches, this.record.switches ?? 0);
     // After [X, Y, X] with X active, Y stays: the others may have switched to it while this node restarted.
