@@ -136,9 +136,8 @@ describe.each(['0.4.0', '0.5.0'] as const)('a harmless ignored write of a servic
       const nodes = await Promise.all(
         [...'abc'].map((id) => serve(id, { program: earlierBuild(releases[release]).bin })),
       );
-      const worked = release === '0.4.0';
-      await eventually(async () => expect(await ask(config, 'pay')).toMatch(worked ? /^7$/ : /in place/));
-      const replies: string[] = [];
+      if (release === '0.5.0') await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
+      const replies = [await ask(config, 'pay')];
       for (const [i, id] of [...'abc'].entries()) {
         nodes[i].child.kill('SIGKILL');
         await nodes[i].ended;
@@ -146,7 +145,7 @@ describe.each(['0.4.0', '0.5.0'] as const)('a harmless ignored write of a servic
         replies.push(await ask(config, 'pay'));
       }
       while (!nodes.every(({ stderr }) => stderr.includes(active))) replies.push(await ask(config, 'pay'));
-      if (worked) expect([...new Set(replies)]).toEqual(['7']);
+      expect([...new Set(replies)]).toEqual(['7']);
       await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
       expect(await ask(config, 'pay')).toBe('7');
       for (const { child, stderr } of nodes) expect(child.exitCode, stderr).toBeNull();

@@ -103,14 +103,10 @@ it.runIf(isCampaign).each(forms)('%s takes the repair of a request that stopped 
   await project.write(config);
   bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
   expect((await project.node('a').ended).stderr).toContain('Date.now()');
-  const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: s.next + 1 }, s.next] },';
-  await project.start(
-    'a',
-    project.deploy([
-      ['/* more */', repaired],
-      ['reserve: 7', 'reserve: 7, next: 0'],
-    ]),
-  );
+  const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: (s.next ?? 0) + 1 }, s.next ?? 0] },';
+  // With stored builds, a new field in `init` needs a version.
+  const field: Edit = form === 'ironrsm' || form === 'raft' ? [] : [['reserve: 7', 'reserve: 7, next: 0']];
+  await project.start('a', project.deploy([['/* more */', repaired], ...field]));
   expect(await project.ask(config, 'balance Ann')).toBe('445');
 });
 
