@@ -9567,7 +9567,7 @@ interface TickRequest {
 }
 declare class Ticker {
   #private;
-  constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership);
+  constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership, awaitsLeader?: () => boolean);
   get dueMs(): number;
   get timerWakeMs(): number;
   get regularWakeMs(): number;

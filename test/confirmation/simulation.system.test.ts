@@ -3,10 +3,12 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { Confirmation } from '../../src/node/confirmation/confirmation.js';
 import { HeldResults } from '../../src/node/confirmation/held-results.js';
 import { Tally } from '../../src/node/confirmation/tally.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { oneHistory } from '../../src/replication/checks/simulation/ledger.js';
+import { settingIn } from '../../src/replication/service/history.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 
@@ -38,6 +40,27 @@ it.each([
     const reached = await goodRuns(await diverging(engine), sized(4, 50), faultNames, options);
     expect(reached['outvoted replica stops']).toBeGreaterThan(0);
     expect(reached['acknowledged result']).toBeGreaterThan(20);
+  },
+);
+
+it.each(['host', ...campaignOnly('protocol')])(
+  'a new cluster replaces a leader that fails to turn confirmation on (%s)',
+  async (runner) => {
+    const { admits } = Confirmation.prototype;
+    let [first, runs] = [undefined, 0];
+    vi.spyOn(Confirmation.prototype, 'admits').mockImplementation(function (message, source) {
+      if (message.tag !== 'upgrade' || settingIn(message) === undefined) return admits.call(this, message, source);
+      first ??= this;
+      return this !== first;
+    });
+    const simulation = await (await systemNamed('ironrsm')).simulation(runner, 'diverging');
+    for (let seed = 1; seed <= 20 && runs < sized(1, 3); seed++) {
+      first = undefined;
+      const { found } = await simulation.run(runOf(seed, [], { steps: 50, nodes: 3 }));
+      expect([seed, found]).toEqual([seed, undefined]);
+      if (first !== undefined) runs++;
+    }
+    expect(runs).toBe(sized(1, 3));
   },
 );
 

@@ -29,8 +29,17 @@ export class Ticker {
   readonly #scope: ServiceScope;
   readonly #executor: Executor;
   readonly #leadership: Leadership;
+  readonly #awaitsLeader: (() => boolean) | undefined;
 
-  constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership) {
+  /** `awaitsLeader` is a further reason for a follower to tick. */
+  constructor(
+    application: AnyApplication,
+    scope: ServiceScope,
+    executor: Executor,
+    leadership: Leadership,
+    awaitsLeader?: () => boolean,
+  ) {
+    this.#awaitsLeader = awaitsLeader;
     this.#application = application;
     this.#scope = scope;
     this.#executor = executor;
@@ -43,7 +52,8 @@ export class Ticker {
     if (members.version < 2 || !members.includeMe) return Infinity;
     const { expiry, takesTime = false } = this.#application;
     // Without a tick, an idle IronRSM cluster would never notice that its leader is gone.
-    if (!(expiry?.isPending(app) ?? takesTime) && this.#application.needsLeader?.() !== true) return Infinity;
+    const needsLeader = this.#application.needsLeader?.() === true || this.#awaitsLeader?.() === true;
+    if (!(expiry?.isPending(app) ?? takesTime) && !needsLeader) return Infinity;
     if (this.#leadership.leading()) return Math.min(this.#tickAtMs + tickPeriodMs, this.#timerDueMs);
     // Not simulated: in Raft, only the leader polls; IronRSM's followers do too.
     this.#batchAtMs ??= this.#scope.now;

@@ -1,5 +1,6 @@
 /** Ticks keep the application's time moving, and remove expired keys (README.md, "tick"). */
 import { awaitsTime, isTickDue } from '../../../src/replication/protocol/ticks.js';
+import { awaitsConfirmation } from '../shared/first-results.js';
 import { type TickRequest, tickSilenceMsMax, versionOf } from '../shared/messages.js';
 import { estimated } from './acceptor.js';
 import { isQueueFull } from './capacity.js';
@@ -19,12 +20,19 @@ export const ticked = (s: Replica, opn: number): Effect | undefined => {
   return heldOrFull(s, key, r) || (isMine(s) && isQueueFull(s, r)) ? undefined : held(s, r);
 };
 
+/** Whether a follower of a new cluster waits for its leader to turn on the confirmation of results. */
+export const awaitsLeader = (s: Replica): boolean => {
+  const { app, sessions, membership } = s.executor.machine;
+  const executed = { version: versionOf(membership), app, hasServed: sessions.uses !== sessions.nextSession };
+  return !isLeading(s) && awaitsConfirmation(s.constants.configuration, executed);
+};
+
 /**
  * Decides whether a replica without host code ticks: returns the next log position if a tick is due, and otherwise
  * nothing. The protocol has no tick timer, so it uses the last batch's age.
  */
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
-  if (!awaitsTime(s)) return [];
+  if (!awaitsTime(s) && !awaitsLeader(s)) return [];
   const { machine, opsComplete } = s.executor;
   if (!isLeading(s)) return estimated(s.acceptor, nowMs) - machine.time >= tickSilenceMsMax ? [opsComplete] : [];
   if (s.proposer.nextOpn > opsComplete) return [];
