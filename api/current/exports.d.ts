@@ -10057,6 +10057,7 @@ interface UserCode<C, S, H> {
   stateOf?(state: S): unknown;
   stateOfHost?(host: H): unknown;
   machineOf?(constants: C): UserMachine | undefined;
+  readonly hasNoFormerBuilds?: boolean | undefined;
   instanceOf?(constants: C): CodeInstance;
   readonly api?: unknown;
   readonly asks?: readonly string[] | undefined;

@@ -61,16 +61,19 @@ it.runIf(isCampaign && whyNoBuild(releases['0.5.0']) === undefined).each([
   },
 );
 
-it.runIf(isCampaign && whyNoBuild(releases['0.6.0']) === undefined)(
-  'a request that worked on wormpaxos under 0.6.0, which stored no builds, works in the replay too',
-  async () => {
+it.runIf(isCampaign && whyNoBuild(releases['0.6.0']) === undefined).each(['5', '6'])(
+  'a request that worked on wormpaxos under 0.6.0 at version %s works in the replay too',
+  async (version) => {
     const { serve, ask } = await counterOn('wormpaxos');
-    const old = await serve('data', { program: earlierBuild(releases['0.6.0']).bin });
+    const old = await serve('data', { program: earlierBuild(releases['0.6.0']).bin }, '--hold-version', version);
     await old.node.printed('"event":"serviceVersion"');
     expect(await ask('jump')).toBe('10');
     await old.kill();
-    await serve('data');
+    const held = await serve('data', {}, '--hold-version', version);
     expect(await ask('jump')).toBe('20');
+    await held.kill();
+    await serve('data');
+    expect(await ask('jump')).toBe('30');
   },
 );
 

@@ -167,6 +167,8 @@ describe('a difference that is sampled late', () => {
     cluster.deploy(a, b, c);
     a.record = { since: a.record.since, until: cluster.opn + 1 };
     a.restart(cluster.opn);
+    cluster.batches(2);
+    a.restart(cluster.opn);
     cluster.batches();
     cluster.switch();
     differ(a, b);

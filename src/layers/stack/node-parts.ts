@@ -109,6 +109,7 @@ const userCodeOf = ({ systems }: Stack): Parts => {
   return {
     userCode: {
       machineOf: ({ upper }) => machineOf(upper),
+      hasNoFormerBuilds: true,
       ...(stateOf && { stateOf: ({ upper }: Both) => stateOf(upper) }),
       ...(stateOfHost && {
         stateOfHost: (host: unknown) => stateOfHost(((host as { readonly upper?: unknown }).upper ?? host) as never),

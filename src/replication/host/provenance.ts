@@ -45,7 +45,8 @@ export class Provenance {
     const copied = this.#copies.recall();
     if (copied === undefined || copied.since > opn) this.#copied = undefined;
     // A crash can erase the step that ended the range. Its repetition must not begin a new one.
-    else this.#copied = (copied.until ?? 0) > opn ? { ...copied, until: null } : copied;
+    else if ((copied.until ?? 0) > opn) this.#keep({ ...copied, until: null });
+    else this.#copied = copied;
   }
 
   /** Called after a state transfer. Any peer may have computed that state, so it counts as little as the weakest. */

@@ -19,6 +19,7 @@ export const withBuilds = <T extends HostTypes>(
       const machine = E.isRight(constants) ? machineOf(constants.right) : undefined;
       const code = machine && (await import('./service-code.js')).serviceCodeOf(machine);
       if (code === undefined) return constants;
+      if (definition.userCode?.hasNoFormerBuilds === true) delete code.configured.origin?.former;
       const { BuildStore } = await import('./build-store.js');
       store ??= new BuildStore(source);
       await store.attach(code, side);

@@ -535,7 +535,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const objection = this.#lacksBuildOf(peer) ? this.#objectionToPeer(peer) : undefined;
     if (objection !== undefined) this.#parts.onLateObjection(objection);
     service.deployment.peerSwitches = peer.active?.switches ?? 0;
-    service.deployment.start(active, false);
+    // Without an answer, this node has assumed that the members run their unnamed build as release 0.5.0 did.
+    const hasMisjudged = peer.isFormer === false && peer.active?.build === undefined && this.#runsFormerRules;
+    service.deployment.start(active, hasMisjudged);
   }
 
   async #askAgain(): Promise<void> {
