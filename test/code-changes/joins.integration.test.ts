@@ -1,4 +1,5 @@
 /** The leader of an idle cluster loses its disk during a deployment, which may have begun before the first switch. */
+import { EventEmitter, once } from 'node:events';
 import { appendFileSync, rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { connect, serve } from '../../src/index.js';
@@ -39,12 +40,13 @@ it.each([
   };
   let cluster = await clusterOf('first');
   const start = async (node: string, module: string, join = false) => {
-    const switched = Promise.withResolvers<void>();
-    const onEvent = ({ event }) => event === 'serviceVersion' && switched.resolve();
+    const events = new EventEmitter();
+    const switched = once(events, 'serviceVersion');
+    const onEvent = ({ event }) => event === 'serviceVersion' && events.emit(event);
     const options = { node, join, dataDir: cluster.data(node), traceDir: bench.folder, onEvent };
     const served = await serve(cluster.config(module), options);
     onTestFinished(() => served.close());
-    return { served, switched: switched.promise };
+    return { served, switched };
   };
   const startAll = async () => {
     const nodes = [await start('c', old), await start('b', old), await start('a', third)];

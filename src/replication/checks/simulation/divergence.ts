@@ -154,19 +154,23 @@ class Replies {
   }
 }
 
-/** Whether the running voters are too few, or some of them differ and no majority has one state. */
+/**
+ * Whether the running voters are too few, or no majority has one state and one of them is disputed. A member that has
+ * gone down still disputes it, so a voter that lags gets no state.
+ */
 const lacksMajority = (hosts: readonly EndPoint[], { running, stateOf }: Healed<ServiceReplica>): boolean => {
   const { members } = latestMembership(hosts, stateOf);
   const voters = members.flatMap(({ address, life }) =>
     running.includes(address) && stateOf(address).life === life ? [stateOf(address)] : [],
   );
   const quorum = quorumSize(members.length);
-  const digests = voters.map(
-    ({ constants, executor }) => constants.configuration.app.historyOf?.(executor.machine.app)?.digest,
-  );
+  const digestOf = ({ constants, executor }: ServiceReplica): number | undefined =>
+    constants.configuration.app.historyOf?.(executor.machine.app)?.digest;
+  const digests = voters.map(digestOf);
+  const all = members.flatMap(({ address, life }) => (stateOf(address).life === life ? [stateOf(address)] : []));
   const isShared = (digest: number | undefined): boolean => digests.filter((one) => one === digest).length >= quorum;
   const differs = (one: ServiceReplica, i: number): boolean =>
-    voters.some((other, j) => other.executor.opsComplete === one.executor.opsComplete && digests[i] !== digests[j]);
+    all.some((other) => other.executor.opsComplete === one.executor.opsComplete && digests[i] !== digestOf(other));
   return voters.length < quorum || (!digests.some(isShared) && voters.some(differs));
 };
 
