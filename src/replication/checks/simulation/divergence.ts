@@ -167,7 +167,9 @@ const lacksMajority = (hosts: readonly EndPoint[], { running, stateOf }: Healed<
   const digestOf = ({ constants, executor }: ServiceReplica): number | undefined =>
     constants.configuration.app.historyOf?.(executor.machine.app)?.digest;
   const digests = voters.map(digestOf);
-  const all = members.flatMap(({ address, life }) => (stateOf(address).life === life ? [stateOf(address)] : []));
+  const all = hosts
+    .filter((host) => members.some(({ address, life }) => address === host && stateOf(host).life === life))
+    .map((host) => stateOf(host));
   const isShared = (digest: number | undefined): boolean => digests.filter((one) => one === digest).length >= quorum;
   const differs = (one: ServiceReplica, i: number): boolean =>
     all.some((other) => other.executor.opsComplete === one.executor.opsComplete && digests[i] !== digestOf(other));
