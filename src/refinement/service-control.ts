@@ -7,8 +7,7 @@ export const buildsVersion = 5;
 /** The engines' first protocol version in which `ActiveCode.isExact` holds. Without an engine, that is version 4. */
 export const recordingVersion = 6;
 
-/** The engines' first protocol version in which a service's results can wait until a majority has computed them. */
-export const confirmedVersion = 7;
+export { confirmedVersion } from '../spec/result-history.js';
 
 /** Starts a reason of `switchMistake` that quotes only the service's code, and no data. `status` may show it. */
 export const misfitWords = 'the new code does not fit the data: ';

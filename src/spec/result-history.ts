@@ -1,5 +1,8 @@
 /** The digest of all that a service has computed, which replicas compare before they reply. */
 
+/** The engines' first protocol version in which a service's results can wait until a majority has computed them. */
+export const confirmedVersion = 7;
+
 /** A part of a service's state, while the cluster confirms results. */
 export interface ResultHistory {
   /** Covers the state at the start of the history, and every reply and change of state since. */

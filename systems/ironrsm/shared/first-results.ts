@@ -1,5 +1,5 @@
 /** When a new cluster's service waits for a leader to turn on the confirmation of its results. */
-import { confirmedVersion } from '../../../src/refinement/service-control.js';
+import { confirmedVersion } from '../../../src/spec/result-history.js';
 import type { Configuration } from './configuration.js';
 
 /** The parts of a replica's executed state that decide it. */
