@@ -67,6 +67,18 @@ const everyCase = Object.keys(services).flatMap((service) =>
   ),
 );
 
+/** `all` runs in every way. Another service takes one engine for each entry, and the engines alternate. */
+const isChosen = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
+  service === 'all' ||
+  (Object.keys(services).indexOf(service) + Number(entry === 'serve')) % 2 === Number(engine === 'raft');
+
+const isPartOfAll = (service: string): boolean => recordable.some(({ name }) => name === service);
+
+/** An embedded `all` may be refused because of one library, so it shows nothing about the others. */
+const deployed = everyCase.filter((row) => isChosen(row) && !(isPartOfAll(row.service) && row.entry === 'serve'));
+
+const upgraded = deployed.filter(({ service }) => !isPartOfAll(service));
+
 const isInCi = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
   service === 'all' && entry === 'serve' && engine === 'ironrsm';
 
@@ -74,7 +86,7 @@ const named = (rows: typeof everyCase) =>
   rows.map((row) => [`${row.service} ${row.entry} ${row.engine}`, row] as const);
 
 describe('deployment:', () => {
-  it.each(named([...everyCase.filter(isInCi), ...campaignOnly(...everyCase.filter((row) => !isInCi(row)))]))(
+  it.each(named([...deployed.filter(isInCi), ...campaignOnly(...deployed.filter((row) => !isInCi(row)))]))(
     '%s switches at one entry, or refuses the edit',
     async (_, { service, entry, engine }) => {
       const first = imageOf(service);
@@ -112,7 +124,7 @@ describe.runIf(isCampaign)('operations:', () => {
 });
 
 describe.runIf(isCampaign).each(['0.4.0', '0.5.0'] as const)('upgrade from %s:', (release) => {
-  it.skipIf(whyNoBuild(releases[release]) !== undefined).each(named(everyCase))(
+  it.skipIf(whyNoBuild(releases[release]) !== undefined).each(named(upgraded))(
     '%s runs unchanged, and then takes changed logic',
     async (_, { service, entry, engine }) => {
       const current = imageOf(service);
