@@ -154,26 +154,34 @@ class Replies {
   }
 }
 
+const digestOf = ({ constants, executor }: ServiceReplica): number | undefined =>
+  constants.configuration.app.historyOf?.(executor.machine.app)?.digest;
+
+/** Each host's digest when it last had executed a number of batches. */
+type Histories = ReadonlyMap<EndPoint, Map<number, number | undefined>>;
+
 /**
- * Whether the running voters are too few, or no majority has one state and one of them is disputed. A member that has
- * gone down still disputes it, so a voter that lags gets no state.
+ * Whether the running voters are too few, or no majority has one state and one of them is disputed. A member that is
+ * ahead or has gone down disputes it too, and a voter that lags gets no state then.
  */
-const lacksMajority = (hosts: readonly EndPoint[], { running, stateOf }: Healed<ServiceReplica>): boolean => {
+const lacksMajority = (histories: Histories, { running, stateOf }: Healed<ServiceReplica>): boolean => {
+  const hosts = [...histories.keys()];
   const { members } = latestMembership(hosts, stateOf);
-  const voters = members.flatMap(({ address, life }) =>
-    running.includes(address) && stateOf(address).life === life ? [stateOf(address)] : [],
+  const all = hosts.filter((host) =>
+    members.some(({ address, life }) => address === host && stateOf(host).life === life),
   );
+  const voters = all.filter((host) => running.includes(host));
   const quorum = quorumSize(members.length);
-  const digestOf = ({ constants, executor }: ServiceReplica): number | undefined =>
-    constants.configuration.app.historyOf?.(executor.machine.app)?.digest;
-  const digests = voters.map(digestOf);
-  const all = hosts
-    .filter((host) => members.some(({ address, life }) => address === host && stateOf(host).life === life))
-    .map((host) => stateOf(host));
+  const digests = voters.map((host) => digestOf(stateOf(host)));
   const isShared = (digest: number | undefined): boolean => digests.filter((one) => one === digest).length >= quorum;
-  const differs = (one: ServiceReplica, i: number): boolean =>
-    all.some((other) => other.executor.opsComplete === one.executor.opsComplete && digests[i] !== digestOf(other));
-  return voters.length < quorum || (!digests.some(isShared) && voters.some(differs));
+  const differ = (behind: EndPoint, ahead: EndPoint): boolean => {
+    const { opsComplete } = stateOf(behind).executor;
+    const lead = stateOf(ahead).executor.opsComplete - opsComplete;
+    const digest = lead === 0 ? digestOf(stateOf(ahead)) : histories.get(ahead)?.get(opsComplete);
+    return (lead === 0 || (lead > 0 && digest !== undefined)) && digest !== digestOf(stateOf(behind));
+  };
+  const isDisputed = (voter: EndPoint): boolean => all.some((other) => differ(voter, other) || differ(other, voter));
+  return voters.length < quorum || (!digests.some(isShared) && voters.some(isDisputed));
 };
 
 /** `cluster`, whose application must be a `ledgerApplication`, on machines that deviate. */
@@ -183,6 +191,7 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
   const deviations = new Deviations(random.fork(), hosts.length);
   const machines = new Map(hosts.map((host, kind) => [host, new Machine(kind, deviations, isUnconfirmed)]));
   const replies = new Replies();
+  const histories: Histories = new Map(hosts.map((host) => [host, new Map()]));
   const { history: _, ...unrecorded } = cluster;
   let running: EndPoint[] = [];
   let stuckSteps = 0;
@@ -210,7 +219,7 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
     },
     isStuck: (healed) => {
       if (stuckSteps >= stuckStepsMin) return true;
-      stuckSteps = lacksMajority(hosts, healed) ? stuckSteps + 1 : 0;
+      stuckSteps = lacksMajority(histories, healed) ? stuckSteps + 1 : 0;
       if (stuckSteps === stuckStepsMin) deviations.count('no majority agrees');
       return stuckSteps >= stuckStepsMin;
     },
@@ -218,6 +227,8 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
       observe: (transition, isPartitioned) => {
         tally?.observe(transition, isPartitioned);
         replies.stepped(transition);
+        const { after } = transition;
+        histories.get(after.constants.me)?.set(after.executor.opsComplete, digestOf(after));
       },
       counts: () => ({ ...tally?.counts(), ...deviations.counts, 'acknowledged result': replies.acknowledged.length }),
     },
