@@ -37,9 +37,10 @@ export default service({ name: 'vault', init: { box: wrap(0, 14), shows: 0 }, re
 } });`,
   );
 
-const deploying = async (engine: string) => {
-  const old = release('old');
-  const next = release('next');
+/** The module's path ends its line of the configuration, so `settings` can follow it. */
+const deploying = async (engine: string, settings = '') => {
+  const old = release('old') + settings;
+  const next = release('next') + settings;
   const run = { execArgv: [] as readonly string[] };
   const cluster = await serviceCluster(bench, engine, 'test', 'abc', run);
   const ask = async (line: string, timeoutMs = 60_000, config = cluster.config(old)) =>
@@ -72,7 +73,8 @@ const deploying = async (engine: string) => {
 };
 
 const founded = async (engine: string) => {
-  const cluster = await deploying(engine);
+  // Where results are confirmed, a stored copy counts like any other replica.
+  const cluster = await deploying(engine, engine === 'ironrsm' ? '\nparameters: { confirmResults: false }' : '');
   await cluster.serve('abc', cluster.old);
   await Promise.all([...'abc'].map((id) => cluster.nodes[id].printed('"event":"quota"')));
   expect(await cluster.ask('put 5')).toBe('ok');
