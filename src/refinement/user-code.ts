@@ -26,7 +26,7 @@ export interface UserCode<C, S, H> {
   stateOfHost?(host: H): unknown;
   /** For a system that replicates a state machine. It returns `undefined` for a built-in one, which is not checked. */
   machineOf?(constants: C): UserMachine | undefined;
-  /** Whether release 0.6.0 stored no builds of that machine. It ran each as configured, under every protocol version. */
+  /** Whether release 0.6.0 stored no builds of that machine, and ran it as configured under every version. */
   readonly hasNoFormerBuilds?: boolean | undefined;
   /** For a system without `machineOf`: creates a whole cluster in memory, on which to run sample requests. */
   instanceOf?(constants: C): CodeInstance;
