@@ -139,6 +139,8 @@ it.runIf(isCampaign).for([
   await cluster.serve('ab', cluster.old);
   expect(await cluster.ask('put 5')).toBe('ok');
   await cluster.deploy('ab');
+  // A replica that lags could copy the state of c, instead of computing its own.
+  await cluster.caughtUp();
   expect(await cluster.ask(`put ${rare}`)).toBe('ok');
   await cluster.showUntilStopped('ab');
   await cluster.stop('c');
