@@ -1,6 +1,7 @@
 /** Real time for a running node: a monotonic clock in whole milliseconds, and Node's timers. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { serveReadySockets } from '../network/direct/ready-sockets.js';
 import { machineCalls } from '../network/direct/system-calls.js';
 import type { LoopTime } from './main-loop.js';
 
@@ -12,12 +13,17 @@ const timerMsMax = 2 ** 31 - 1;
  */
 export const monotonicNowMs = (): number => Math.floor(performance.now());
 
+const afterArrivals = (callback: () => void): void => {
+  serveReadySockets();
+  callback();
+};
+
 /** A real-time `LoopTime` whose clock read `fromMs`, in whole milliseconds, when the process started. */
 export const realTimeFrom = (fromMs: number): LoopTime => ({
   nowMs: () => fromMs + monotonicNowMs(),
   // `setImmediate` runs after the I/O poll, so newly arrived packets reach the inbox before the step.
   soon: (callback) => {
-    setImmediate(callback);
+    setImmediate(afterArrivals, callback);
   },
   at: (timeMs, callback) => {
     // Round up, so that the truncated clock has reached `timeMs` when the timer fires.

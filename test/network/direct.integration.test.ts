@@ -4,8 +4,10 @@ import { spawnSync } from 'node:child_process';
 import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { realTime } from '../../src/host/real-time.js';
 import { directDgram, shieldOf, unsentMax } from '../../src/network/direct/direct.js';
 import { placeAt, socketAddressBytes, writePlace } from '../../src/network/direct/socket-address.js';
 import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
@@ -200,6 +202,41 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
 
   it('runs promise callbacks in an otherwise idle process, and lets it exit once closed', () => {
     expect(run(hearing('() => Promise.resolve().then(() => s.close())')).status).toBe(0);
+  });
+
+  it.each([
+    ['', ''],
+    [', with async hooks', "(await import('node:async_hooks')).createHook({ init() {} }).enable();"],
+  ])('runs a listener to its end if a native call in it calls back%s', (_, prelude) => {
+    const listener = `() => {
+      queueMicrotask(() => console.log('promise'));
+      process.nextTick(() => console.log('tick'));
+      try { inflateSync(Buffer.from('damaged')); } catch ({ code }) { console.log(code); }
+      s.close();
+    }`;
+    const { status, stdout } = run(`import { inflateSync } from 'node:zlib'; ${prelude} ${hearing(listener)}`);
+    expect([status, stdout]).toEqual([0, 'Z_DATA_ERROR\ntick\npromise\n']);
+  });
+
+  it("delivers the datagrams that have arrived before a node's next step", async () => {
+    const socket = await open(directDgram(calls));
+    let heard = 0;
+    socket.on('message', () => heard++);
+    await sleep(1);
+    void send(socket, socket, Uint8Array.of(0));
+    expect(await new Promise((resolve) => realTime.soon(() => resolve(heard)))).toBe(1);
+  });
+
+  it('reports no error if it is closed between the poll and its turn', async () => {
+    const socket = await open(directDgram(calls));
+    const events: unknown[] = [];
+    socket.on('message', (datagram) => events.push(datagram)).on('error', (error) => events.push(error));
+    await sleep(1);
+    void send(socket, socket, Uint8Array.of(0));
+    setImmediate(() => socket.close());
+    await once(socket, 'close');
+    await sleep(1);
+    expect(events).toEqual([]);
   });
 
   it('does not swallow what a listener throws', () => {

@@ -9,6 +9,7 @@ import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { slots } from './message-headers.js';
+import { serveAfterPoll } from './ready-sockets.js';
 import { ReceiveArea } from './receive-area.js';
 import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
@@ -38,21 +39,6 @@ const { EAGAIN, EBADF, EINVAL, ENOBUFS } = constants.errno;
 const systemError = (call: string, errno: number): Error => {
   const code = getSystemErrorName(-errno);
   return Object.assign(new Error(`${call} ${code}`), { code });
-};
-
-let isResuming = false;
-
-const resumed = (): void => {
-  isResuming = false;
-};
-
-/**
- * Node runs `nextTick` and promise callbacks only after its own native callbacks, and not after those of koffi, the FFI
- * library. Scheduling an immediate makes it run them in this turn of the event loop.
- */
-const resumeSoon = (): void => {
-  if (!isResuming) setImmediate(resumed);
-  isResuming = true;
 };
 
 type Sent = (error: Error | null) => void;
@@ -213,17 +199,21 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
-  // Avoids `AsyncResource.bind`, which rebuilds its argument list on each call.
-  readonly #onReady = (status: number): void => this.#context.runInAsyncScope(this.#turn, this, status);
-
-  #turn(status: number): void {
-    resumeSoon();
+  readonly #onReady = (status: number): void => {
     if (status !== 0) this.#watch();
+    serveAfterPoll(this.#serve);
+  };
+
+  // Avoids `AsyncResource.bind`, which rebuilds its argument list on each call.
+  readonly #serve = (): void => this.#context.runInAsyncScope(this.#turn, this);
+
+  #turn(): void {
+    if (this.#fd < 0) return;
     if (this.#unsent.length > 0) this.#sendUnsent();
     this.#receive();
   }
 
-  /** Rethrows a listener's error as uncaught, as Node does, without losing other datagrams. koffi would swallow it. */
+  /** Rethrows a listener's error as uncaught, as Node does, without losing other datagrams. */
   #tell(event: 'message' | 'error', what: Uint8Array | Error, source?: Place): void {
     try {
       this.emit(event, what, source);
