@@ -1,4 +1,4 @@
-/** Sizes the refinement suite: two short runs in CI, and enough runs to reach every goal in a campaign. */
+/** Sizes the refinement suite: two short runs in CI. A campaign has the default size, and must reach every goal. */
 import { fileURLToPath } from 'node:url';
 import type { ActionTypes, SystemTypes, TypedSystem } from '../../src/index.js';
 import type { System } from '../../src/system/define/define-system.js';
@@ -14,5 +14,5 @@ export const sizedSuite = (system: System, inCi: RefinementSuiteOptions = {}): P
     drawChecks: true,
     timeoutMs: sized(300_000, 1_800_000),
     regressions: fileURLToPath(new URL('../regressions.json', import.meta.url)),
-    ...sized({ ...small, ...inCi }, { runs: 100, steps: 1000 }),
+    ...sized({ ...small, ...inCi }, {}),
   });
