@@ -78,6 +78,8 @@ export class Outside {
       npm_config_fund: 'false',
       npm_config_update_notifier: 'false',
       npm_config_yes: 'true',
+      // npm warns about settings in the user's .npmrc that it does not know.
+      npm_config_loglevel: 'error',
       NODE_ENV: '',
     };
   }
