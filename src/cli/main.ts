@@ -1,6 +1,7 @@
 /** The command line: loads the command that was called, runs it, and turns its outcome into an exit code. */
 import { Command, CommanderError } from 'commander';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
+import { preventHangAtExit } from '../platform/exit.js';
 import { ImpureStep } from '../protocol/purity/pure.js';
 import { addSystems } from '../registry/systems.js';
 import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
@@ -161,6 +162,7 @@ export const main = async (argv: readonly string[], systems: Readonly<Record<str
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
   listenForInterrupts();
+  preventHangAtExit();
   addSystems(systems);
   // A few datagrams do not repay the time that the direct socket takes to load.
   if (argv[0] === 'client' || argv[0] === 'status') process.env.IRONKEEL_SOCKET ??= 'node';

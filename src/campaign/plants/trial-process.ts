@@ -3,6 +3,7 @@
  * what the checks reported. It imports patched code only after the hooks are registered.
  */
 import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
+import { preventHangAtExit } from '../../platform/exit.js';
 import { registerPatches } from './plant-hooks.js';
 import { preloadFramework } from './preload.js';
 import type { Trial, TrialAnswer } from './trial.js';
@@ -19,6 +20,7 @@ const answerTo = async (trial: Trial): Promise<TrialAnswer> => {
   }
 };
 
+preventHangAtExit();
 process.once('message', async (trial: Trial) => {
   process.send?.(await answerTo(trial), undefined, undefined, () => process.exit(0));
 });
