@@ -22,10 +22,14 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
   const { deployment } = compilation;
   const { least, most, asks, tolerates, eventually, exceptions } = simulationSettingsOf(deployment);
   const askArguments = Object.fromEntries(requestArgumentsIn(deployment.section.at('clients')));
+  const external = deployment.groups.find(({ kind }) => kind.needsHost || kind.isObserved);
   return {
     ...(asks.length > 0 && { workloadVersion: 3 }),
     exceptions: {
       ...exceptions,
+      ...(external && {
+        understudy: `Only host code can use the resource ${external.name}, so its labels would block.`,
+      }),
       uncompared: {
         'resources.cells': 'Ghost state: only the judge runs the mapping macros, on its own copy of their variables.',
         'resources.states.*.ghost': 'Ghost state: it relates the model of a resource to the variables of its macro.',

@@ -146,6 +146,12 @@ it.each(Object.entries(planted))('catches the bugs planted in the resources of %
   expect(code).toBe(0);
 });
 
+it('keeps the understudy out of a simulated node that needs an external resource', { timeout }, async () => {
+  // This seed would replace the host code, and no request would get a reply.
+  const { code, stdout } = await bench.run('simulate', examplePath('pages.yaml'), '--seed', '12', '--runs', '1');
+  expect(code, stdout).toBe(0);
+});
+
 it.runIf(isCampaign).each(['bank.yaml', 'cart.yaml', 'cron.yaml', 'pages.yaml'])(
   'simulates %s with all faults',
   { timeout },
