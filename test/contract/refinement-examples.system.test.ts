@@ -18,7 +18,10 @@ const files = readdirSync(examples, { recursive: true, encoding: 'utf8' });
 const leftToCampaigns = /pbkvs|raftkvs|cron|pages/;
 
 for (const file of files.filter((name) => name.endsWith('.yaml')).sort()) {
-  if (isCampaign || !leftToCampaigns.test(file)) await sizedSuite(await systemNamed(join(examples, file)));
+  // The campaign of test/mpcal/resources simulates those examples for longer.
+  const inCampaign = file.startsWith('resources') ? { runs: 5, scheduleRuns: 2 } : {};
+  if (isCampaign || !leftToCampaigns.test(file))
+    await sizedSuite(await systemNamed(join(examples, file)), {}, inCampaign);
   else it(`${file} refines its service`, ({ skip }) => skip('Only campaigns run it.'));
 }
 

@@ -9,10 +9,14 @@ import { sized } from '../campaign-size.js';
 const small: RefinementSuiteOptions = { seed: 3, runs: 2, lightRuns: 0, steps: 150, codecRuns: 50, scheduleRuns: 0 };
 
 /** Declares the suite of `system`. `inCi` overrides the small size, or names the goals that it reaches. */
-export const sizedSuite = (system: System, inCi: RefinementSuiteOptions = {}): Promise<void> =>
+export const sizedSuite = (
+  system: System,
+  inCi: RefinementSuiteOptions = {},
+  inCampaign: RefinementSuiteOptions = {},
+): Promise<void> =>
   refinementSuite(system as TypedSystem<ActionTypes & SystemTypes>, {
     drawChecks: true,
     timeoutMs: sized(300_000, 1_800_000),
     regressions: fileURLToPath(new URL('../regressions.json', import.meta.url)),
-    ...sized({ ...small, ...inCi }, {}),
+    ...sized({ ...small, ...inCi }, inCampaign),
   });
