@@ -63,3 +63,33 @@ it.each([true, false])('samples of release 0.4.0 are inconclusive if a library i
   const loaded = new LoadedCode(code, undefined, (await sampledCode(code, undefined, file)).right);
   expect(loaded.maySampleDifferently({ requests: {}, messages: {}, fingerprints: {} })).toBe(isShared);
 });
+
+it.each([
+  [5, undefined],
+  [6, expect.stringContaining('has another result')],
+])(
+  'samples show only real differences after one was aborted while a library set its rate to %i',
+  async (rate, words) => {
+    const loadedWith = async (loadMs: number, value: number) => {
+      const directory = scratch();
+      const file = join(directory, 'service.mjs');
+      unpack(directory, {
+        'rates.mjs': `let rate;
+        export const lazy = () => {
+          if (rate !== undefined) return rate;
+          rate = 0;
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${loadMs});
+          return (rate = ${value});
+        };`,
+        'service.mjs': asking("import { lazy } from './rates.mjs';", 'lazy()'),
+      });
+      const machine = (await applicationApart(file, 'judge')).right;
+      const code = { machineOf: () => machine };
+      return new LoadedCode(code, undefined, (await sampledCode(code, undefined, file)).right);
+    };
+    const peer = (await loadedWith(0, 5)).record([]);
+    const slow = await loadedWith(500, rate);
+    const own = slow.record([]);
+    expect([slow.disagreement(peer, own), slow.changeFrom(peer, 1)?.words]).toEqual([words, words]);
+  },
+);

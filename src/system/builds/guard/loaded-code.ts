@@ -6,7 +6,7 @@ import type { CodeRecord } from './code-file.js';
 import { type Layout, messageLayout, misreadings, requestLayout } from './layout.js';
 import { runtimeAdvice } from './runtime.js';
 import type { SampledCode } from './sampled-code.js';
-import { beyond, differenceFrom, fingerprintOf, withoutReads } from './samples.js';
+import { beyond, differenceFrom, fingerprintOf, wasInterrupted, withoutReads } from './samples.js';
 import { type Subject, serviceIn } from './subjects.js';
 
 /** A way in which the loaded code differs from a record. */
@@ -72,7 +72,8 @@ export class LoadedCode<C> {
   disagreement(peer: CodeRecord, own?: CodeRecord): string | undefined {
     for (const subject of this.#subjects) {
       const known = peer.fingerprints[subject.version];
-      const words = known && differenceFrom(withoutReads(subject), beyond(own?.fingerprints[subject.version], known));
+      const untried = known && beyond(own?.fingerprints[subject.version], known);
+      const words = untried && differenceFrom(withoutReads(this.#intact(subject)), untried);
       if (words !== undefined) return words;
     }
     return undefined;
@@ -104,6 +105,12 @@ export class LoadedCode<C> {
     return this.#fresh[index];
   }
 
+  /** The second copy only repeats samples that have ended. All versions of one copy share their libraries. */
+  #intact(subject: Subject): Subject {
+    const second = this.#subjects.some(wasInterrupted) && this.#sampled.copies[this.#subjects.indexOf(subject)];
+    return second || subject;
+  }
+
   #matching(subject: Subject, records: readonly CodeRecord[]): Fingerprint | undefined {
     const { version } = subject;
     return records.find((one) => version in one.fingerprints && !this.#difference(subject, one))?.fingerprints[version];
@@ -112,7 +119,7 @@ export class LoadedCode<C> {
   #difference(subject: Subject, { fingerprints }: CodeRecord): string | undefined {
     const known = fingerprints[subject.version];
     if (known !== undefined && !this.#differences.has(known))
-      this.#differences.set(known, differenceFrom(subject, known));
+      this.#differences.set(known, differenceFrom(this.#intact(subject), known));
     return known && this.#differences.get(known);
   }
 }

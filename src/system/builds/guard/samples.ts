@@ -24,6 +24,12 @@ const sequenceMsMax = 100;
 const heapBytesMax = 32 * 1024 * 1024;
 
 const outside = 'it used something outside its module';
+const unending = 'it does not end';
+
+const interrupted = new WeakSet<Subject>();
+
+/** Whether a sample was aborted halfway. On a busy machine, that can leave a library half loaded, with other results. */
+export const wasInterrupted = (subject: Subject): boolean => interrupted.has(subject);
 
 const cpuMs = (): number => process.cpuUsage().user / 1000;
 const heapBytes = (): number => getHeapStatistics().used_heap_size;
@@ -41,7 +47,7 @@ export const contained = (
   takeOutsideUse();
   try {
     const hasEnded = underProbe(new Probe(level), around<boolean>, [() => endsWithin(msMax, work)]);
-    return hasEnded ? undefined : 'it does not end';
+    return hasEnded ? undefined : unending;
   } catch (error) {
     return error instanceof Error ? error.message : 'it threw';
   }
@@ -110,7 +116,7 @@ const newSequence = (subject: Subject, random: Random, names: readonly string[])
     },
     subject.around,
   );
-  contained(sequenceMsMax, 0, fill, subject.around);
+  if (contained(sequenceMsMax, 0, fill, subject.around) === unending) interrupted.add(subject);
   return sequence;
 };
 
