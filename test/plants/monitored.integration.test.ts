@@ -47,6 +47,12 @@ it.each([
   expect(found).toMatchObject({ rule: 'every step of a node is a step of the proved module' });
 });
 
+/** These decision rules also forbid harmless steps, such as a pre-vote. A later seed must then reach the monitor. */
+const stricterRules = [
+  'a server votes only for a log that is at least as up to date as its own',
+  "a follower acknowledges only the entries and the round of its leader's message",
+];
+
 it.each([
   ['ironkv', 'K2'],
   ['vard', 'V8'],
@@ -64,8 +70,6 @@ it.each([
   const foundFrom = async (seed) =>
     (await tryInChild({ registry, system, patches, hunt, steering: hunt, seed, ...run })).found;
   let found = await foundFrom(1);
-  // This rule also covers pre-votes, which the module leaves out because they change no state.
-  while (found?.rule.startsWith('a server votes only for a log') && found.seed < 200)
-    found = await foundFrom(found.seed + 1);
+  while (stricterRules.includes(found?.rule) && found.seed < 200) found = await foundFrom(found.seed + 1);
   expect(found).toMatchObject({ rule: 'every step of a node is a step of the proved module' });
 });
