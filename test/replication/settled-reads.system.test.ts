@@ -60,14 +60,20 @@ it.each([
   expect(code).toBe(expected);
 });
 
-it.each(['ironrsm', ...campaignOnly('raft')])(
-  'reports a heartbeat of %s that leaves early and is no copy',
-  async (system) => {
+it.each([
+  ['ironrsm', true, 'LEFT_TOO_EARLY'],
+  ...campaignOnly<readonly [string, boolean, string]>(
+    ['raft', false, 'LEFT_TOO_EARLY'],
+    ['raft', true, 'MONITOR_REFUSED'],
+  ),
+])(
+  'reports a heartbeat of %s that leaves early and is no copy (monitored: %s)',
+  async (system, monitored, expected) => {
     vi.spyOn(Repetition.prototype, 'isSettled').mockReturnValue(true);
     let code: string | undefined;
     for (let seed = 1; seed <= 12 && code === undefined; seed++)
-      code = (await withPowerLoss(system, 5 * seed)).found?.code;
-    expect(code).toBe('LEFT_TOO_EARLY');
+      code = (await withPowerLoss(system, 5 * seed, 3, monitored)).found?.code;
+    expect(code).toBe(expected);
   },
 );
 

@@ -94,6 +94,10 @@ describe('watch', () => {
       expect((await levels.next()).value).toBe(0.5);
 
       const next = bench.file('next.yaml', readFileSync(config, 'utf8').replace(gauge, `${gauge}#timed`));
+      if (system === 'wormpaxos') {
+        await expect(start(next, ids[nodes.indexOf(leader)] as string)).rejects.toThrow('use ironrsm or raft');
+        return;
+      }
       for (const node of new Set([leader, ...nodes])) {
         await node.close();
         await (await start(next, ids[nodes.indexOf(node)] as string)).ready;
