@@ -8,8 +8,8 @@ describe.each(['0.3.0', '0.4.0'] as const)('a service of %s', (release) => {
     ['raft', 3, 4],
     ['primaryBackup', 2, 4],
     ['handlers', 2, 4],
-    ['application on ironrsm', 3, 6],
-    ['application on raft', 3, 6],
+    ['application on ironrsm', 3, 7],
+    ['application on raft', 3, 7],
   ] as const)('as %s keeps its data and its old clients, and gets a quota', async (form, size, version) => {
     const old = { program: earlierBuild(releases[release]).bin };
     const { bench, config, ids, nodes, serve, kill, ask } = await clusterOf(form, size);
