@@ -21,4 +21,7 @@ it('leaves collections to V8 far from the limit', () => expect(collectionsAfter(
 
 it('collects once after gradual growth near the limit', () => expect(collectionsAfter(800, [50, 50])).toBe(1));
 
+it('collects sooner as the room shrinks, unless the process is already above the limit', () =>
+  expect([750, 880, 990, 1100].map((resident) => collectionsAfter(resident, [25, 25]))).toEqual([0, 1, 2, 0]));
+
 it('collects twice more after a burst, whose buffers die later', () => expect(collectionsAfter(800, [200])).toBe(3));
