@@ -5,11 +5,12 @@ import { api as likeApi, likes } from '../../examples/likes.js';
 import { seats } from '../../examples/seats.js';
 import { type Exploration, explore } from '../../src/checks/explorer/index.js';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
 import { defineSystem, S, type System, service } from '../../src/index.js';
 import { handlers, primaryBackup, reliable, seqNum } from '../../src/transformers/index.js';
 import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
-import { firstFound, goodRuns } from '../transformers/runs.js';
+import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 import { counterParts, hostedCounter, queueServer, relayedQueue } from './systems.js';
 
 const runs = sized(1, 60);
@@ -30,6 +31,11 @@ describe('a correct system', () => {
     ['a numbered queue', async () => goodRuns(await seqNum(relayedQueue).simulated(), runs, ['duplicate'], short)],
     ['a host', async () => goodRuns(await hostedCounter().simulated(), runs, faultNames, short)],
   ])('passes the simulator: %s', async (_, run) => expect(await run()).not.toEqual({}));
+
+  it('passes the differential test in which an append contradicts the last compacted entry', async () => {
+    const { found } = await simulate(await seats.simulated(), runOf(21, faultNames, { steps: 1000 }));
+    expect(found).toBeUndefined();
+  });
 
   it('passes its default model', async () => expectGood(await explored(hostedCounter())));
 

@@ -30,6 +30,8 @@ export const acceptAppend = (s: Server, leader: EndPoint, m: Peered<'append'>): 
     reject(s, leader, m);
     return;
   }
+  const atBase = m.prevIndex < log.base ? m.entries[log.base - m.prevIndex - 1] : undefined;
+  if (atBase !== undefined && atBase.term !== log.baseTerm) return;
   let match = m.prevIndex;
   for (const entry of m.entries) {
     if (log.matches(++match, entry.term)) continue;

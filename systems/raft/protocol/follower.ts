@@ -3,7 +3,7 @@ import type { EndPoint } from '../../../src/protocol/index.js';
 import type { Entry, Peered } from '../shared/messages.js';
 import { steppedDown, withNewTimer } from './election.js';
 import { termAt, truncatedAfter, withEntry } from './log.js';
-import { type Context, clockAfter, type Effect, measuringFrom, type Raft, replying } from './state.js';
+import { type Context, clockAfter, type Effect, measuringFrom, type Raft, replying, silent } from './state.js';
 
 /** A message from the leader of the current term restarts the election timer. */
 export const following = (c: Context, r: Raft, leader: EndPoint, nowMs: number): Raft =>
@@ -21,8 +21,13 @@ const rejection = (c: Context, { term, log }: Raft, m: Peered<'append'>): Peered
   return { tag: 'rejected', term, life: c.life, prevIndex: m.prevIndex, hintIndex, hintTerm };
 };
 
+/** The entry at the log's base is committed and gone, so it cannot be replaced. No correct leader sends another. */
+const contradictsBase = ({ log }: Raft, { prevIndex, entries }: Peered<'append'>): boolean =>
+  entries.some(({ term }, i) => prevIndex + 1 + i === log.base && term !== log.baseTerm);
+
 export const onAppend = (c: Context, r: Raft, source: EndPoint, m: Peered<'append'>, nowMs: number): Effect => {
   if (!hasEntry(r, m.prevIndex, m.prevTerm)) return replying(c, r, source, rejection(c, r, m));
+  if (contradictsBase(r, m)) return silent(r);
   const match = m.prevIndex + m.entries.length;
   // Only a conflict truncates the log. A delayed append must not remove entries that were acknowledged since.
   const firstNew = m.entries.findIndex((entry, i) => !hasEntry(r, m.prevIndex + 1 + i, entry.term));
