@@ -62,10 +62,7 @@ it.each([
 
 it.each([
   ['ironrsm', true, 'LEFT_TOO_EARLY'],
-  ...campaignOnly<readonly [string, boolean, string]>(
-    ['raft', false, 'LEFT_TOO_EARLY'],
-    ['raft', true, 'MONITOR_REFUSED'],
-  ),
+  ...campaignOnly<readonly [string, boolean, string]>(['raft', false, 'INVARIANT'], ['raft', true, 'MONITOR_REFUSED']),
 ])(
   'reports a heartbeat of %s that leaves early and is no copy (monitored: %s)',
   async (system, monitored, expected) => {
