@@ -128,7 +128,7 @@ const stoppedAndFull = async (run: FullStore) => {
   for (const { id } of cluster.nodes) {
     const [path] = checkpointsOf(cluster, id);
     const { head, state } = readSnapshot(systemDisk, path).right;
-    const { machine } = state.executor;
+    const { machine } = (system === 'wormpaxos' ? state.upper : state).executor;
     machine.app = filled(machine.app);
     writeSnapshot(systemDisk, path, head, state);
   }
