@@ -29,6 +29,24 @@ it.for([
   expect(await youngGenerationGrows(flags)).toBe(grows);
 });
 
+it('short-lived garbage causes no full collection close to the limit', async () => {
+  const program = `
+    import { PerformanceObserver, constants } from 'node:perf_hooks';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { collectGarbageNear } from '${garbage}';
+    let forced = 0;
+    new PerformanceObserver((list) => {
+      forced += list.getEntries().filter(({ detail }) => detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED).length;
+    }).observe({ entryTypes: ['gc'] });
+    process.memoryUsage.rss = () => 500 * 2 ** 20;
+    collectGarbageNear(512 * 2 ** 20);
+    for (let round = 0; round < 30; round++, await sleep(25))
+      for (let i = 0; i < 10_000; i++) globalThis.last = new Array(30).fill(i);
+    console.log(forced);`;
+  const flags = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--input-type=module', '-e', program];
+  expect((await promisify(execFile)(process.execPath, flags)).stdout.trim()).toBe('0');
+});
+
 it('serve limits the young generation under such a limit', async () => {
   const logFlags = `
     import v8 from 'node:v8';
