@@ -37,7 +37,7 @@ export const onAppend = (c: Context, r: Raft, source: EndPoint, m: Peered<'appen
     const kept = m.prevIndex + firstNew;
     if (kept < log.last) {
       log = truncatedAfter(log, kept);
-      configs = configs.filter(({ index }) => index <= kept);
+      configs = configs.filter(({ index }, i) => i === 0 || index <= kept);
     }
     for (const entry of added) {
       log = withEntry(log, entry);

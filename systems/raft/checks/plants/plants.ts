@@ -53,7 +53,7 @@ export const plants: readonly Plant[] = [
     patches: [
       {
         file: 'systems/raft/protocol/follower.js',
-        find: 'configs = configs.filter(({ index }) => index <= kept);',
+        find: 'configs = configs.filter(({ index }, i) => i === 0 || index <= kept);',
         replace: '',
       },
       {
