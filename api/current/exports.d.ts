@@ -835,6 +835,7 @@ interface CheckExceptions {
   readonly abandonedRequests?: string;
   readonly uniqueValues?: string;
   readonly understudy?: string;
+  readonly hostFailures?: string;
 }
 type CheckKind = "RC" | "RED" | "INV" | "REF" | "DUR" | "LIN" | "LIVE" | "SEC" | "LOG" | "HOST" | "JUDGE";
 type CheckLevel = "inline" | "off";

@@ -28,7 +28,7 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
     exceptions: {
       ...exceptions,
       ...(external && {
-        understudy: `Only host code can use the resource ${external.name}, so its labels would block.`,
+        hostFailures: `Only host code can use the resource ${external.name}, so its labels would block.`,
       }),
       uncompared: {
         'resources.cells': 'Ghost state: only the judge runs the mapping macros, on its own copy of their variables.',

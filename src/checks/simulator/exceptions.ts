@@ -19,10 +19,12 @@ export interface CheckExceptions {
   readonly uniqueValues?: string;
   /** Keeps the simulator from replacing correct host code by the protocol, as its understudy. */
   readonly understudy?: string;
+  /** The same in simulated runs only. The episode search still runs the protocol without its host code. */
+  readonly hostFailures?: string;
 }
 
 /** The exceptions that have a single reason. */
-const wholeChecks = ['differentialTests', 'abandonedRequests', 'uniqueValues', 'understudy'];
+const wholeChecks = ['differentialTests', 'abandonedRequests', 'uniqueValues', 'understudy', 'hostFailures'];
 
 /** The exceptions of an inner system, with its actions' names and its state's path in the system around it. */
 type Inherited = readonly [
@@ -44,12 +46,14 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
     );
   const [differentialTests] = inner.flatMap(([exceptions]) => exceptions?.differentialTests ?? []);
   const [understudy] = inner.flatMap(([exceptions]) => exceptions?.understudy ?? []);
+  const [hostFailures] = inner.flatMap(([exceptions]) => exceptions?.hostFailures ?? []);
   return {
     discards: renamed('discards'),
     lazyTimers: renamed('lazyTimers'),
     uncompared: renamed('uncompared'),
     ...(differentialTests !== undefined && { differentialTests }),
     ...(understudy !== undefined && { understudy }),
+    ...(hostFailures !== undefined && { hostFailures }),
   };
 };
 
