@@ -202,7 +202,7 @@ export class BuildGuard {
       this.#changesFrom(this.#earlier).length === 0;
     // The other clock shows which results depend on the time of loading.
     const options = { surroundings, onOutsideUse: noteOutsideUse, probe: new Probe(1) };
-    const second = isChecked ? E.right(copy) : await loadCopy(build, options);
+    const second = isChecked && earlier.samples !== undefined ? E.right(copy) : await loadCopy(build, options);
     if (E.isLeft(second)) {
       this.#recorded = second;
       return undefined;
@@ -223,7 +223,8 @@ export class BuildGuard {
     }
     const { fresh } = code;
     build.recording.samples = fresh;
-    const { fault } = copy.inputs;
+    // After an aborted sample, only the second copy may have reached the fault.
+    const fault = copy.inputs.fault ?? second.right.inputs.fault;
     const why = fault ? `it ${fault} in a request` : await nativeDifference(this.#origin, fresh);
     if (why !== undefined) this.#recorded = E.left(why);
     return code;
