@@ -14,8 +14,11 @@ const timerMsMax = 2 ** 31 - 1;
 export const monotonicNowMs = (): number => Math.floor(performance.now());
 
 const afterArrivals = (callback: () => void): void => {
-  serveReadySockets();
-  callback();
+  try {
+    serveReadySockets();
+  } finally {
+    callback();
+  }
 };
 
 /** A real-time `LoopTime` whose clock read `fromMs`, in whole milliseconds, when the process started. */

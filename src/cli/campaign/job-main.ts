@@ -3,6 +3,7 @@
 import type { JobAnswer, JobRequest } from '../../campaign/job-process.js';
 import type { Outcome } from '../../campaign/kind.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
+import { preventHangAtExit } from '../../platform/exit.js';
 import { kindOf } from './kinds/kinds.js';
 
 let run: ((item: number) => Promise<Outcome>) | undefined;
@@ -20,6 +21,7 @@ const answerTo = async (request: JobRequest): Promise<JobAnswer> => {
 };
 
 tuneEngineForSimulation();
+preventHangAtExit();
 process.on('message', async (request: JobRequest) => {
   process.send?.(await answerTo(request));
 });
