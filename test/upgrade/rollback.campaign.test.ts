@@ -14,15 +14,22 @@ const patiently = { timeout: 120_000, interval: 100 };
 const moving = { administrators: 1, parameters: { delegateKeysMax: 8 } };
 /** The last release's protocol version of IronRSM and Raft. */
 const releasedVersion = 6;
+const releasedOfIronkv = 3;
 
 const systems = [
   { name: 'IronRSM', settings: { system: 'ironrsm', application: 'kv', nodes: 3 }, holdVersion: releasedVersion },
   { name: 'Raft', settings: { system: 'raft', application: 'kv', nodes: 3 }, holdVersion: releasedVersion },
-  { name: 'IronKV', settings: { system: 'ironkv', nodes: 2, ...moving }, owners: ['r2', 'r1'] },
+  {
+    name: 'IronKV',
+    settings: { system: 'ironkv', nodes: 2, ...moving },
+    owners: ['r2', 'r1'],
+    holdVersion: releasedOfIronkv,
+  },
   {
     name: 'groups',
     settings: { system: 'ironkv-replicated', nodes: 4, groups: ['g1', 'g1', 'g1', 'g2'], ...moving },
     owners: ['g2', 'g1'],
+    holdVersion: releasedOfIronkv,
   },
 ];
 

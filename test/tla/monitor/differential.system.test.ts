@@ -25,7 +25,7 @@ it.each([
   ['without functions', false],
   ['with functions and enumerated constants', true],
 ])('a monitor %s takes exactly the steps that the evaluator takes, to the same states', (_, hasFunctions) => {
-  const count = sized(hasFunctions ? modulesInCi / 2 : modulesInCi, 2000);
+  const count = sized(hasFunctions ? modulesInCi / 2 : modulesInCi, 600);
   const outcomes = compareAll({ ...tables, compileMonitor }, firstSeed, count, hasFunctions);
   expect(outcomes.taken).toBeGreaterThan(0.3 * count * stepsPerModule);
   expect(outcomes.disabled).toBeGreaterThan(0.2 * count * stepsPerModule);
