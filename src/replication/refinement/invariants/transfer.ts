@@ -40,6 +40,7 @@ export const suppliedOperationsWereChosen: Invariant = everyPacket(
 const foldedPiece = (
   { opn, at }: Message<'statePiece'>,
   history: ServiceHistory,
+  version: number,
   scale = 1,
 ): FoldedPiece | undefined => {
   const { app, parameters } = history.configuration;
@@ -47,7 +48,7 @@ const foldedPiece = (
   const sessions = history.sessionsAt(opn);
   if (fold === undefined || sessions === undefined) return undefined;
   if (at.tag === 'app') {
-    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax * scale, versionOf(fold.membership));
+    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax * scale, version);
     return piece && { bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
   }
   const end = Math.min(sessions.length, at.offset + parameters.pieceBytesMax);
@@ -71,9 +72,16 @@ export const piecesAreOfTheFold: Invariant = everyPacket(
     const { opn, at, bytes, next, digest } = p.message;
     const scaleMax =
       p.message.offset === undefined ? supplyScaleMax(c.history.configuration.parameters.pieceBytesMax) : 1;
-    let piece = foldedPiece(p.message, c.history);
-    for (let scale = 2; scale <= scaleMax && piece !== undefined && !equalValues(piece.next, next); scale++)
-      piece = foldedPiece(p.message, c.history, scale);
+    const pieceIn = (version: number): FoldedPiece | undefined => {
+      let scaled = foldedPiece(p.message, c.history, version);
+      for (let scale = 2; scale <= scaleMax && scaled !== undefined && !equalValues(scaled.next, next); scale++)
+        scaled = foldedPiece(p.message, c.history, version, scale);
+      return scaled;
+    };
+    // A sender splits the state as its present protocol version does, which may be later than that of the state.
+    const versions = new Set(c.history.folds.slice(opn).flatMap((fold) => (fold ? versionOf(fold.membership) : [])));
+    const pieces = [...versions].flatMap((version) => pieceIn(version) ?? []);
+    const piece = pieces.find((one) => equalBytes(one.bytes, bytes) && equalValues(one.next, next)) ?? pieces[0];
     if (piece === undefined) return { sender, opn, at, chosen: c.history.folds.length - 1 };
     const same = equalBytes(piece.bytes, bytes);
     const sameNext = equalValues(piece.next, next);
