@@ -65,12 +65,15 @@ class User implements ClientProgram<Message> {
 
 /** Every live manager decides all that it has heard of. If all managers are alive, every client gets an outcome. */
 const progressOf = (
-  { roles }: Configuration,
+  { roles, parameters }: Configuration,
   users: readonly (User | ClientUser)[],
   { running, stateOf }: Healed<Node>,
 ): Progress => {
   const live = roles.manager.filter((manager) => running.includes(manager));
-  const top = Math.max(...live.map((manager) => stateOf(manager).top));
+  const first = roles.manager[0] as EndPoint;
+  // A client may commit a number that it never began. Its registers exist only once the first manager allocates them.
+  const allocated = live.includes(first) ? Infinity : stateOf(first).allocated * parameters.segmentLength;
+  const top = Math.min(allocated, Math.max(...live.map((manager) => stateOf(manager).top)));
   const before = users.map(({ answered }) => answered);
   const isBehind = (s: Node): boolean => (s.lows[storeOf(s)] as number) < top;
   const waitingFor = (): readonly string[] => [
