@@ -28,7 +28,7 @@ const unending = 'it does not end';
 
 const interrupted = new WeakSet<Subject>();
 
-/** Whether a sample was aborted halfway. On a busy machine, that can leave a library half loaded, with other results. */
+/** Whether a sample was aborted halfway. That can leave a library half loaded, with other results. */
 export const wasInterrupted = (subject: Subject): boolean => interrupted.has(subject);
 
 const cpuMs = (): number => process.cpuUsage().user / 1000;
