@@ -116,7 +116,10 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const again = execute(system, cluster, execution.happened, { clients });
     // A schedule records neither lost writes nor hints, so its steps may differ from the run's. It has just shown the
     // violation without them.
-    const sameSteps = execution.traceHash === traceHash || recorder.isFromDisk || recorder.hints.size > 0;
+    const mayDiffer = recorder.isFromDisk || recorder.hints.size > 0;
+    // A run checks a step once it is on disk, and goes on meanwhile. A schedule ends at the faulty step.
+    const endsSooner = execution.happened.length < schedule.length;
+    const sameSteps = execution.traceHash === traceHash || mayDiffer || endsSooner;
     const deterministic = sameSteps && partedAt(execution, again) === undefined;
     const small =
       deterministic && options.shrink !== undefined ? this.#shrunk(system, start, options.shrink) : undefined;
