@@ -78,7 +78,7 @@ export const monitorsOf = (compiler: Compiler, source: Source) => {
   const { code } = compiler.compileMonitor(source);
   const { keys, create } = new Function(`'use strict';\n${code.replace('export const compiled =', 'return')}`)();
   const tools = { same: compiler.same, set: (rows: unknown[]) => new compiler.Table(keys, rows) };
-  return { keys, start: (node: unknown, constants: object): NodeMonitor => create(node, constants, tools) };
+  return { code, keys, start: (node: unknown, constants: object): NodeMonitor => create(node, constants, tools) };
 };
 
 /** A value in which arrays stand for sets. If `isWrong`, one part of it may be outside its type. */
@@ -107,8 +107,10 @@ const entriesOf = (stored: object): [unknown, unknown][] =>
     withSets(part),
   ]);
 
-const variableOf = (name: string, node: string, stored: unknown): unknown => {
-  const initial = name === 'ledger' ? [] : sparseValues(node)[name];
+const variableOf = (code: string, name: string, node: string, stored: unknown): unknown => {
+  // The compiler makes `tally` sparse only in a module that never uses it whole.
+  const ofTally = name === 'tally' && code.includes('tally$sparse') ? weights : undefined;
+  const initial = name === 'ledger' ? [] : (ofTally ?? sparseValues(node)[name]);
   return initial === undefined ? withSets(stored) : new Map([...initial, ...entriesOf(stored as object)]);
 };
 
@@ -117,6 +119,7 @@ class Comparison {
   readonly #compiler: Compiler;
   readonly #module: RandomModule;
   readonly #reference: LoadedModule;
+  readonly #code: string;
   readonly #keys: readonly string[];
   readonly #monitors: Map<string, NodeMonitor>;
   readonly #sent = new Map(Object.keys(channels).map((channel) => [channel, [] as unknown[]]));
@@ -126,7 +129,8 @@ class Comparison {
 
   constructor(compiler: Compiler, module: RandomModule, random: Choices) {
     const source = new Source('M.tla', module.text);
-    const { keys, start } = monitorsOf(compiler, source);
+    const { code, keys, start } = monitorsOf(compiler, source);
+    this.#code = code;
     this.#random = random;
     this.#compiler = compiler;
     this.#module = module;
@@ -227,7 +231,7 @@ class Comparison {
       const compared = this.#compared.get(name);
       if (compared?.json === json && compared.expected === expected) continue;
       const parsed: unknown[] = JSON.parse(json);
-      const values = byNode((node) => variableOf(name, node, parsed[nodes.indexOf(node)]));
+      const values = byNode((node) => variableOf(this.#code, name, node, parsed[nodes.indexOf(node)]));
       const found = fromJavaScript(values, atoms, name);
       if (!isSame(found, expected))
         throw new Error(`after ${after}, ${name} is ${show(found)} instead of ${show(expected)}`);
