@@ -109,7 +109,7 @@ const entriesOf = (stored: object): [unknown, unknown][] =>
 
 const variableOf = (code: string, name: string, node: string, stored: unknown): unknown => {
   // The compiler makes `tally` sparse only in a module that never uses it whole.
-  const ofTally = name === 'tally' && code.includes('tally$sparse') ? weights : undefined;
+  const ofTally = name === 'tally' && code.includes('tally$sparse') ? byNode((one) => weights.get(one)) : undefined;
   const initial = name === 'ledger' ? [] : (ofTally ?? sparseValues(node)[name]);
   return initial === undefined ? withSets(stored) : new Map([...initial, ...entriesOf(stored as object)]);
 };
