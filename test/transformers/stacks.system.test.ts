@@ -93,6 +93,16 @@ describe('a random stack of transformers', () => {
     );
   });
 
+  it("records an inner repeat before a later packet moves the outer layer's floor", async () => {
+    const system = await stacked(bases.pair as AnySystem, ['reliable', 'seqNum', 'seqNum']).simulated();
+    const { found, reached } = await simulate(
+      system,
+      runOf(822_777, safeFaults(system.claims, faultNames), { steps: 200 }),
+    );
+    expect(found).toBeUndefined();
+    expect(reached['inner.repeat']).toBeGreaterThan(0);
+  });
+
   it('may hold the same transformer twice, with host code', async () => {
     const system = await stacked(bases.lockServ as AnySystem, ['reliable', 'reliable', 'seqNum', 'seqNum']).simulated();
     const { found, reached } = await simulate(system, runOf(1, ['loss', 'duplicate'], { strengths: { duplicate: 1 } }));

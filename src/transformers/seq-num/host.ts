@@ -58,11 +58,21 @@ export class SeqNumHost<M, H> implements Host<Numbered<M>, ActionRecord> {
   }
 }
 
+/** A received packet, with its index in the step. */
+interface Arrival {
+  readonly index: number;
+  readonly source: EndPoint;
+  readonly isNew: boolean;
+}
+
 /** What the inner host sees of a step. */
 class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   readonly #host: SeqNumHost<M, unknown>;
   #received = 0;
-  readonly #repeated: number[] = [];
+  /** By the inner host's index. */
+  readonly #delivered: Arrival[] = [];
+  /** The packets without an action record so far, in the order received. */
+  readonly #unrecorded = new Set<Arrival>();
 
   constructor(io: StepIo<Numbered<M>, ActionRecord>, host: SeqNumHost<M, unknown>) {
     super(io);
@@ -98,6 +108,15 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
     return this.outer.deliverToSelf(numbered);
   }
 
+  override record(record: ActionRecord): void {
+    const arrival = record.index === undefined || record.toSelf === true ? undefined : this.#delivered[record.index];
+    if (arrival !== undefined) {
+      this.#recordLeadingRepeats(arrival.source);
+      this.#unrecorded.delete(arrival);
+    }
+    super.record(record);
+  }
+
   protected actionName(inner: string): string {
     return outerName(ownActions, inner);
   }
@@ -106,16 +125,32 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
     return outerName(ownComponents, inner);
   }
 
-  /** Records what was dropped: last, since the first of two equal packets may have come in this very step. */
+  /** Records the remaining repeats. */
   end(): void {
-    for (const index of this.#repeated) this.outer.record({ action: 'repeat', index });
+    for (const { index, isNew } of this.#unrecorded) if (!isNew) this.outer.record({ action: 'repeat', index });
+  }
+
+  /**
+   * A repeat is recorded after the earlier packets of its source, since one of them may be the original. It is recorded
+   * before the later ones, since those may move the floor of an outer `seqNum` past it.
+   */
+  #recordLeadingRepeats(source: EndPoint): void {
+    for (const arrival of this.#unrecorded) {
+      if (arrival.source !== source) continue;
+      if (arrival.isNew) return;
+      this.outer.record({ action: 'repeat', index: arrival.index });
+      this.#unrecorded.delete(arrival);
+    }
   }
 
   #isNew({ source, message }: Packet<Numbered<M>>): boolean {
     const isNew = source === bootSource || this.#take(source, message.number);
-    const index = this.#received++;
-    if (isNew) this.delivered({ index });
-    else this.#repeated.push(index);
+    const arrival = { index: this.#received++, source, isNew };
+    this.#unrecorded.add(arrival);
+    if (isNew) {
+      this.delivered(arrival);
+      this.#delivered.push(arrival);
+    }
     return isNew;
   }
 
