@@ -10,7 +10,7 @@ import { endPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
 import { systemOf } from '../../src/system/define/define-system.js';
 import { claimsWithNumbers } from '../../src/transformers/seq-num/claims.js';
-import { SeenNumbers } from '../../src/transformers/seq-num/host.js';
+import { SeenNumbers, SeqNumHost } from '../../src/transformers/seq-num/host.js';
 import { isSeen, nothingSeen, type Seen, withSeen } from '../../src/transformers/seq-num/protocol.js';
 import { seqNum } from '../../src/transformers/seq-num.js';
 import { lock } from '../../systems/lock/system.js';
@@ -57,6 +57,37 @@ describe('the sequence numbers that a node has seen', () => {
   it('include a number that too many others overtook', () => {
     const overtaken = [1, 2, 3, 4].reduce((seen, number) => withSeen(seen, number, aboveMax), nothingSeen);
     expect(isSeen(overtaken, 0)).toBe(true);
+  });
+});
+
+describe('the action records of a step', () => {
+  const source = endPoint('10.0.0.2:1');
+
+  /** Steps an inner host that takes its packets with `take`, and returns each record as "action number". */
+  const recordsOf = (numbers: number[], take: (io) => unknown[]): string[] => {
+    const inbox = numbers.map((number) => ({ source, message: { tag: 'numbered', number, message: number } }));
+    const records: string[] = [];
+    const next = (io) => {
+      for (const index of take(io).keys()) io.record({ action: 'handle', index });
+    };
+    new SeqNumHost({ next, wakeAtMs: () => Infinity }, 4).next({
+      receive: () => inbox.shift(),
+      receiveAll: (countMax) => inbox.splice(0, countMax),
+      record: ({ action, index }) => records.push(`${action} ${numbers[index]}`),
+      touch: () => undefined,
+    } as never);
+    return records;
+  };
+
+  it('have a repeat between its original and a later packet', () => {
+    const oneByOne = (io) => [io.receive(), io.receive()];
+    expect(recordsOf([0, 0, 99], oneByOne)).toEqual(['handle 0', 'repeat 0', 'handle 99']);
+  });
+
+  it('drop a packet that another of its batch puts below the floor, but no consecutive one', () => {
+    const batch = (io) => io.receiveAll(64);
+    expect(recordsOf([0, 1, 4], batch)).toEqual(['handle 1', 'handle 4', 'repeat 0']);
+    expect(recordsOf([0, 1, 2, 3, 4], batch)).toEqual(['handle 0', 'handle 1', 'handle 2', 'handle 3']);
   });
 });
 

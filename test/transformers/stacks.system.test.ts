@@ -93,14 +93,14 @@ describe('a random stack of transformers', () => {
     );
   });
 
-  it("records an inner repeat before a later packet moves the outer layer's floor", async () => {
-    const system = await stacked(bases.pair as AnySystem, ['reliable', 'seqNum', 'seqNum']).simulated();
-    const { found, reached } = await simulate(
-      system,
-      runOf(822_777, safeFaults(system.claims, faultNames), { steps: 200 }),
-    );
+  it.each([
+    ['seqNum', 45, seqNum(reliable(pair))],
+    ['seqNum with a window of 8', 1, seqNum(reliable(pair), 8)],
+    ['two layers of seqNum', 822_777, seqNum(seqNum(reliable(pair)))],
+  ])('lets reliable handle the packets of a step out of order, inside %s', async (_, seed, stack) => {
+    const system = await stack.simulated();
+    const { found } = await simulate(system, runOf(seed, safeFaults(system.claims, faultNames), { steps: 200 }));
     expect(found).toBeUndefined();
-    expect(reached['inner.repeat']).toBeGreaterThan(0);
   });
 
   it('may hold the same transformer twice, with host code', async () => {

@@ -73,16 +73,30 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   readonly #delivered: Arrival[] = [];
   /** The packets without an action record so far, in the order received. */
   readonly #unrecorded = new Set<Arrival>();
+  /** The indexes of packets that are below the floor only at the end of the step. */
+  readonly #overtaken: number[] = [];
 
   constructor(io: StepIo<Numbered<M>, ActionRecord>, host: SeqNumHost<M, unknown>) {
     super(io);
     this.#host = host;
   }
 
+  /**
+   * The inner host may handle these packets in any order, so none may move the floor past another. The lower one is
+   * dropped as lost. Consecutive numbers are never dropped, because a batch is no larger than the window.
+   */
   override receiveAll(countMax: number): readonly Packet<M>[] {
-    return this.outer
-      .receiveAll(countMax)
-      .filter((packet) => this.#isNew(packet))
+    const { aboveMax } = this.#host;
+    const packets = this.outer.receiveAll(Math.min(countMax, aboveMax));
+    const highest = new Map<EndPoint, number>();
+    for (const { source, message } of packets)
+      if (source !== bootSource) highest.set(source, Math.max(highest.get(source) ?? 0, message.number));
+    return packets
+      .filter((packet) => {
+        if (packet.message.number > (highest.get(packet.source) ?? 0) - aboveMax) return this.#isNew(packet);
+        this.#overtaken.push(this.#received++);
+        return false;
+      })
       .map(unnumbered);
   }
 
@@ -128,6 +142,7 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   /** Records the remaining repeats. */
   end(): void {
     for (const { index, isNew } of this.#unrecorded) if (!isNew) this.outer.record({ action: 'repeat', index });
+    for (const index of this.#overtaken) this.outer.record({ action: 'repeat', index });
   }
 
   /**
