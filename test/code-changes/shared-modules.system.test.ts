@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
 import { applicationApart } from '../../src/replication/applications.js';
+import { BuildGuard } from '../../src/system/builds/guard/build-guard.js';
 import { LoadedCode } from '../../src/system/builds/guard/loaded-code.js';
 import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
 import { editedModule, moduleDigests } from '../../src/system/builds/tokens.js';
-import { asking, scratch, unpack } from './recorded.js';
+import { asking, configured, scratch, unpack } from './recorded.js';
 
 afterAll(() => noteCommonJs(false));
 
@@ -93,3 +94,23 @@ it.each([
     expect([slow.disagreement(peer, own), slow.changeFrom(peer, 1)?.words]).toEqual([words, words]);
   },
 );
+
+it('a build is open if only its second copy reads a file outside the recording', async () => {
+  const { code, origin } = await configured({
+    'rates.mjs': `import { readFileSync } from 'node:fs';
+      let calls = 0;
+      export const lazy = () => {
+        if (calls++ > 0) return 0;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+        try {
+          readFileSync(['', 'absent', 'rate'].join('/'));
+        } catch {}
+        return 0;
+      };`,
+    'service.mjs': asking("import { lazy } from './rates.mjs';", 'lazy()'),
+  });
+  const warnings: string[] = [];
+  const guard = new BuildGuard(code, origin, scratch(), (warning) => warnings.push(warning));
+  await guard.record(undefined, (sampled) => new LoadedCode({}, undefined, sampled));
+  expect(warnings).toEqual([expect.stringMatching(/absent.* in a request/)]);
+});

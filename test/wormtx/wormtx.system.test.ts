@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { codecOf, defaultsIn, E, endPoint, faultNames, onSpec, PersistentMap } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
+import { draw } from '../../systems/wormtx/checks/simulation.js';
 import { txLayer, wormtx } from '../../systems/wormtx/index.js';
 import { txCluster } from '../../systems/wormtx/invariants.js';
 import { type Node, txProtocol } from '../../systems/wormtx/protocol.js';
@@ -58,6 +60,17 @@ describe('the checks of WormTX', () => {
     const hosts = new Map(manager.map((me, i) => [me, { ...txProtocol.init(constants, me), ...(i === 0 && wrong) }]));
     const failing = invariants.filter(({ check }) => E.isLeft(check({ hosts, sent, history: { bank: committed } })));
     expect(failing.map((invariant) => invariant.name)).toEqual([name]);
+  });
+
+  it.each([
+    ['down', 1, true],
+    ['down', 2, false],
+    ['up', 1, false],
+  ])('with the first manager %s and %i segments, accept an undecided second segment: %s', (first, allocated, is) => {
+    const drawn = draw(new Random(1), { nodes: 2, clients: 0 } as never);
+    const low = drawn.constants.parameters.segmentLength;
+    const stateOf = (me) => ({ ...txProtocol.init(drawn.constants, me), allocated, lows: [low, low], top: low + 1 });
+    expect(drawn.progress({ running: manager.slice(first === 'up' ? 0 : 1), stateOf }).reached()).toBe(is);
   });
 
   it('report a wrong outcome, and a commit that no client asked for', () => {

@@ -1,13 +1,17 @@
 /** Shrinking: less of everything, the same violation, and the same result each time. */
 
 import { describe, expect, it } from 'vitest';
+import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
 import { Recorder } from '../../../src/checks/counterexamples/recorder.js';
 import { smallerRun } from '../../../src/checks/counterexamples/run-search.js';
 import { execute } from '../../../src/checks/counterexamples/scheduled-run.js';
 import { shrink } from '../../../src/checks/counterexamples/shrink.js';
 import { subjectOf } from '../../../src/checks/counterexamples/subject.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
+import { everyHost } from '../../../src/refinement/cluster/cluster.js';
 import { E } from '../../../src/spec/prelude.js';
+import { ghost } from '../../../src/transformers/index.js';
+import { lock } from '../../../systems/lock/system.js';
 import type { LockTypes } from '../../lock/lock.js';
 import { plainLock } from '../../lock/lock.js';
 import {
@@ -24,6 +28,16 @@ import {
 } from '../../refinement/broken-systems.js';
 
 describe('a counterexample of the lock', () => {
+  it('shrinks although the run went on until the faulty step was on disk', async () => {
+    const early = everyHost('the epoch is below 4', 'test', ({ epoch }) => (epoch < 4 ? undefined : { epoch }));
+    const system = await ghost(lock, { init: () => 0, step: () => 0, invariants: () => [early] }).simulated();
+    const counterexamples = counterexamplesOf(system);
+    const whole = made(await counterexamples.make(run(43, 300, ['power']), unshrunk));
+    expect(whole.kept.steps).toBeLessThan(whole.recorded.steps);
+    const small = made(await counterexamples.make(run(43, 300, ['power']), shrunkFully));
+    expect(small).toMatchObject({ deterministic: true, minimal: true });
+  });
+
   it('shrinks to the handovers that the violation needs, on two hosts, with clocks from 0', async () => {
     const seed = await firstSeed((options) => simulate(greedyLock, options));
     const whole = made(await lockCounterexamples.make(run(seed), unshrunk));
