@@ -17,7 +17,7 @@ const timerMsMax = 2 ** 31 - 1;
 
 const place: { work: () => void } = { work: () => undefined };
 const context = createContext(place);
-const call = new Script('work()');
+const call = new Script('work(), true');
 
 /** Calls `work`. After `msMax`, aborts it without running its `finally` blocks, and returns false. */
 export const endsWithin = (msMax: number, work: () => void): boolean => {
@@ -27,8 +27,10 @@ export const endsWithin = (msMax: number, work: () => void): boolean => {
   }
   place.work = work;
   try {
-    call.runInContext(context, { timeout: Math.ceil(Math.min(msMax, timerMsMax)), displayErrors: false });
-    return true;
+    const timeout = Math.ceil(Math.min(msMax, timerMsMax));
+    if (call.runInContext(context, { timeout, displayErrors: false }) === true) return true;
+    // A terminated worker may go on for a moment, and Node then skips scripts. A caller's loop would never end.
+    throw new Error('the work did not run, because its thread is being terminated');
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
     abandonProbe();
