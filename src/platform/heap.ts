@@ -35,13 +35,20 @@ export const oldSpaceBytes = (
 /** The heap in use, including garbage. */
 export const usedHeapBytes = (): number => getHeapStatistics().used_heap_size;
 
-let collector: { readonly gc: (() => void) | undefined } | undefined;
+type Gc = ((options?: Readonly<Record<string, string>>) => void) | undefined;
 
-/** Runs a full collection. If V8 ignores the flag at run time, it does nothing, and callers count garbage as live. */
-export const collectGarbage = (): void => {
+let collector: { readonly gc: Gc } | undefined;
+
+const exposedGc = (): Gc => {
   if (collector === undefined) {
     setFlagsFromString('--expose-gc');
     collector = { gc: runInNewContext('globalThis.gc') };
   }
-  collector.gc?.();
+  return collector.gc;
 };
+
+/** Runs a full collection. If V8 ignores the flag at run time, it does nothing, and callers count garbage as live. */
+export const collectGarbage = (): void => exposedGc()?.();
+
+/** Runs a collection that also shrinks the young generation to its minimum. Node 20 keeps the size. */
+export const shrinkHeap = (): void => exposedGc()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });

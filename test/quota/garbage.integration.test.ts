@@ -14,7 +14,7 @@ const youngGenerationGrows = async (flags: readonly string[]): Promise<boolean> 
     limitYoungGeneration();
     const size = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
     // The first collection commits the second of its two halves.
-    const [bytesMax, kept] = [2 * size(), []];
+    const [bytesMax, kept] = [2 * Math.max(size(), 2 ** 20), []];
     for (let i = 0; i < 100 && size() <= bytesMax; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
     console.log(size() > bytesMax);`;
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program]);
@@ -27,6 +27,20 @@ it.for([
   ["grows to the operator's size", [...asUnderParentLimit(2 ** 29), '--max-semi-space-size=32'], true],
 ] as const)('the young generation %s', async ([, flags, grows]) => {
   expect(await youngGenerationGrows(flags)).toBe(grows);
+});
+
+it.runIf(Number.parseInt(process.versions.node, 10) >= 24).for([
+  ['shrinks under a parent limit of 512 MiB', 2 ** 29, 'true'],
+  ['keeps its size under one of 1 GiB', 2 ** 30, 'false'],
+] as const)('a young generation that has grown %s', async ([, limit, isSmall]) => {
+  const program = `
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { limitYoungGeneration } from '${garbage}';
+    globalThis.kept = Array.from({ length: 500_000 }, (_, n) => ({ n }));
+    limitYoungGeneration();
+    console.log(getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size <= 2 ** 21);`;
+  const flags = [...asUnderParentLimit(limit), '--input-type=module', '-e', program];
+  expect((await promisify(execFile)(process.execPath, flags)).stdout.trim()).toBe(isSmall);
 });
 
 it('short-lived garbage causes no full collection close to the limit', async () => {
