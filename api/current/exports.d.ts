@@ -8275,6 +8275,7 @@ interface ServiceRoles {
 interface ServiceScope {
   readonly now: number;
   readonly links?: Links | undefined;
+  executedBytes?: number;
   send(target: EndPoint, message: ServiceMessage): void;
   sendToOthers(message: ServiceMessage): void;
   answer(client: EndPoint, message: ServiceMessage, settled: boolean): void;
@@ -9045,11 +9046,13 @@ declare class StepScope<M, A> {
   #private;
   now: number;
   answeredBytes: number;
+  executedBytes?: number;
   links?: Links | undefined;
   durability?: ((syncMsMax?: number) => () => boolean) | undefined;
   early?: SyncProgress | undefined;
   constructor(cluster: Cluster$host);
   begin(io: StepIo<M, A>, now: number): void;
+  get hasExecutedEnough(): boolean;
   sendToAll(message: M, isEarly?: boolean): void;
   sendToOthers(message: M): void;
   answer(client: EndPoint, message: M, settled: boolean): void;

@@ -143,7 +143,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
         this.#process(source, message, witness);
       }
     }
-    this.#isUnfinished = !this.#scheduler.run();
+    this.#isUnfinished = !this.#scheduler.run() || this.#service.scope.hasExecutedEnough;
     io.touch('control');
   }
 
@@ -432,7 +432,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
 
   #decide(): boolean {
     const { executor } = this;
-    if (executor.decided !== undefined) return false;
+    if (executor.decided !== undefined || this.#service.scope.hasExecutedEnough) return false;
     const slot = this.slots.get(executor.opsComplete);
     const isKnown = slot?.status === 'written' || slot?.status === 'told';
     if (isKnown && stampOf(slot.batch) > this.#clocks.confirmed('time')) return false;

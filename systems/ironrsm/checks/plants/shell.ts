@@ -105,13 +105,13 @@ const shell: readonly RsmPlant[] = [
       { file: hostFile, find: 'io.receiveAll(this.#packetsMax)', replace: 'io.receiveAll(1)' },
       {
         file: hostFile,
-        find: 'this.#unfinished = !this.#scheduler.run();',
+        find: 'this.#unfinished = !this.#scheduler.run()',
         replace: `for (const [i, packet] of io.receiveAll(64).entries()) {
             io.record(this.#received(packets.length + i));
             this.#process(packet.source, packet.message);
           }
           this.#drain();
-          this.#unfinished = !this.#scheduler.run();`,
+          this.#unfinished = !this.#scheduler.run()`,
       },
     ],
     hunt: quick,
