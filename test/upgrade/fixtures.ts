@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
 import { type Expected, unpack } from '../../bench/fixtures/expected.js';
-import { releases } from '../../bench/upgrade/earlier-build.js';
+import { lastRelease, releases } from '../../bench/upgrade/earlier-build.js';
 import { E } from '../../src/spec/prelude.js';
 import { memoryDirectory } from '../setup/memory-directory.js';
 
@@ -14,7 +14,7 @@ const earlier = fileURLToPath(new URL('./earlier/', import.meta.url));
 /** The first release. Its protocols of IronRSM and IronKV are not today's. */
 export const firstRelease = 'b6493f5';
 
-const middleReleases = Object.keys(releases).slice(2, -1);
+const middleReleases = Object.keys(releases).slice(2, Object.values(releases).indexOf(lastRelease));
 
 /** What each release read back, by the name of its directory. */
 export const expectedOf: Readonly<Record<string, Expected>> = Object.fromEntries(
@@ -30,8 +30,8 @@ export const rowsOf = <A>(part: (expected: Expected) => readonly A[] | undefined
   );
 
 /**
- * The rows for a slow check. CI leaves out the full sets of the releases between the first ones and the latest. The
- * small fixtures of their formats remain.
+ * The rows for a slow check. CI leaves out the full sets of the releases between the first ones and `lastRelease`.
+ * The small fixtures of their formats remain.
  */
 export const inCi = <A extends { readonly release: string }>(rows: readonly A[]): readonly A[] =>
   rows.filter(({ release }) => !middleReleases.includes(release));

@@ -16,7 +16,7 @@ afterEach(() => bench.clean());
 
 const programs = Object.keys(releases).flatMap((release) => programsOf(release).map((one) => ({ ...one, release })));
 
-/** CI runs the other programs, which include one of every release, and all of the latest. */
+/** CI runs the other programs, which include one of every release, and all of the latest two. */
 const leftToCampaigns = [
   'application',
   'handler-sorts-its-input',
@@ -35,8 +35,8 @@ it.each(rows)('$name replies as under $release, also after another kill', async 
   unpack(source, bench.folder);
   const commands = commandsOf(bench.folder);
   const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));
-  // CI repeats the kill only for the latest release.
-  for (const expected of restarts.slice(0, sized(release === Object.keys(releases).at(-1) ? 2 : 1, Infinity))) {
+  // CI repeats the kill only for the latest two releases.
+  for (const expected of restarts.slice(0, sized(Object.keys(releases).slice(-2).includes(release) ? 2 : 1, Infinity))) {
     const nodes = commands.nodes.map((args) => bench.start(...args));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     const replies: Reply[] = [];

@@ -1,0 +1,15 @@
+cluster: fixture
+system: ironrsm
+application: counter
+parameters:
+  logLengthMax: 8
+  catchUpOpsMax: 4
+  retainOpsMax: 6
+  heartbeatPeriodMs: 500
+  quietHeartbeatPeriodMs: 2000
+  viewTimeoutMs: 1500
+  retransmitPeriodMs: 300
+nodes:
+  - id: a
+    address: 127.0.0.1:30878
+    key: ZLjFCXZvBXMmpnYj03d65shpJTfqC+teuBM/5Uqhvxs=
