@@ -84,6 +84,11 @@ describe('the action records of a step', () => {
     expect(recordsOf([0, 0, 99], oneByOne)).toEqual(['handle 0', 'repeat 0', 'handle 99']);
   });
 
+  it('have an overtaken packet before the next batch', () => {
+    const twoBatches = (io) => [...io.receiveAll(2), ...io.receiveAll(2)];
+    expect(recordsOf([5, 1, 99], twoBatches)).toEqual(['handle 5', 'repeat 1', 'handle 99']);
+  });
+
   it('drop a packet that another of its batch puts below the floor, but no consecutive one', () => {
     const batch = (io) => io.receiveAll(64);
     expect(recordsOf([0, 1, 4], batch)).toEqual(['handle 1', 'handle 4', 'repeat 0']);

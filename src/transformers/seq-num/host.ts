@@ -71,10 +71,8 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   #received = 0;
   /** By the inner host's index. */
   readonly #delivered: Arrival[] = [];
-  /** The packets without an action record so far, in the order received. */
+  /** The packets without an action record so far, in the order that their records need. */
   readonly #unrecorded = new Set<Arrival>();
-  /** The indexes of packets that are below the floor only at the end of the step. */
-  readonly #overtaken: number[] = [];
 
   constructor(io: StepIo<Numbered<M>, ActionRecord>, host: SeqNumHost<M, unknown>) {
     super(io);
@@ -91,13 +89,15 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
     const highest = new Map<EndPoint, number>();
     for (const { source, message } of packets)
       if (source !== bootSource) highest.set(source, Math.max(highest.get(source) ?? 0, message.number));
-    return packets
-      .filter((packet) => {
-        if (packet.message.number > (highest.get(packet.source) ?? 0) - aboveMax) return this.#isNew(packet);
-        this.#overtaken.push(this.#received++);
-        return false;
-      })
-      .map(unnumbered);
+    const overtaken: Arrival[] = [];
+    const kept = packets.filter((packet) => {
+      if (packet.message.number > (highest.get(packet.source) ?? 0) - aboveMax) return this.#isNew(packet);
+      overtaken.push({ index: this.#received++, source: packet.source, isNew: false });
+      return false;
+    });
+    // They are below the floor only after the rest of the batch.
+    for (const arrival of overtaken) this.#unrecorded.add(arrival);
+    return kept.map(unnumbered);
   }
 
   receive(): Packet<M> | undefined {
@@ -142,7 +142,6 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   /** Records the remaining repeats. */
   end(): void {
     for (const { index, isNew } of this.#unrecorded) if (!isNew) this.outer.record({ action: 'repeat', index });
-    for (const index of this.#overtaken) this.outer.record({ action: 'repeat', index });
   }
 
   /**
