@@ -36,7 +36,8 @@ it.each(rows)('$name replies as under $release, also after another kill', async 
   const commands = commandsOf(bench.folder);
   const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));
   // CI repeats the kill only for the latest two releases.
-  for (const expected of restarts.slice(0, sized(Object.keys(releases).slice(-2).includes(release) ? 2 : 1, Infinity))) {
+  const isRecent = Object.keys(releases).slice(-2).includes(release);
+  for (const expected of restarts.slice(0, sized(isRecent ? 2 : 1, Infinity))) {
     const nodes = commands.nodes.map((args) => bench.start(...args));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     const replies: Reply[] = [];
