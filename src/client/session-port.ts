@@ -86,8 +86,6 @@ export const clientTransportOptions = <M>(
     nowMs: monotonicNowMs,
     keys: keys && keysOfClient(keys),
     onOtherBuild: warnOfOtherBuild(),
-    // Clusters of wire version 2 had no keys.
-    probesWire2: keys === undefined,
     ...(dgram && { dgram }),
   });
 };

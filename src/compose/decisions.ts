@@ -22,7 +22,6 @@ export const projectedDecisions = <T extends HostTypes, O extends HostTypes>(
   const layers = inner.flatMap(({ decisions, transition }) => (decisions ? [{ ...decisions, transition }] : []));
   if (layers.length === 0) return undefined;
   return {
-    since: 3,
     journal: () => {
       const readers = layers.map(({ journal, transition }) => ({ read: journal(), transition }));
       return (outer) =>

@@ -3,7 +3,6 @@
  * configuration and spec types. The judge is not reachable from here.
  */
 export { bootSchema } from '../network/codec/boot-schema.js';
-export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
 export { messagesOf, S } from '../network/codec/fields.js';
 export {
@@ -17,12 +16,8 @@ export { joinSchemas, tagsOf } from '../network/codec/join.js';
 export { codecOf } from '../network/codec/message-codec.js';
 export { type CallMessage, objectSchema, type ReturnMessage } from '../network/codec/object-schema.js';
 export {
-  eqOf,
   guardOf,
-  hasKeyCount,
   type IronSchemable,
-  type IronSchemable1,
-  interpret,
   isInt,
   isText,
   type Schema,
@@ -32,5 +27,5 @@ export {
 export * from '../spec/index.js';
 export type { ActionRecord } from './action-record.js';
 export { afterOthers, type Host, StopNode } from './host.js';
-export { type NamedAction, Scheduler } from './scheduler.js';
-export { PhaseError, type StepEvent, type StepIo, type StepRecord, type Touch } from './step/step-io.js';
+export { Scheduler } from './scheduler.js';
+export type { StepIo } from './step/step-io.js';

@@ -30,7 +30,6 @@ import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.
 import { envelopeBytes } from './names/envelope.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
-import { isWire2Probe } from './wire-2-probe.js';
 
 /** A valid datagram that is not for the control channel. */
 interface ValidDatagram {
@@ -73,8 +72,6 @@ export interface ReceiverParts<M> {
   readonly otherBuild: (source: EndPoint, version: number) => void;
   /** Receives a control-channel message, whose bytes never change. */
   readonly aside: (source: EndPoint, message: Uint8Array) => void;
-  /** Whether a chunked message waits for earlier ones from its source. */
-  readonly keepsOrder: boolean;
   /** Called when the inbox gains such a message without a datagram. */
   readonly onLate: () => void;
   /** Sends an ack to the sender of a chunk. */
@@ -110,7 +107,7 @@ export class Receiver<M> {
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
     this.#order = new ArrivalOrder({
       time: parts.time,
-      firstArriving: (source) => (parts.keepsOrder ? this.#reassembler.firstArriving(source) : Infinity),
+      firstArriving: (source) => this.#reassembler.firstArriving(source),
       deliver: (datum) => this.#enqueue(datum),
       onLate: parts.onLate,
     });
@@ -150,9 +147,7 @@ export class Receiver<M> {
     if (otherVersion !== undefined) {
       counters.droppedVersion++;
       this.#parts.unopened?.(source);
-      // A current client sends a probe in wire version 2 to a node that is slow to answer. Do not report the sender of
-      // that probe as an old client.
-      if (!isWire2Probe(received)) this.#parts.otherBuild(source, otherVersion);
+      this.#parts.otherBuild(source, otherVersion);
       // Reply, or the client would see only silence. The request must be longer than the reply, so that two builds
       // cannot answer each other forever.
       const isClient = this.#parts.membership?.isAstray(source) === true;

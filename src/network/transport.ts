@@ -33,7 +33,6 @@ import { Sender, type SenderParts } from './sender.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import { type BoundSocket, bindSocket, Sockets, socketOptionsFor } from './sockets.js';
 import { type After, realAfter } from './transport-time.js';
-import { Wire2Prober } from './wire-2-probe.js';
 
 /** The options of `openTransport`. */
 export interface TransportOptions<M> {
@@ -83,11 +82,6 @@ export interface TransportOptions<M> {
    * second case, `version` is this build's own. The source may be unauthenticated.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
-  /**
-   * For clients: whether to probe silent targets in wire version 2, so that a timeout can report that a node is too
-   * old. Each target gets at most one probe, and probing ends when any datagram arrives.
-   */
-  readonly probesWire2?: boolean;
   /** A replacement for `machineDgram()`, such as the simulated network's module. */
   readonly dgram?: typeof dgram;
 }
@@ -137,8 +131,8 @@ export class Transport<M> {
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters = newCounters();
-  /** Hints about bulk data in transit; `undefined` with `pacing.legacy`. */
-  readonly links?: Links | undefined;
+  /** Hints about bulk data in transit. */
+  readonly links: Links;
   readonly #sockets: Sockets;
   readonly #router: Router;
   readonly #stopFollowingName: (() => void) | undefined;
@@ -157,7 +151,6 @@ export class Transport<M> {
   #clientTunnel: ClientTunnel | undefined;
   #nodeTunnel: NodeTunnel | undefined;
   #silent = false;
-  #prober: Wire2Prober | undefined;
   #otherWire: (OtherWire & { readonly messagesBefore: number }) | undefined;
   #sendError: { readonly code: string; readonly datagramsBefore: number } | undefined;
   #serverVersion: number | undefined;
@@ -221,13 +214,11 @@ export class Transport<M> {
       correct: (source) => sender.sendAside(source, anything),
       otherBuild: this.#receivedOtherBuild,
       aside: this.#receiveControl,
-      keepsOrder: pacing.legacy !== true,
       onLate: () => this.#onMessages(),
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
-    this.links = pacing.legacy ? undefined : this.#newLinks();
-    if (options.probesWire2 === true) this.#prober = new Wire2Prober(options.clusterName, time.after, this.#emit);
+    this.links = this.#newLinks();
     this.#router = this.#newRouter();
     if (isHostName(addressOf(me)))
       this.#stopFollowingName = followName(
@@ -335,11 +326,6 @@ export class Transport<M> {
     if (version !== wireVersion) this.#otherWire = { source, version, messagesBefore: this.counters.messagesReceived };
     this.#options.onOtherBuild?.(source, version);
   };
-
-  #stopProbing(): void {
-    this.#prober?.stop();
-    this.#prober = undefined;
-  }
 
   /** This transport's public key in base64, for messages that name their sender's key. Empty without encryption. */
   get opener(): string {
@@ -462,13 +448,11 @@ export class Transport<M> {
   /** Handles an untrusted datagram from a socket, and never throws. It may immediately send acks or further chunks. */
   readonly receive = (datagram: Uint8Array, from: { readonly address: string; readonly port: number }): void => {
     if (this.#silent) return;
-    if (this.#prober !== undefined) this.#stopProbing();
     this.#router.receive(datagram, from.address, from.port);
   };
 
   /** Queues a message for `target` until `flush`. `bytes` must not be modified afterwards. */
   send(target: EndPoint, bytes: Uint8Array): void {
-    this.#prober?.asked(target);
     this.#clientTunnel?.onSend(target);
     const { targetFor } = this.#options;
     const address = targetFor === undefined ? target : targetFor(target);
@@ -489,7 +473,6 @@ export class Transport<M> {
   /** Drops all unsent and unacknowledged messages, and stops sending and receiving. The socket stays open. */
   silence(): void {
     this.#silent = true;
-    this.#stopProbing();
     this.#sender.abandon();
     this.#receiver.clear();
     this.#sealing?.clear();

@@ -1,2 +1,2 @@
 /** `ironkeel/systems/ironkv-replicated`: IronKV with a Raft group for each host. Its code is in `systems/ironkv`. */
-export { ironkvReplicated, type ReplicatedKvTypes } from '../ironkv/public/replicated.js';
+export { ironkvReplicated } from '../ironkv/public/replicated.js';

@@ -1,103 +1,24 @@
 /** `ironkeel/systems/ironkv`: IronKV's public entry point. */
 
-export { callOf, resultOf } from '../../src/key-value/recorded.js';
-export { groupAddress } from '../../src/spec/groups.js';
 export {
   Administrator,
-  type AdministratorOptions,
   askStatus,
-  averagedRanges,
   type BadArgument,
-  ClientCore,
-  type ClientCoreOptions,
-  type ClientEffects,
-  type ClientError,
   type ClientOptions,
   ClientPort,
-  type CommandFailure,
-  type ContestedRange,
-  type Coverage,
-  coverageOf,
-  type HostAnswer,
   type HostStatus,
-  HostTimes,
-  type KeyRange,
-  type Known,
   KvStoreClient,
   type MoveUnderWay,
-  middleCut,
   movesUnderWay,
-  ownedRanges,
-  type PlanOptions,
-  type Proposal,
-  planDefaults,
-  planMoves,
-  RangeCache,
-  type RangeLoad,
   type RangeOrder,
   type RequestError,
   type RequestOptions,
-  renewMsDefault,
-  requestTimeoutMsDefault,
-  type Settlement,
-  type ShardDone,
-  type ShardError,
-  silentHosts,
   type WithGroups,
 } from './client/client.js';
 export { RecordedKvStore } from './client/recorded.js';
-export { ironkv, ironkvRefinement, type OpenSession, parameterRanges } from './deprecated.js';
-export { type KvAction, KvHost } from './host/host.js';
-export { type HostState, ironkvProtocol, type KvStep } from './protocol/protocol.js';
-export { ironkvCluster, ironkvDefinition, type KvTypes } from './refinement/host.js';
-export { ironkvConstants, ironkvNodes } from './refinement/nodes.js';
-export {
-  bytesOfKey,
-  type Command,
-  type CommandError,
-  commandSchema,
-  type Expected,
-  isRead,
-  type KeyCommand,
-  type KeyWrite,
-  longestIn,
-  type Outcome,
-  outcomeSchema,
-  partsOf,
-  type Read,
-  type ReadOutcome,
-  type TtlWhen,
-  textOfKey,
-  ttlMsMax,
-  valueBytesIn,
-  type When,
-  type Write,
-  type WriteOutcome,
-  wireMax,
-  writeOutcomeSchema,
-} from './shared/commands.js';
-export {
-  type Configuration,
-  defaultParameters,
-  kvConfiguration,
-  type Parameters,
-  parameterTable,
-} from './shared/configuration.js';
-export {
-  type Body,
-  clientKinds,
-  hostsMax,
-  type KvMessage,
-  kvCodec,
-  kvSchema,
-  type Load,
-  type Message,
-  type MoveStatus,
-  type RangeStatus,
-  type Refusal,
-  type Session,
-  type ShardRefusal,
-  type ShardVerdict,
-  textOfSession,
-} from './shared/messages.js';
-export { kvService } from './spec.js';
+export { type HostState, ironkvProtocol } from './protocol/protocol.js';
+export { ironkvDefinition, type KvTypes } from './refinement/host.js';
+export type { Expected, KeyWrite, Read, When, Write } from './shared/commands.js';
+export { defaultParameters, kvConfiguration } from './shared/configuration.js';
+export { type KvMessage, kvCodec, type Load, type Message } from './shared/messages.js';
+export { ironkv } from './system.js';

@@ -2,7 +2,6 @@
 
 export { applications } from '../../src/replication/applications.js';
 export {
-  type ApplicationError,
   type Asked,
   askStatus,
   type BadArgument,
@@ -12,124 +11,40 @@ export {
   type ClientSession,
   type CommandError,
   CounterClient,
-  type Known,
   type Outcome,
   operationIn,
-  type ReplicaStatus,
   type Requester,
   type RequestOptions,
   RsmClient,
   type RsmClientOptions,
-  refusedAsTooLarge,
-  requestTimeoutMsDefault,
 } from '../../src/replication/client/client.js';
-export {
-  type AnyApplication,
-  type Application,
-  type Applied,
-  type AppliedMany,
-  type Piece,
-  wholeState,
-} from '../../src/replication/shared/application.js';
+export { KvClient } from '../../src/replication/client/typed.js';
+export type { Application, Applied, AppliedMany, Piece } from '../../src/replication/shared/application.js';
 export { counter, decodeCount } from '../../src/replication/shared/applications/counter.js';
 export {
-  allCommandsMax,
-  allValuesBytesMax,
-  commandCodec,
-  decodeReply,
-  isReading,
-  type KvCommand,
-  type KvError,
+  encodeCommand,
   type KvKeyCommand,
   type KvKeyReply,
-  type KvReply,
   type KvState,
   keyBytesMax,
-  keysMax,
   kv,
-  kvCommand,
-  kvReply,
-  replyCodec,
-  stateKey,
   valueBytesMax,
 } from '../../src/replication/shared/applications/kv.js';
-export {
-  encodeCommand,
-  ironrsm,
-  ironrsmRefinement,
-  KvClient,
-  type LegacyKvKeyCommand,
-  type LegacyKvKeyReply,
-  parameterRanges,
-} from './deprecated.js';
-export { ApplicationFailure, type ReplicaAction, ReplicaHost } from './host/host.js';
-export { ironrsmConstants, ironrsmNodes } from './nodes.js';
-export { ironrsmProtocol, type Replica, type ReplicaStep } from './protocol/protocol.js';
-export { ironrsmCluster } from './refinement/cluster.js';
+export type { Replica } from './protocol/protocol.js';
 export { ironrsmDefinition } from './refinement/host.js';
 export type { RsmTypes } from './refinement/types.js';
-export {
-  type Configuration,
-  defaultParameters,
-  firstLimits,
-  type Limits,
-  limitNames,
-  type Parameters,
-  parameterTable,
-} from './shared/configuration.js';
+export { type Configuration, parameterTable } from './shared/configuration.js';
 export {
   type Awaited,
-  awaitedFields,
   type Ballot,
-  type Batch,
-  ballotOrd,
-  ballotSpan,
-  batchCodec,
-  type ChangeRequest,
-  type ClientRequest,
-  type CloseRequest,
-  type Cursor,
-  configurationOf,
-  configurationsMax,
-  type DoneRecord,
-  digestBytes,
   digestOf,
-  type EndedRecord,
-  type ExecuteRequest,
-  type Former,
-  firstBallotOf,
-  formerMax,
-  isOfMembers,
   joined,
-  limitsOf,
-  type Member,
-  type Membership,
-  type MembersRequest,
   type Message,
-  type OpenRequest,
-  openerMax,
-  parted,
-  partHeaderBytes,
-  type Refusal,
-  type ReplaceRequest,
-  type ReportedVote,
   type Request,
   type RsmMessage,
-  replicasMax,
-  replyFields,
-  requestDigest,
-  requestsSchema,
   rsmCodec,
   rsmSchema,
-  type SessionRecord,
-  type SessionsRecord,
-  seqnoAfter,
-  sessionIdsMax,
   sessionsCodec,
-  sessionsSchema,
-  stampOf,
-  type TickRequest,
-  type UpgradeRequest,
-  wireMax,
 } from './shared/messages.js';
-export { ClientCore, type ClientEffects, ClientPort, rsmService } from './typed.js';
+export { ironrsm } from './system.js';
+export { ClientPort } from './typed.js';

@@ -1,2 +1,2 @@
 /** LockServ: one server that lends one lock. README.md says what it claims. */
-export { lockServ, lockServReliable, lockServSeqNum } from './system.js';
+export { lockServ } from './system.js';

@@ -1,3 +1,3 @@
 /** `ironkeel/systems/vard`: Verdi's key-value store. */
-export { type VardState, vardMachine } from './machine.js';
+export type { VardState } from './machine.js';
 export { vard } from './system.js';

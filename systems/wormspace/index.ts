@@ -8,7 +8,6 @@ export {
   type WormSpaceClientOptions,
   type WriteOptions,
 } from './client/client.js';
-export type { LibraryViolation, RegisterFailure, RegisterRefused } from './client/failures.js';
 export * from './public/shared.js';
 export * from './public/spec.js';
 export * from './public/system.js';

@@ -6,5 +6,4 @@ export {
   type TxClientOptions,
   type TxReply,
 } from './client.js';
-export type { TxFailure } from './client-core.js';
 export { txLayer, wormtx } from './system.js';

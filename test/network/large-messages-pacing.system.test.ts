@@ -57,18 +57,15 @@ describe('pacing', () => {
     expect(takeBlobs(to).map((blob) => blob.length)).toEqual([10]);
   });
 
-  test.each([
-    ['first', false, 0],
-    ['last in the legacy mode, where messages take turns', true, 40],
-  ])('delivers a long message that precedes short ones %s', async (_, legacy, place) => {
+  test('delivers a long message that precedes short ones first', async () => {
     const network = new LossyNetwork(1, calm);
-    const [from, to] = [await network.open(a, { pacing: { legacy } }), await network.open(b, { pacing: { legacy } })];
+    const [from, to] = [await network.open(a), await network.open(b)];
     sendBlob(from, b, messageOf(3_000_000));
     for (let i = 0; i < 40; i++) sendBlob(from, b, messageOf(20_000, i));
     network.run(60_000, () => from.unacknowledgedBytes === 0);
     const sizes = takeBlobs(to).map((blob) => blob.length);
     expect(sizes.length).toBe(41);
-    expect(sizes.indexOf(3_000_000)).toBe(place);
+    expect(sizes.indexOf(3_000_000)).toBe(0);
   });
 });
 

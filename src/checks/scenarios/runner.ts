@@ -6,7 +6,6 @@
 import type { Schema } from '../../network/codec/schema.js';
 import { checkName } from '../../refinement/check-kind.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
-import { isSameRule } from '../../refinement/renamed-rules.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { bootSource } from '../../spec/boot.js';
@@ -68,15 +67,6 @@ const readable = (line: string, abbreviates: boolean): string =>
 const tooMuchOutput = `the output exceeds ${sizeText(fileKinds.scenario.bytesMax)} or ${linesMax} lines; silence commands with ">>"`;
 
 const violation = 'VIOLATION';
-
-/**
- * Returns the scenario's own violation line if it is equivalent to `line`, and otherwise `line`. Earlier releases
- * printed the check's code and worded some rules differently, and their scenarios must still pass.
- */
-const asWritten = (line: string, scenario: string): string => {
-  const [written = '', check = '', rest = ''] = /^[ \t]*VIOLATION ([A-Z]+) (.*\S)/m.exec(scenario) ?? [];
-  return isSameRule(`${violation} (${checkName(check)}) ${rest}`, line) ? written.trim() : line;
-};
 
 const isFilter = (order: Order | undefined): order is Extract<Order, { readonly names: unknown }> =>
   order?.do === 'hide' || order?.do === 'only';
@@ -405,7 +395,7 @@ export const runScenario = <T extends SystemTypes>(system: ScenarioSystem<T>, te
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {
       for (const output of teller.tell(line)) {
-        told.push(output.startsWith(violation) ? asWritten(output, text) : output);
+        told.push(output);
         length += output.length + 1;
       }
       // Such output could not be read back from a file.

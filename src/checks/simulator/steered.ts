@@ -1,6 +1,5 @@
 /** Applies a plant's steering to a simulated system. */
 
-import { currentWording } from '../../refinement/renamed-rules.js';
 import type { ModelOf, SystemTypes } from '../../refinement/system-types.js';
 import { eventsOf } from './events.js';
 import type { Trigger } from './faults/triggers.js';
@@ -8,9 +7,8 @@ import type { SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import { systemOptionsOf, withAliases } from './system-options.js';
 
-const withoutInvariants = <T extends SystemTypes>(model: ModelOf<T>, given: readonly string[]): ModelOf<T> => {
+const withoutInvariants = <T extends SystemTypes>(model: ModelOf<T>, names: readonly string[]): ModelOf<T> => {
   const known = model.invariants.map(({ name }) => name);
-  const names = given.map((name) => (known.includes(name) ? name : currentWording(name)));
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new Error(

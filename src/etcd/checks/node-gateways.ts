@@ -32,7 +32,6 @@ export class NodeGateways {
   readonly #monitor: EtcdMonitor;
   readonly #request: LocalService['request'];
   readonly #turns: Turns;
-  readonly #holdsAllWatches: boolean;
   readonly #running = new Map<EndPoint, Running>();
   /** The calls of a process that has ended still have to time out. */
   readonly #ended: Gateway[] = [];
@@ -42,8 +41,7 @@ export class NodeGateways {
   readonly #causes: string[] = [];
   readonly #compared = new WeakSet<EtcdState>();
 
-  constructor(monitor: EtcdMonitor, request: LocalService['request'], turns: Turns, holdsAllWatches = false) {
-    this.#holdsAllWatches = holdsAllWatches;
+  constructor(monitor: EtcdMonitor, request: LocalService['request'], turns: Turns) {
     this.#monitor = monitor;
     this.#request = request;
     this.#turns = turns;
@@ -72,7 +70,6 @@ export class NodeGateways {
     const { onStep, afterSync, afterCommit = afterSync } = steps;
     const observedSteps = { onStep, afterSync: observed(afterSync), afterCommit: observed(afterCommit) };
     const gateway = new Gateway({ request: this.#request, state }, observedSteps, this.#turns);
-    gateway.replica.holdsAllWatches = this.#holdsAllWatches;
     const running = { gateway, seen: this.#monitor.seen, sequence: 0, silentTicks: 0 };
     this.#running.set(host, running);
     this.#checkFresh(host, running);

@@ -44,8 +44,6 @@ export class Replica {
   onAdvance: (() => void) | undefined;
   /** Whether `state` has every write that was acknowledged before this process started. */
   hasCaughtUp = false;
-  /** Whether a large delete holds back every watch, as in the simulations that 0.5.0 saved. */
-  holdsAllWatches = false;
   readonly #service: Omit<LocalService, 'close'>;
   readonly #steps: JudgedSteps;
   readonly #turns: Turns;
@@ -180,13 +178,8 @@ export class Replica {
     if (isWatched || this.#waiters.size > 0 || !this.hasLeader) this.#sync();
   }
 
-  /** The last revision of `state` that any watch may receive. */
-  watchableRevision(state = this.state): number {
-    return this.holdsAllWatches ? completeRevision(state) : state.revision;
-  }
-
   #hasNewEvents(): boolean {
-    if (this.watchableRevision(this.#executed) > this.watchableRevision(this.#syncing)) return true;
+    if (this.#executed.revision > this.#syncing.revision) return true;
     return completeRevision(this.#executed) > completeRevision(this.#syncing);
   }
 

@@ -1,5 +1,5 @@
 /** A congestion window that follows the link: CUBIC (RFC 9438), with pacing (RFC 9002, section 7.7). */
-import type { CongestionWindow, WindowSizes } from './congestion-window.js';
+import type { WindowSizes } from './congestion-window.js';
 import type { Sent } from './flight.js';
 
 /** The window may hold one burst for each `burstMs` of the round trip. A shorter link needs no pacing. */
@@ -16,7 +16,7 @@ const growthMin = 2 / 3;
 const roundTripPeriodMs = 10_000;
 
 /** The window to one destination. */
-export class CubicWindow implements CongestionWindow {
+export class CubicWindow {
   bytes: number;
   roundTripMs = 0;
   pacedUntilMs = -Infinity;

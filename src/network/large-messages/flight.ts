@@ -36,8 +36,6 @@ export interface Sent {
 export interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
-  /** After a receiver's pause, the ack of a probe's earlier copy would otherwise make the whole window look lost. */
-  readonly ignoresProbes?: boolean;
 }
 
 /** The effect of an ack. */
@@ -180,9 +178,10 @@ export class Flight {
   }
 
   /** Marks as lost, and returns, the chunks sent well before an acknowledged one. */
-  #overtaken(arrived: readonly Sent[], { by, sentByMs, ignoresProbes }: Overtaken): readonly Sent[] {
+  #overtaken(arrived: readonly Sent[], { by, sentByMs }: Overtaken): readonly Sent[] {
     let newest = -1;
-    for (const { serial, isProbe } of arrived) if (!(isProbe && ignoresProbes)) newest = Math.max(newest, serial);
+    // After a receiver's pause, the ack of a probe's earlier copy would otherwise make the whole window look lost.
+    for (const { serial, isProbe } of arrived) if (!isProbe) newest = Math.max(newest, serial);
     const lost: Sent[] = [];
     for (const sent of this.#sent.values()) {
       if (newest - sent.serial < by || sent.atMs > sentByMs) break;

@@ -33,12 +33,10 @@ export class SendOrder {
   /** The limit on queued bytes across all destinations, 8 MiB by default. Beyond it, messages do not wait. */
   readonly #bytesMax: number;
   readonly #queues = new Map<EndPoint, Queue>();
-  readonly #isLegacy: boolean;
   #heldBytes = 0;
 
   constructor(time: TransportTime, limits: PacingLimits, resume: Resume) {
     this.#bytesMax = Math.min(limits.queuedBytesMax / 4, limits.unacknowledgedBytesMax / 128);
-    this.#isLegacy = limits.legacy === true;
     this.#time = time;
     this.#resume = resume;
   }
@@ -67,7 +65,7 @@ export class SendOrder {
     if (queue === undefined) return false;
     if (this.#heldBytes + bytes > this.#bytesMax) {
       // The earlier messages go first, so that the large ones keep their order.
-      if (!this.#isLegacy) this.#release(target, -Infinity);
+      this.#release(target, -Infinity);
       return false;
     }
     queue.batches.push({ messages, untilMs, bytes });

@@ -118,7 +118,7 @@ export class Recovering<T extends HostTypes> {
     if (shortStart === undefined) {
       const problem = this.#storageProblem(start, storage, store.birth);
       if (problem !== undefined) cannotStart(problem);
-      const holdCount = storage.syncsClockAlone ? undefined : () => gate.holdCount;
+      const holdCount = () => gate.holdCount;
       const { life } = store;
       this.#clock = new DurableClock({ machine, disk, directory, life, recovered: recoveredClock, gate, holdCount });
     } else {

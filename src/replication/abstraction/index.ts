@@ -1,4 +1,4 @@
 /** `ironkeel/replication/abstraction`: how the library's host parts correspond to its protocol state. */
 export { positions, serviceComponents, table } from './components.js';
-export { activeVersion, counters, knownMembers, serviceHosted } from './hosted.js';
-export { ascending, fill, restoreService } from './restore.js';
+export { activeVersion, counters, knownMembers } from './hosted.js';
+export { fill, restoreService } from './restore.js';

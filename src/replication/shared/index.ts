@@ -1,78 +1,43 @@
 /** `ironkeel/replication/shared`: the messages, requests and parameters that an engine's host and protocol share. */
 
 export { valuePieces } from '../../protocol/values/pieces.js';
-export type { AnyApplication, Application } from './application.js';
 export {
   type Configuration,
   defaultServiceParameters,
   firstLimits,
-  type Limits,
-  limitNames,
   type ServiceParameters,
   serviceParameterTable,
 } from './configuration.js';
 export { type Measurement, measuredSince, measuredVersion, measurementBytes, type SeenBatch } from './measured-time.js';
 export {
   type AdmittedMessage,
-  type Cursor,
   type EngineMessage,
   engineSchema,
   type Message,
   type PeerMessages,
-  type Refusal,
   type ServiceMessage,
   serviceCodec,
-  serviceWireName,
-  type TransferMessage,
-  type Unused,
 } from './messages.js';
 export {
-  type Awaited,
   applicationTime,
   type Batch,
   ballotSpan,
   batchCodec,
-  batchGapMsMax,
   type ChangeRequest,
-  type ClientRequest,
-  type CloseRequest,
-  configurationsMax,
   type DoneRecord,
-  digestBytes,
-  digestOf,
   type EndedRecord,
-  type ExecuteRequest,
-  type Former,
-  formerMax,
   isOfClient,
-  isOfMembers,
   joined,
-  type Member,
   type Membership,
   type MembersRequest,
-  type OpenRequest,
-  openerMax,
-  parted,
-  partHeaderBytes,
   protocolVersion,
-  type ReplaceRequest,
   type Request,
-  replicasMax,
-  requestDigest,
-  requestsSchema,
   type SessionRecord,
-  type SessionsRecord,
-  sessionIdsMax,
   sessionsCodec,
-  sessionsSchema,
   stampOf,
-  type TickRequest,
   tickPeriodMs,
-  tickSilenceMsMax,
-  type UpgradeRequest,
   versionOf,
   wireMax,
 } from './requests.js';
 export { sliceOfParts } from './session-parts.js';
-export { defaultSizes, type Sizes } from './sizes.js';
-export { type Ballot, ballotOrd, configurationOf, firstBallotOf, type View, viewFields, viewOf } from './view.js';
+export { type View, viewOf } from './view.js';

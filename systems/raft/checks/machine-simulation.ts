@@ -20,11 +20,10 @@ export const machineSimulation = <A>(
   draw: (random, options) => {
     const size = options.nodes ?? random.pick([3, 3, 4, 5]);
     const nodes = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
-    const isFirstVersion = options.workloadVersion === 1;
     const core = drawCoreParameters(random);
-    const drawn = { ...(isFirstVersion ? core : withinCapacity(core)), requestsHeldMax: random.pick([2, 256]) };
+    const drawn = { ...withinCapacity(core), requestsHeldMax: random.pick([2, 256]) };
     const constants = { nodes, parameters: { ...drawn, ...drawNumbers(random, options.parameters) } };
-    const handsOver = !isFirstVersion && random.chance(0.2);
+    const handsOver = random.chance(0.2);
     const users = serviceUsers(random, options, { asks, askArguments, clients: clientsOf(constants) });
     return {
       ...users,

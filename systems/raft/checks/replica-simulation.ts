@@ -1,5 +1,5 @@
 /** The system `raft` under simulation, with the replication library's clients and operator. */
-import { hasProductionSettings, storageGoals } from '../../../src/checks/index.js';
+import { storageGoals } from '../../../src/checks/index.js';
 import type { Transition } from '../../../src/refinement/index.js';
 import {
   drawServiceParameters,
@@ -91,8 +91,7 @@ export const replicaSimulation: typeof sharedSimulation = async (application) =>
     ...simulation,
     draw: (random, options) => {
       const cluster = simulation.draw(random, options);
-      const mayTransfer =
-        hasProductionSettings(options) && cluster.isolatesLeader !== true && options.bulk === undefined;
+      const mayTransfer = cluster.isolatesLeader !== true && options.bulk === undefined;
       const [share, pauseMsMax] = options.tier === 'light' ? [0.4, 40] : [0.2, 400];
       return mayTransfer && random.chance(share) ? withTransfers(cluster, pauseMsMax) : cluster;
     },

@@ -1,5 +1,4 @@
 /** `ironkeel/systems/raft/shared`: what the host code of a replicated system may import. */
 export type { Image } from '../shared/core.js';
-export type { Group, GroupConstants, GroupParameters } from '../shared/groups/constants.js';
 export { actionRepeatsMax, type LoggedAction, type Plan } from '../shared/groups/entries.js';
 export type { HostMachine, MachineIo } from '../shared/groups/machine.js';

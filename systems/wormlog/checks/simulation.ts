@@ -89,7 +89,6 @@ export const draw = (random: Random, options: DrawOptions) => {
     hosts.map((address) => ({ address })),
   );
   const cluster = { constants, hosts, roles, libraries, clients, progress };
-  if (options.workloadVersion === 1) return cluster;
   const history = new EntryHistory();
   return { ...cluster, clients: clients.map((user) => throughClient(user, user.beside, history)), history };
 };

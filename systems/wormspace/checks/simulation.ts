@@ -75,9 +75,8 @@ export const draw = (random: Random, options: DrawOptions) => {
     constants,
     hosts,
     libraries,
-    ...(options.workloadVersion === 1
-      ? { clients: users }
-      : { clients: users.map((user) => throughClient(user, history)), history }),
+    clients: users.map((user) => throughClient(user, history)),
+    history,
     roles: roleGroups(
       roleTable,
       hosts.map((address) => ({ address })),

@@ -119,10 +119,9 @@ export class User implements ClientProgram<WormMessage> {
 
   /** The latest token seldom covers a random address, so some writes go to the register that it was captured for. */
   #writeWithFreshToken(): Call | undefined {
-    const { productionSettings, random } = this.#io;
+    const { random } = this.#io;
     const address = this.#workload.tokens.at(-1)?.address;
-    if (!productionSettings || address === undefined || this.#workload.taken.has(address) || random.chance(0.5))
-      return undefined;
+    if (address === undefined || this.#workload.taken.has(address) || random.chance(0.5)) return undefined;
     return { op: 'write', address, value: Uint8Array.of(this.#number), token: this.#tokenFor(address, 'tokenWrite') };
   }
 

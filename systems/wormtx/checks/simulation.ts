@@ -105,14 +105,14 @@ export const draw = (random: Random, options: DrawOptions) => {
     parameters.variant > 3 ? [] : [random.chance(0.7) ? endPoint('10.0.3.1:7000') : random.pick(manager)];
   const hosts = [...new Set([...manager, ...coordinator])];
   const constants: Configuration = { nodes: hosts, roles: { manager, coordinator }, parameters };
-  const history = options.workloadVersion === 1 ? undefined : new TxHistory();
+  const history = new TxHistory();
   // Every second program breaks the rules that the real client keeps.
   const clients = Array.from({ length: options.clients ?? 2 }, (_, i) =>
-    history && i % 2 === 0 ? new ClientUser(constants, history) : new User(constants),
+    i % 2 === 0 ? new ClientUser(constants, history) : new User(constants),
   );
   const managers = manager.map((address) => ({ address, roles: ['manager'] }));
   const progress = (healed: Healed<Node>): Progress => progressOf(constants, clients, healed);
-  return { constants, hosts, roles: roleGroups(roleTable, managers), clients, progress, ...(history && { history }) };
+  return { constants, hosts, roles: roleGroups(roleTable, managers), clients, progress, history };
 };
 
 /** Version 2 runs the real client. */

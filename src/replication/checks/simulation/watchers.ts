@@ -173,7 +173,7 @@ class Watchers implements ClientProgram<ServiceMessage> {
     const waiting = new Map<number, (outcome: Outcome) => void>();
     // Use even tokens, so that they never match the odd tokens of unauthorized senders.
     const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
-    const timing = { retryMs: 60, retryMsMax: 200, membersMs: 100, paced: io.productionSettings === true };
+    const timing = { retryMs: 60, retryMsMax: 200, membersMs: 100, paced: true };
     const core: ClientCore = new ClientCore(
       { replicas, ordered: false, requestBytesMax, window, ...timing, ...drawn },
       {

@@ -106,7 +106,7 @@ export const shortSimulation = <T extends SystemTypes>(
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);
     const cluster = { constants: constants.right, hosts, ...(roleTable && { roles: roleGroups(roleTable, nodes) }) };
     if (clientsOf === undefined) return { ...cluster, clients: [], ...(progress && { progress: own as never }) };
-    const handsOver = options.workloadVersion !== 1 && random.chance(0.2);
+    const handsOver = random.chance(0.2);
     const clients = checkedClients(clientsOf(constants.right), service.asks);
     const users = serviceUsers(random, options, { ...service, clients });
     const demanded = (healed: Healed<T['state']>): Progress => {
