@@ -3,7 +3,12 @@ import { expect, it } from 'vitest';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { defaultPlacements, placementTerm } from '../../src/system/backup/placements.js';
+import {
+  defaultPlacements,
+  namedPlacement,
+  namedPlacementTerm,
+  placementTerm,
+} from '../../src/system/backup/placements.js';
 import { layoutOf } from '../../systems/ironkv/refinement/placement.js';
 import { kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
 
@@ -64,4 +69,22 @@ it.each([
   const name = layout.placement + (layout.isVariedForTags ? '-tags' : '');
   expect([name, layout.map.map(({ lo, host }) => lo + host).join(' ')]).toEqual([placement, expected]);
   expect(layout.tagProblem).toEqual(problem && expect.stringMatching(problem));
+});
+
+it.each([
+  ['keeps a tag whole', [placementTerm, namedPlacementTerm], '0 {b}1'],
+  ['keeps its map for a snapshot of 0.7.0', [placementTerm], '0 {b}21'],
+])('the placement spread %s', (_, terms, expected) => {
+  const configuration = kvConfiguration([endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')], [], {});
+  if (E.isLeft(configuration)) throw new Error(configuration.left.join());
+  const { map } = layoutOf(
+    { table: tagged, owners: [{ lo: '', host: 0 }], quotaBytes: undefined },
+    configuration.right,
+    {
+      ...namedPlacement([{ facts: { terms } }], 'spread', false),
+      memoryBytesMax: 9000,
+      limitFor: () => 9000,
+    },
+  );
+  expect(map.map(({ lo, host }) => lo + host).join(' ')).toBe(expected);
 });

@@ -39,7 +39,7 @@ import { clusterSettingsOf } from '../admin/cluster-settings.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { writeFormerNames } from './former-names.js';
 import { loadOneCopy, type ReplicaPaths } from './one-copy.js';
-import { defaultPlacements, isOfEarlierRelease } from './placements.js';
+import { defaultPlacements, isOfEarlierRelease, namedPlacement } from './placements.js';
 import { checkFit, restoreLimit } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
 import { firstEntryTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
@@ -59,7 +59,7 @@ export interface NewNode {
   readonly memoryBytesMax?: number | undefined;
   /** For a sharded store; by default the first one that fits. */
   readonly placement?: Placement | undefined;
-  /** Varies `placement` so that each `{tag}` gets one owner. */
+  /** Gives each `{tag}` one owner, even if the data then does not fit. */
   readonly wholeTags?: boolean | undefined;
   /** For the application etcd: the number of revisions to skip. It must be the same on every node. */
   readonly bumpRevision?: number | undefined;
@@ -304,9 +304,10 @@ const beginningOf = async <T extends HostTypes>(
     (await source?.exported(config, node)) ??
     readWith(definition, constants, initial, node, portable.exported, replicas);
   if (E.isLeft(read)) return read;
-  const wholeTags = node.wholeTags === true ? ('required' as const) : undefined;
   const choices =
-    node.placement === undefined ? defaultPlacements(snapshots) : { placements: [node.placement], wholeTags };
+    node.placement === undefined
+      ? defaultPlacements(snapshots)
+      : namedPlacement(snapshots, node.placement, node.wholeTags === true);
   const { exported, loads, limitBytes, tagProblem, ...layout } = portable.placed(initial, read.right.state, {
     ...choices,
     memoryBytesMax,

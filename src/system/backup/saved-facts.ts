@@ -7,7 +7,7 @@ import type { Identity } from '../../storage/identity.js';
 import { elapsedSinceLastStep } from '../../storage/node-clock.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { formerNameSettings } from './former-names.js';
-import { placementTerm } from './placements.js';
+import { namedPlacementTerm, placementTerm } from './placements.js';
 import type { SnapshotFacts } from './snapshot-file.js';
 import { firstEntryTerm, shortWalTerm } from './snapshot-marks.js';
 
@@ -40,7 +40,7 @@ export const factsOf = <S>(
 ): SnapshotFacts => {
   const { system, cluster, node, application, nodes, parameters, administrators } = header;
   const terms = [...identity.terms, ...formerNameSettings(formerNames)];
-  if (portable?.placed !== undefined) terms.push(placementTerm);
+  if (portable?.placed !== undefined) terms.push(placementTerm, namedPlacementTerm);
   if (portable !== undefined || replicas !== undefined) terms.push(firstEntryTerm);
   if (gap !== undefined) terms.push(shortWalTerm);
   return {
