@@ -35,7 +35,11 @@ const backUp = async (inLogs: readonly number[], inFiles: readonly (number | nul
       sendAside: (_: unknown, bytes: Uint8Array) => receive(address, bytes),
       keyHeardFrom: () => undefined,
     };
-    return new CopyServer(transport, () => ({ nodes: [] }), join(draft, id), log);
+    return new CopyServer(transport, () => ({ nodes: [] }), join(draft, id), {
+      log,
+      isBusy: () => false,
+      pause: () => () => true,
+    });
   });
   onTestFinished(() => {
     for (const server of servers) server.close();

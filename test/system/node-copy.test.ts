@@ -46,18 +46,16 @@ it('has the files as they were at its start, although the node changes them and 
 
 it('repeats its request while the node is busy with its WAL', async () => {
   const { directory } = connected('127.0.0.1:9', () => false);
-  const logs = ['busy', Buffer.from('log')] as const;
   let asked = 0;
   const transport = {
     sendAside: (_: unknown, bytes: Uint8Array) => copy.receive(bytes),
     keyHeardFrom: () => undefined,
   };
-  const server = new CopyServer(
-    transport,
-    () => ({ nodes: [] }),
-    directory,
-    () => logs[asked++],
-  );
+  const server = new CopyServer(transport, () => ({ nodes: [] }), directory, {
+    isBusy: () => asked++ === 0,
+    log: () => Buffer.from('log'),
+    pause: () => () => true,
+  });
   onTestFinished(() => server.close());
   const copy = new NodeCopy((bytes) => server.receive(endPoint('127.0.0.1:9'), bytes), 60_000, 'openLog');
   expect([await copy.open(), asked]).toEqual([undefined, 2]);

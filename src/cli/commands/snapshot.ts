@@ -23,6 +23,7 @@ interface SaveFlags extends Flags {
   readonly config?: string;
   readonly key?: string;
   readonly timeout: number;
+  readonly acceptSkew?: boolean;
   readonly lose: readonly string[];
   readonly system?: string;
 }
@@ -77,7 +78,8 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
   const loaded = await loadAsClient(flags);
   const { config, system } = loaded;
   await assertClientKey(config, flags);
-  const made = await (await snapshotsOf(system)).backUp?.({ config, path, timeoutMs: flags.timeout, lost: flags.lose });
+  const request = { config, path, timeoutMs: flags.timeout, lost: flags.lose, acceptsSkew: flags.acceptSkew };
+  const made = await (await snapshotsOf(system)).backUp?.(request);
   if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
   const json = flags.json === true;
   const { cluster } = config;
@@ -267,6 +269,7 @@ export const registerSnapshot = (program: Command): void => {
     .option(keyFlag[0], "an administrator's secret key, if the cluster uses keys")
     .option('--timeout <ms>', 'how long to wait for a node that does not answer', wholeFlag('--timeout', 1), 10_000)
     .option('--lose <ids>', 'comma-separated IronKV hosts, or groups, that the backup may lack', listOf, [])
+    .option('--accept-skew', "do not pause IronKV's nodes; the backup may have a later write without an earlier one")
     .option('--data-dir <dir>', 'data directory of the node')
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
@@ -309,7 +312,7 @@ export const registerSnapshot = (program: Command): void => {
     .addOption(
       new Option(
         '--placement <how>',
-        "IronKV's keys stay where they were, are spread by size, or go to the first host; with -tags, each {tag} gets one owner",
+        "IronKV's keys stay where they were, are spread by size, or go to the first host; each {tag} gets one owner if that fits, and with -tags in any case",
       ).choices(['keep', 'spread', 'first', 'keep-tags', 'spread-tags']),
     )
     .option('--system <module>', systemHelp)

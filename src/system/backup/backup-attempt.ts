@@ -6,6 +6,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { systemDisk } from '../../host/disk.js';
 import type { MachineTime } from '../../host/real-time.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { writeSnapshot } from '../../storage/state-file.js';
 import type { ReportSocket } from '../admin/reports/report-client.js';
@@ -26,6 +27,8 @@ export interface AttemptParts {
   readonly timeoutMs: number;
   /** Whether the nodes freeze their files one after another. */
   readonly inTurn: boolean;
+  /** Set if the nodes have frozen their files already: the tokens of that cut. */
+  readonly cut?: ReadonlyMap<EndPoint, number> | undefined;
   readonly replicas: ReplicaPaths | undefined;
   /** Replays a copied data directory into a snapshot. `Left` is an error message. */
   readonly save: (
@@ -92,7 +95,7 @@ export class BackupAttempt {
   }
 
   async #download(nodes: readonly Member[], kind: CopyKind) {
-    const { socket, draft, timeoutMs, inTurn } = this.#parts;
+    const { socket, draft, timeoutMs, inTurn, cut } = this.#parts;
     const copies = new Map(
       nodes.map(({ address }) => [address, new NodeCopy((bytes) => socket.sendAside(address, bytes), timeoutMs, kind)]),
     );
@@ -101,7 +104,8 @@ export class BackupAttempt {
     const running = nodes.map(async (node) => {
       const copy = copies.get(node.address) as NodeCopy;
       const directory = join(draft, `${node.id}.copy`);
-      previous = inTurn ? previous.then(() => copy.open()) : copy.open();
+      const open = (): Promise<CopyFailure | undefined> => copy.open(cut?.get(node.address));
+      previous = inTurn ? previous.then(open) : open();
       const failure = await previous;
       const copied =
         failure === undefined ? await copy.download(directory).finally(() => copy.close()) : E.left(failure);

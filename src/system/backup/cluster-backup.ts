@@ -13,6 +13,7 @@ import type { ReportSocket } from '../admin/reports/report-client.js';
 import { type ClusterConfig, clientSocketFor } from '../config/cluster-file.js';
 import { type AttemptParts, BackupAttempt } from './backup-attempt.js';
 import { writeManifest } from './backup-directory.js';
+import { ClusterCut } from './cluster-cut.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
 import type { RestoreReport } from './new-node.js';
 import type { CopyFailure } from './node-copy.js';
@@ -28,6 +29,8 @@ export interface BackupRequest {
   readonly timeoutMs: number;
   /** The hosts or groups that the backup may do without. */
   readonly lost: readonly string[];
+  /** Saves a sharded cluster without pausing it, and so not as one point in time. */
+  readonly acceptsSkew?: boolean | undefined;
 }
 
 /** A backup that can be restored, with what that restore would report. */
@@ -38,12 +41,14 @@ export interface Backup extends RestoreReport {
 
 /** The system-specific steps of a backup. `Left` is an error message. */
 export interface BackupSteps extends Pick<AttemptParts, 'save' | 'replicas'> {
+  /** Whether several owners take writes independently, so that their snapshots must be of one moment. */
+  readonly isSharded: boolean;
   tryRestore(snapshots: readonly SnapshotFile[]): Promise<E.Either<string, RestoreReport>>;
 }
 
 /**
- * The order in which the nodes freeze their files in each attempt. A moving range is in no snapshot only if its
- * recipient froze before its sender, so one of the two sequential orders has it.
+ * The order in which the nodes freeze their files in each attempt without a cut. A moving range is in no snapshot only
+ * if its recipient froze before its sender, so one of the two sequential orders has it.
  */
 const attempts = ['together', 'forward', 'backward', 'together'] as const;
 
@@ -56,20 +61,52 @@ const failureOf = (skipped: Backup['skipped'], why?: string): CopyFailure => {
   return { why: [...reasons, ...(why === undefined ? [] : [why])].join('; '), isSilent };
 };
 
+/** Saves the nodes as of one cut. `Left` says why there is none. */
+const saveCut = async (
+  parts: AttemptParts,
+  nodes: ClusterConfig['nodes'],
+): Promise<E.Either<string, Pick<BackupAttempt, 'skipped'> & { readonly files: readonly SnapshotFile[] }>> => {
+  const cut = new ClusterCut(parts.socket, parts.timeoutMs);
+  try {
+    const addresses = nodes.map(({ address }) => address);
+    const made = await cut.make(addresses, parts.replicas !== undefined);
+    if (E.isLeft(made)) return made;
+    const attempt = new BackupAttempt({ ...parts, inTurn: false, cut: cut.tokens });
+    const files = await attempt.run(nodes.filter(({ address }) => cut.tokens.has(address)));
+    const absent = nodes.flatMap(({ id, address }) => {
+      const failure = cut.failures.get(address);
+      return failure === undefined ? [] : [{ node: id, ...failure }];
+    });
+    return E.right({ files, skipped: [...absent, ...attempt.skipped] });
+  } finally {
+    cut.close();
+  }
+};
+
+const saveEach: typeof saveCut = async (parts, nodes) => {
+  const attempt = new BackupAttempt(parts);
+  return E.right({ files: await attempt.run(nodes), skipped: attempt.skipped });
+};
+
 const backUpOver = async (
   socket: ReportSocket,
-  { config, path, timeoutMs }: BackupRequest,
+  { config, path, timeoutMs, acceptsSkew }: BackupRequest,
   steps: BackupSteps,
 ): Promise<E.Either<CopyFailure, Backup>> => {
   const skipped: Backup['skipped'][number][] = [];
+  const save = steps.isSharded && acceptsSkew !== true ? saveCut : saveEach;
   let refusal: string | undefined;
   for (const [i, order] of attempts.entries()) {
     const nodes = config.nodes.filter(({ id }) => skipped.every(({ node }) => node !== id));
     const outcome = await withDraft(path, async (draft): Promise<Backup | 'retry' | 'failed'> => {
       const ordered = order === 'backward' ? nodes.toReversed() : nodes;
-      const attempt = new BackupAttempt({ ...steps, socket, draft, timeoutMs, inTurn: order !== 'together' });
-      const files = await attempt.run(ordered);
-      skipped.push(...attempt.skipped);
+      const attempt = await save({ ...steps, socket, draft, timeoutMs, inTurn: order !== 'together' }, ordered);
+      if (E.isLeft(attempt)) {
+        refusal = attempt.left;
+        return 'failed';
+      }
+      const { files } = attempt.right;
+      skipped.push(...attempt.right.skipped);
       if (files.length === 0) return 'failed';
       const report = await steps.tryRestore(files);
       if (E.isLeft(report)) {

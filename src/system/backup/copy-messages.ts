@@ -23,7 +23,13 @@ export const paddingBytes = 300;
 /** As the first byte of that padding, it asks for only the log. Nodes before 0.6.0 ignore it, and send all files. */
 export const prefersLog = 1;
 
-/** The same for an `askOrigin`. */
+/** As that byte, it asks for `prepared`. Nodes before 0.8.0 ignore it, and answer `opened`. */
+export const preparesCut = 2;
+
+/** A paused node resumes by itself after this time. */
+export const pauseMsMax = 1000;
+
+/** The padding of an `askOrigin`. */
 export const originPaddingBytes = 1000;
 
 /** An answer must fit into one datagram. A cluster with more former names passes on the latest. */
@@ -63,6 +69,12 @@ export type CopyMessage =
       readonly bytes: Uint8Array;
     }
   | { readonly tag: 'close'; readonly token: number }
+  | { readonly tag: 'prepared'; readonly nonce: number; readonly token: number }
+  | { readonly tag: 'pause'; readonly token: number; readonly wantsLog: boolean }
+  | { readonly tag: 'paused'; readonly nonce: number }
+  | { readonly tag: 'resume'; readonly token: number }
+  | { readonly tag: 'resumed'; readonly nonce: number; readonly wasStill: boolean }
+  | { readonly tag: 'openCut'; readonly nonce: number; readonly token: number; readonly wantsLog: boolean }
   | { readonly tag: 'askOrigin'; readonly nonce: number; readonly padding: Uint8Array }
   | ({ readonly tag: 'origin'; readonly nonce: number } & OriginFacts)
   | { readonly tag: 'openOrigin'; readonly nonce: number; readonly padding: Uint8Array };
@@ -90,6 +102,12 @@ const codec = codecOf(
           formerNames: S.list(S.text(nameCharsMax), formerNamesMax),
         }),
         openOrigin: S.struct({ tag: S.literal('openOrigin'), nonce: S.nat, padding: S.bytes(paddingBytes) }),
+        prepared: S.struct({ tag: S.literal('prepared'), nonce: S.nat, token: S.nat }),
+        pause: S.struct({ tag: S.literal('pause'), token: S.nat, wantsLog: S.boolean }),
+        paused: S.struct({ tag: S.literal('paused'), nonce: S.nat }),
+        resume: S.struct({ tag: S.literal('resume'), token: S.nat }),
+        resumed: S.struct({ tag: S.literal('resumed'), nonce: S.nat, wasStill: S.boolean }),
+        openCut: S.struct({ tag: S.literal('openCut'), nonce: S.nat, token: S.nat, wantsLog: S.boolean }),
       }),
     }),
   ),

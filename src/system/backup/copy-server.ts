@@ -22,7 +22,9 @@ import {
   paddingBytes,
   pageBytes,
   prefersLog,
+  preparesCut,
 } from './copy-messages.js';
+import { CutServer, type PausableNode } from './cut-server.js';
 import { readFormerNames } from './former-names.js';
 import { type CopyKind, type CopySource, FrozenFiles, frozenLog } from './frozen-files.js';
 
@@ -48,21 +50,26 @@ const idleMsMax = 60_000;
  */
 const [readsPerTurn, waitingReadsMax] = [4, 256];
 
-/** See `logSnapshotOf`. With `busy`, the node stays silent, and the client repeats its request. */
-type LogSource = (directory: string) => Buffer | 'busy' | undefined;
+/** What a backup needs of its node. */
+export interface CopiedNode extends PausableNode {
+  /** Whether `log` would wait for the disk. The node then stays silent, and the client repeats its request. */
+  isBusy(): boolean;
+}
 
 /** Answers `ironkeel snapshot save --config`, and joining nodes. */
 export class CopyServer {
   readonly #transport: ReportTransport;
   readonly #readers: () => Readers;
   readonly #directory: string | undefined;
-  readonly #logIn: LogSource | undefined;
+  readonly #node: CopiedNode | undefined;
+  readonly #cuts: CutServer | undefined;
   readonly #sessions = new Map<number, Session>();
   #origin: OriginFacts | undefined;
 
   /** `directory` is `undefined` for a node in memory. */
-  constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined, logIn?: LogSource) {
-    this.#logIn = logIn;
+  constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined, node?: CopiedNode) {
+    this.#node = node;
+    this.#cuts = directory === undefined || node === undefined ? undefined : new CutServer(directory, node);
     this.#transport = transport;
     this.#readers = readers;
     this.#directory = directory;
@@ -73,17 +80,22 @@ export class CopyServer {
     const message = copyMessageIn(bytes);
     if (message?.tag === 'open' && message.padding.length === paddingBytes && !this.#awaitsLookup(source))
       this.#reportingErrors(source, message.nonce, () => {
-        const answer = this.#open(source, message.nonce, 'open', message.padding[0] === prefersLog);
+        const [wish] = message.padding;
+        const answer =
+          wish === preparesCut && this.#cuts !== undefined && this.#objectionTo(source, 'open') === undefined
+            ? this.#cuts.prepare(source, message.nonce)
+            : this.#open(source, message.nonce, 'open', (directory) => this.#freeze(directory, wish === prefersLog));
         if (answer !== undefined) this.#send(source, answer);
       });
     if (message?.tag === 'askOrigin' && message.padding.length === originPaddingBytes)
       this.#reportingErrors(source, message.nonce, () => this.#describeOrigin(source, message.nonce));
     if (message?.tag === 'openOrigin' && message.padding.length === paddingBytes)
       this.#reportingErrors(source, message.nonce, () => {
-        const answer = this.#open(source, message.nonce, 'openOrigin');
+        const answer = this.#open(source, message.nonce, 'openOrigin', (at) => new FrozenFiles(at, 'openOrigin'));
         // A refusal is final, but the node gets its turn after `member add`, or when a backup ends.
         if (answer?.tag === 'opened') this.#send(source, answer);
       });
+    if (message !== undefined && message.tag !== 'read' && 'token' in message) this.#forCut(source, message);
     if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
     const session = this.#sessions.get(message.token);
     // The right is checked each time, because the address may have passed to another key.
@@ -98,6 +110,26 @@ export class CopyServer {
 
   close(): void {
     for (const session of this.#sessions.values()) this.#end(session);
+    this.#cuts?.close();
+  }
+
+  #forCut(source: EndPoint, message: Extract<CopyMessage, { token: number }>): void {
+    const cuts = this.#cuts;
+    const nonce = cuts?.nonceOf(source, message.token);
+    if (cuts === undefined || nonce === undefined || this.#objectionTo(source, 'open') !== undefined) return;
+    this.#reportingErrors(source, nonce, () => {
+      const answer =
+        message.tag === 'openCut'
+          ? this.#open(source, message.nonce, 'open', () => cuts.take(message.token, message.wantsLog))
+          : cuts.receive(message);
+      if (answer !== undefined) this.#send(source, answer);
+    });
+  }
+
+  #freeze(directory: string, wantsLog: boolean): CopySource | undefined {
+    if (wantsLog && this.#node?.isBusy() === true) return undefined;
+    const log = wantsLog ? this.#node?.log(directory) : undefined;
+    return log === undefined ? new FrozenFiles(directory) : frozenLog(log);
   }
 
   /** A refusal is final, so the node stays silent until it has resolved the names. The client repeats its request. */
@@ -133,7 +165,12 @@ export class CopyServer {
     return 'a backup needs --key with a key that is listed under keys.administrators';
   }
 
-  #open(source: EndPoint, nonce: number, kind: CopyKind, wantsLog = false): CopyMessage | undefined {
+  #open(
+    source: EndPoint,
+    nonce: number,
+    kind: CopyKind,
+    filesIn: (directory: string) => CopySource | undefined,
+  ): CopyMessage | undefined {
     const refusal = (why: string): CopyMessage => ({ tag: 'refused', nonce, why });
     const objection = this.#objectionTo(source, kind);
     if (objection !== undefined) return refusal(objection);
@@ -142,9 +179,8 @@ export class CopyServer {
     if (session === undefined) {
       if (this.#sessions.size >= sessionsMax)
         return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
-      const log = wantsLog ? this.#logIn?.(this.#directory) : undefined;
-      if (log === 'busy') return undefined;
-      const files = log === undefined ? new FrozenFiles(this.#directory, kind) : frozenLog(log);
+      const files = filesIn(this.#directory);
+      if (files === undefined) return undefined;
       const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
       session = { kind, source, nonce, token: randomInt(2 ** 47), files, expiry, waiting: [], answered: 0 };
       this.#sessions.set(session.token, session);

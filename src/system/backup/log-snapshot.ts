@@ -8,6 +8,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import { encodeSnapshot } from '../../storage/state-file.js';
+import type { CopiedNode } from './copy-server.js';
 import { readFormerNames } from './former-names.js';
 import { executedIn } from './one-copy.js';
 import { clockAtSave, factsOf } from './saved-facts.js';
@@ -17,7 +18,7 @@ import { headWith } from './snapshot-file.js';
 const logBytesMax = 8 * 2 ** 20;
 
 /** The file's contents, or `undefined` if the node must send all its files instead. Throws on I/O errors. */
-export const logSnapshotOf = <T extends HostTypes>(
+const logSnapshotOf = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   parts: SnapshotParts<T['state']> | undefined,
   node: Node<T>,
@@ -47,3 +48,18 @@ export const logSnapshotOf = <T extends HostTypes>(
     logBytesMax,
   );
 };
+
+/** The node as its `CopyServer` sees it. `nodeNow` is `undefined` until the node exists. */
+export const copiedNode = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  parts: SnapshotParts<T['state']> | undefined,
+  nodeNow: () => Node<T> | undefined,
+  me: EndPoint,
+): CopiedNode => ({
+  isBusy: () => nodeNow()?.isRotating === true,
+  log: (directory) => {
+    const node = nodeNow();
+    return node && logSnapshotOf(definition, parts, node, me, directory);
+  },
+  pause: () => nodeNow()?.pause() ?? (() => (nodeNow()?.steps ?? 0) === 0),
+});

@@ -48,12 +48,18 @@ export class NodeCopy {
     if (message !== undefined && 'nonce' in message && message.nonce === this.#nonce) this.#onMessage(message);
   }
 
-  /** Makes the node freeze its files. This is the moment that the snapshot shows. */
-  open(): Promise<CopyFailure | undefined> {
+  /** Makes the node freeze its files, or hand over those of the cut with this token. */
+  open(cutToken?: number): Promise<CopyFailure | undefined> {
     const padding = new Uint8Array(paddingBytes);
     if (this.#kind === 'openLog') padding[0] = prefersLog;
     const tag = this.#kind === 'openLog' ? 'open' : this.#kind;
-    const request = (): void => this.#send({ tag, nonce: this.#nonce, padding });
+    const nonce = this.#nonce;
+    const request = (): void =>
+      this.#send(
+        cutToken === undefined
+          ? { tag, nonce, padding }
+          : { tag: 'openCut', nonce, token: cutToken, wantsLog: this.#kind === 'openLog' },
+      );
     const ended = this.#until((message) => {
       if (message.tag === 'opened') this.#opened = message;
       return message.tag === 'opened';

@@ -53,7 +53,10 @@ export const snapshotsOf = <T extends HostTypes>(
   backUp: (request) => {
     const { config, lost } = request;
     const application = config.application ?? null;
+    const owners = new Set(config.nodes.map(({ id, group }) => group ?? id));
+    const hasShards = parts.portable?.placed !== undefined || config.nodes.some(({ group }) => group !== undefined);
     return backUp(request, {
+      isSharded: hasShards && owners.size > 1,
       replicas: parts.replicas,
       save: (directory, path, copied) =>
         saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, {
