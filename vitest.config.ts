@@ -14,6 +14,9 @@ const root = fileURLToPath(new URL('.', import.meta.url));
 // Tests share one code cache and one self-test cache, and leave those of the user alone.
 process.env.IRONKEEL_CACHE_DIR = join(root, '.ironkeel', 'cache');
 
+// The tests' clusters are disposable. Tests of `ironkeel init` and of the documents run without this consent.
+process.env.IRONKEEL_BOOTSTRAP = 'true';
+
 /**
  * Resolves imports of src and systems to dist, which Node loads by itself. Those tests then run the code that ships,
  * and faster: vitest's transform turns every use of an import into a getter call.

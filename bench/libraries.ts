@@ -60,7 +60,8 @@ const start = async (folder: string, port: number, image: Image): Promise<Cost> 
   unpack(cwd, image, `cluster: shop\nsystem: raft\napplication: ${serviceFile(used)}\n${nodes}`);
   const words = ['serve', '--config', 'cluster.yaml', '--node', 'a', '--data-dir', join(folder, 'data')];
   const program = [...nodeFlags(used), join(image.ironkeel, 'bin', 'ironkeel.js')];
-  const child = spawn(process.execPath, [...program, ...words], { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
+  const env = { ...process.env, IRONKEEL_BOOTSTRAP: 'true' };
+  const child = spawn(process.execPath, [...program, ...words], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
   const closed = once(child, 'close');
   let log = '';
   let cost: Cost | undefined;

@@ -9,7 +9,11 @@ export const tiedToParent = (words: readonly string[], signal = 'KILL'): [string
 ];
 
 /** Variables such as `IRONKEEL_DATA_DIR`, `ETCD_NAME` or a proxy must not reach the nodes. */
-const env = { PATH: process.env.PATH, ...(process.arch !== 'x64' && { ETCD_UNSUPPORTED_ARCH: process.arch }) };
+const env = {
+  PATH: process.env.PATH,
+  IRONKEEL_BOOTSTRAP: 'true',
+  ...(process.arch !== 'x64' && { ETCD_UNSUPPORTED_ARCH: process.arch }),
+};
 
 /** A running or finished command. */
 export class Program {

@@ -1,4 +1,5 @@
-# Three replicas of the key-value store, each with a Redis gateway. Start them with: docker compose up --build
+# Three replicas of the key-value store, each with a Redis gateway. Start them with: docker compose up --build --detach
+# Then, once: docker compose exec a ironkeel init --config /cluster.yaml --data-dir /data/a
 # They use --trust-network because their network is private. On a shared network, see docs/guides/secure.md.
 x-node: &node
   # No "image": the services build in parallel, and would compete for one tag.

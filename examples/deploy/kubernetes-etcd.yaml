@@ -1,5 +1,6 @@
 # Three replicas of a store with etcd's API in the namespace "ironkeel-etcd".
 # Build the Dockerfile, push the image, set "image" below, and run: kubectl apply -f kubernetes-etcd.yaml
+# Then, once: kubectl -n ironkeel-etcd exec ironkeel-0 -- ironkeel init --config /etc/ironkeel/cluster.yaml --data-dir /data/node
 # The nodes have no keys and no TLS, so they rely on the NetworkPolicy. See docs/guides/secure.md and docs/etcd.md.
 apiVersion: v1
 kind: Namespace
@@ -13,8 +14,6 @@ data:
     cluster: kubernetes-etcd
     system: ironrsm
     application: etcd
-    # Uncomment this once the pods are ready, so that they never start an empty cluster.
-    # bootstrap: false
     nodes:
       - { id: ironkeel-0, address: "ironkeel-0.peers.ironkeel-etcd.svc.cluster.local:7001" }
       - { id: ironkeel-1, address: "ironkeel-1.peers.ironkeel-etcd.svc.cluster.local:7001" }

@@ -1,5 +1,6 @@
 # Three replicas of the key-value store in the namespace "ironkeel", each with a Redis gateway.
 # Build the Dockerfile, push the image, set "image" below, and run: kubectl apply -f kubernetes.yaml
+# Then, once: kubectl -n ironkeel exec ironkeel-0 -- ironkeel init --config /etc/ironkeel/cluster.yaml --data-dir /data/node
 # The nodes have no keys and no users, so they rely on the NetworkPolicy. See docs/guides/secure.md to add both.
 apiVersion: v1
 kind: Namespace
@@ -13,8 +14,6 @@ data:
     cluster: kubernetes
     system: ironrsm
     application: kv
-    # Uncomment this once the pods are ready, so that they never start an empty cluster.
-    # bootstrap: false
     nodes:
       - { id: ironkeel-0, address: "ironkeel-0.peers.ironkeel.svc.cluster.local:7001" }
       - { id: ironkeel-1, address: "ironkeel-1.peers.ironkeel.svc.cluster.local:7001" }

@@ -7,6 +7,7 @@ import { UsageError } from '../system/define/tools/outcome.js';
 /** Variables with a meaning of their own. A system's command may have a flag of such a name. */
 const reserved: ReadonlySet<string> = new Set([
   environmentFlagsSwitch,
+  'IRONKEEL_BOOTSTRAP',
   'IRONKEEL_BUNDLE',
   'IRONKEEL_CACHE_DIR',
   'IRONKEEL_CAUGHT_WRITES',

@@ -27,6 +27,7 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
   },
   'Operate a cluster:': {
     serve: async () => (await import('./commands/serve.js')).registerServe,
+    init: async () => (await import('./commands/init.js')).registerInit,
     client: async () => (await import('./commands/client.js')).registerClient,
     status: async () => (await import('./commands/status.js')).registerStatus,
     dashboard: async () => (await import('./commands/dashboard.js')).registerDashboard,

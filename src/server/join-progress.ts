@@ -51,6 +51,7 @@ export interface NodeName {
   /** Whether the node was started with `--join`. */
   readonly joins?: boolean | undefined;
   readonly system: Pick<System, 'settingPlaces'>;
+  readonly consent?: ServeOptions['consent'];
 }
 
 /** `sentence`, with the source line after each setting that has one. */
@@ -68,7 +69,7 @@ const otherSystem = (other: string | undefined, { system }: ClusterConfig): stri
 const beginAnew = 'To start a new, empty cluster, stop every node and restart each with --forget';
 
 const newClusterAdvice =
-  'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes';
+  'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes, and run ironkeel init';
 
 /** The error message for a node that the cluster rejects. */
 export const exclusionSentence = (
@@ -108,6 +109,7 @@ export class JoinProgress {
   #hasForgotten = false;
   #returning = false;
   #autoJoins = false;
+  #awaitsConsent = false;
   #isCopyingOrigin = false;
   /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
@@ -154,6 +156,12 @@ export class JoinProgress {
   /** Called when `--auto-join` has ruled out a bootstrap. */
   autoJoins(): void {
     this.#autoJoins = true;
+    this.awaitsConsent(false);
+  }
+
+  /** Called when the first node begins or ends its wait for `ironkeel init`. */
+  awaitsConsent(isAwaiting: boolean): void {
+    this.#awaitsConsent = isAwaiting;
     this.#waitLonger();
   }
 
@@ -229,6 +237,7 @@ export class JoinProgress {
 
   get #waitingFor(): string {
     if (this.#restart === 'reading') return 'this node is reading its data directory';
+    if (this.#awaitsConsent) return `this node is waiting, because ${this.#name.consent?.request(false)}`;
     if (this.#isCopyingOrigin)
       return 'the cluster was restored from snapshots, and this node is copying that state from a member; a node that is not a member may get it only after ironkeel member add or member replace';
     if (this.#restart === 'yes' && !this.#returning)
@@ -307,7 +316,9 @@ export class JoinProgress {
   #waitLonger(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      this.#log('info', 'waiting', { for: this.#missing, message: this.waitingWords });
+      const message = this.waitingWords;
+      if (this.#awaitsConsent) this.#log('warn', 'waiting', { for: [], message });
+      else this.#log('info', 'waiting', { for: this.#missing, message });
     }, patienceMs);
   }
 

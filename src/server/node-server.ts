@@ -34,6 +34,7 @@ import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
+import { consentFor } from './founding.js';
 import { openGatewayPort } from './gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
@@ -113,7 +114,8 @@ export class NodeServer {
     const { journal, metrics, forget, join, config: file } = this.#flags;
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
-    const name = { config, file, id: node.id, inMemory, joins: join, system };
+    const consent = consentFor(config, file, node, dataDir);
+    const name = { config, file, id: node.id, inMemory, joins: join, system, consent };
     const joinProgress = new JoinProgress(name, this.#log, dataDir !== undefined && hasIdentity(systemDisk, dataDir));
     this.#joinProgress = joinProgress;
     const observer = this.#observe(loaded, node, dataDir, joinProgress);
@@ -143,6 +145,7 @@ export class NodeServer {
         times,
         report: observer.report,
         dataDir,
+        consent,
         understudy: this.#flags.onViolation === 'understudy',
         onRefused: (refused) => this.#refused(refused),
         objection: () => joinProgress.objection(forget === true),
@@ -159,8 +162,6 @@ export class NodeServer {
         ...this.#versionOptions(joinProgress),
         versionMin: versionMinOf(config.application),
         ...this.#storageOptions(),
-        onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
-        onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
       const started = await system.serve(config, serving, this.#runner);
       if (E.isLeft(started))
@@ -218,6 +219,10 @@ export class NodeServer {
         joinProgress.autoJoins();
         updateGateway();
       },
+      onAwaitingConsent: (isAwaiting) => {
+        joinProgress.awaitsConsent(isAwaiting);
+        updateGateway();
+      },
       onReturning: () => {
         joinProgress.returning();
         updateGateway();
@@ -236,9 +241,11 @@ export class NodeServer {
     };
   }
 
-  #storageOptions(): Partial<ServeOptions> {
+  #storageOptions(): Pick<ServeOptions, 'onStateNotWritten'> & Partial<ServeOptions> {
     return {
       ...this.#monitorOptions(),
+      onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
+      onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       onNoRestore: () => {
         const message =
           'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';

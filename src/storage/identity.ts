@@ -3,11 +3,12 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { differingSettings } from '../bootstrap/constants.js';
 import type { BootstrapRecord, Term } from '../bootstrap/messages.js';
-import { refusalWords, withoutLostAndFound } from '../host/directories.js';
+import { refusalWords } from '../host/directories.js';
 import { type Disk, readUpTo, writeAll } from '../host/disk.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { baseVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import { contentsOf } from './init-mark.js';
 
 /** The owner of a data directory. */
 export interface StoreOwner {
@@ -186,7 +187,7 @@ export const openIdentity = (
   const found = read.right;
   if (found === undefined) {
     // A crash during the first start may have left a draft that was never renamed.
-    if (withoutLostAndFound(disk.names(directory)).some((name) => name !== `${fileName}.draft`))
+    if (contentsOf({ disk, directory }).some((name) => name !== `${fileName}.draft`))
       return E.left(
         `${directory} is not empty, and is not an Ironkeel data directory. Choose another directory with --data-dir`,
       );

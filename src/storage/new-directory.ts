@@ -1,16 +1,17 @@
 /** Creates the data directory of a new node that starts from a given state, as in a restore. */
 import { join } from 'node:path';
-import { refusalWords, withoutLostAndFound } from '../host/directories.js';
+import { refusalWords } from '../host/directories.js';
 import type { Disk } from '../host/disk.js';
 import { baseVersion, versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
+import { contentsOf } from './init-mark.js';
 import { type OriginHead, originFile, restoredFrom } from './origin.js';
 import { writeSnapshot } from './state-file.js';
 import { firstPlace, placeOfFile, type StateHead, stateFile } from './wal-recovery.js';
 
 const removeFiles = (disk: Disk, directory: string): void => {
-  for (const name of withoutLostAndFound(disk.names(directory))) disk.remove(join(directory, name));
+  for (const name of contentsOf({ disk, directory })) disk.remove(join(directory, name));
 };
 
 /** The contents of a new data directory. `makeDataDirectory` describes them. */
@@ -73,7 +74,7 @@ export const makeDataDirectory = (
   let wasEmpty = false;
   try {
     disk.makeFolder(directory);
-    if (withoutLostAndFound(disk.names(directory)).length > 0)
+    if (contentsOf({ disk, directory }).length > 0)
       return E.left(`${directory} is not empty. Choose an empty or new directory`);
     wasEmpty = true;
     writeFirstFiles(disk, directory, { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles });

@@ -68,7 +68,7 @@ export const deploy = async (example: Example) => {
   const config = bench.file('cluster.yaml', example.config);
   const at = (name: string): string => join(bench.folder, name);
   const start = (i: number, args: readonly string[]): Running =>
-    bench.startWith({ under: (machines[i] as Machine).under }, args);
+    bench.startWith({ under: (machines[i] as Machine).under, env: { IRONKEEL_BOOTSTRAP: '' } }, args);
   const serve = (i: number, ...flags: readonly string[]): Running => {
     const args = example
       .args(i)
@@ -77,6 +77,8 @@ export const deploy = async (example: Example) => {
   };
   const serveAll = async (): Promise<Running[]> => {
     const nodes = [0, 1, 2].map((i) => serve(i));
+    await nodes[0]?.printed('ironkeel init');
+    await run(0, 'init', '--data-dir', at(example.id(0)));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     return nodes;
   };

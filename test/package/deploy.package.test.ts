@@ -99,7 +99,7 @@ describe('examples/deploy', () => {
     const healthcheck = linesOf('HEALTHCHECK')[0]?.replace(/^.* CMD /, '') ?? '';
     const bin = join(outside.folder, 'image', 'usr', 'bin', 'ironkeel');
     await outside.follow(
-      lines.map((line) => `exec ${bin} ${line}`),
+      [`${bin} init --config cluster.yaml --data-dir data/a`, ...lines.map((line) => `exec ${bin} ${line}`)],
       'image',
       async () => {
         for (const port of tcpPorts.slice(0, 3)) {

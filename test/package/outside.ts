@@ -69,7 +69,9 @@ export class Outside {
 
   /** What npm is told, so that it needs no network and leaves nothing behind. */
   get env(): NodeJS.ProcessEnv {
-    const own = Object.entries(process.env).filter(([name]) => !/^(npm_|NODE_OPTIONS|VITEST|TEST$)/i.test(name));
+    const own = Object.entries(process.env).filter(
+      ([name]) => !/^(npm_|NODE_OPTIONS|VITEST|TEST$|IRONKEEL_BOOTSTRAP)/i.test(name),
+    );
     return {
       ...Object.fromEntries(own),
       npm_config_registry: this.#registry.url,
@@ -101,7 +103,7 @@ export class Outside {
 
   /**
    * Follows the lines of a document: nodes run in terminals of their own until `then` is done, all else runs one after
-   * the other once these are ready.
+   * the other once these are ready. Only `init` comes first, and must succeed.
    */
   async follow(
     lines: readonly string[],
@@ -109,11 +111,16 @@ export class Outside {
     then: () => Promise<void> = async () => undefined,
   ): Promise<readonly Ended[]> {
     const isNode = (line: string): boolean => line.includes(' serve ');
+    const isInit = (line: string): boolean => line.includes('ironkeel init ');
+    for (const line of lines.filter(isInit)) {
+      const { code, said } = await this.run(line, folder);
+      if (code !== 0) throw new Error(`${line} exited with ${code}: ${said}`);
+    }
     const nodes = lines.filter(isNode).map((line) => new Terminal(line, join(this.folder, folder), this.env));
     const ended: Ended[] = [];
     try {
       await Promise.all(nodes.map((node) => node.ready()));
-      for (const line of lines) if (!isNode(line)) ended.push(await this.run(line, folder));
+      for (const line of lines) if (!isNode(line) && !isInit(line)) ended.push(await this.run(line, folder));
       await then();
     } finally {
       for (const node of nodes) await node.interrupt();

@@ -31,8 +31,10 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Afterwards, break the clusters yourself from a dashboard',
     'ironkeel demo --seconds 5 --keep',
   ],
+  'ironkeel init': [`ironkeel init ${replicas}`],
   'ironkeel serve': [
     '# Start three replicas on this machine; node a also serves Redis clients',
+    `ironkeel init ${replicas}`,
     `ironkeel serve ${replicas} --node a --resp 6379 &`,
     `ironkeel serve ${replicas} --node b &`,
     `ironkeel serve ${replicas} --node c &`,
@@ -50,6 +52,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel group list': [withGroups, `ironkeel group list ${groups}`],
   'ironkeel group add': [
     '# Start b and c like a, and e and f like d',
+    `ironkeel init ${groups}`,
     `ironkeel serve ${groups} --node a &`,
     `ironkeel serve ${groups} --node d --join &`,
     '# Once all have started',

@@ -123,7 +123,8 @@ export class NodeProcess {
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];
     this.#child = spawn(nodeExecutable(), [...execArgv, options.bin ?? binFile, ...flags], {
       stdio: ['ignore', log, log, 'ipc'],
-      env: withoutEnvironmentFlags(loaded?.env ?? process.env),
+      // The harness's clusters are disposable, so they need no `ironkeel init`.
+      env: { ...withoutEnvironmentFlags(loaded?.env ?? process.env), IRONKEEL_BOOTSTRAP: 'true' },
     });
     closeSync(log);
     const child = this.#child;

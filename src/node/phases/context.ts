@@ -33,6 +33,8 @@ export interface NodeStart<T extends HostTypes> {
   readonly hasLostState: boolean;
   /** Whether the node may enter a running cluster as a new incarnation. */
   readonly mayRejoin: boolean;
+  /** Whether the node may take part in a bootstrap by now; by default it may. Until then, it can only rejoin. */
+  readonly mayFound?: (() => boolean) | undefined;
   /** The highest protocol version that the node proposes. */
   readonly holdVersion: number | undefined;
   /** A version that every member is known to support, so that it needs no agreement. */

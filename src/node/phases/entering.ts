@@ -9,6 +9,7 @@ import { letsForgottenIn } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { DurableNode } from '../../storage/durable-node.js';
+import { clearInitMark } from '../../storage/init-mark.js';
 import { clearJoining, markJoining } from '../../storage/joining-mark.js';
 import { restoredFrom } from '../../storage/origin.js';
 import { participationOf } from '../participations.js';
@@ -31,6 +32,7 @@ export class Entering<T extends HostTypes> {
   readonly #parts: EnteringParts<T>;
   #participation: Participation | JoiningNode | undefined;
   #search: ClusterSearch | undefined;
+  #cancelConsentPoll: (() => void) | undefined;
 
   constructor(context: NodeContext<T>, parts: EnteringParts<T>) {
     this.#context = context;
@@ -49,7 +51,8 @@ export class Entering<T extends HostTypes> {
     const isRestored = start.storage?.mayRejoin === true && store && restoredFrom(store) !== undefined;
     const origin = isRestored ? state : undefined;
     if (start.autoJoins === true && store?.birth === null) this.#bootstrapOrJoin(start, origin);
-    else this.#enter(start, start.joins ? origin : undefined);
+    else if (start.hasLostState) this.#enter(start, start.joins ? origin : undefined);
+    else this.#enterWithConsent(start, start.joins ? origin : undefined);
   }
 
   /** Lets the peers learn that the protocol runs in place of the host code, if it does. */
@@ -87,11 +90,26 @@ export class Entering<T extends HostTypes> {
     });
     this.#search = control.set('search', search);
     search.start();
-    this.#enter({ ...start, mayRejoin: false }, undefined);
+    this.#enterWithConsent({ ...start, mayRejoin: false }, undefined);
+  }
+
+  /** The first node stays out of the bootstrap until it has consent, so its peers cannot complete one either. */
+  #enterWithConsent(start: NodeStart<T>, origin: T['state'] | undefined): void {
+    const { environment, listener, writing } = this.#context;
+    const { timers, askPeriodMs } = environment;
+    const isAllowed = start.mayFound?.() ?? true;
+    if (isAllowed === (this.#cancelConsentPoll !== undefined)) listener.onAwaitingConsent?.(!isAllowed);
+    if (isAllowed) {
+      this.#enter(start, origin);
+      return;
+    }
+    const poll = (): void => writing(() => this.#enterWithConsent(start, origin));
+    this.#cancelConsentPoll = timers.at(timers.nowMs() + askPeriodMs, poll);
   }
 
   /** Also releases the restored state, which the search holds for a rejoin. */
   #endSearch(): void {
+    this.#cancelConsentPoll?.();
     this.#search?.stop();
     this.#search = this.#context.environment.control.set('search', undefined);
   }
@@ -135,6 +153,7 @@ export class Entering<T extends HostTypes> {
         if (!isStopped() && marked !== undefined) clearJoining(marked);
       },
       onBegin: (taken) => {
+        if (storage !== undefined) clearInitMark(storage.parts, storage.parts.owner.cluster);
         const joins = start.joins === true || isNewIncarnation(taken);
         if (joins && codeCheck?.beforeJoin !== undefined) codeCheck.beforeJoin(() => writing(() => onBegin(taken)));
         else onBegin(taken);

@@ -33,7 +33,7 @@ export interface ClusterConfig extends ClusterDescription {
   /** The name in the system's datagrams, if that is not `system`. */
   readonly wireName?: string;
   readonly network: NetworkLimits;
-  /** If `false`, a node without state never takes part in founding a cluster. */
+  /** If `false`, a node without state never takes part in founding a cluster. If `true`, it needs no `ironkeel init`. */
   readonly bootstrap?: boolean;
   /** Absent if the nodes trust the network. `own` is the key pair of the program that read the file. */
   readonly keys?: ClientKeys & KeyRing;
@@ -211,7 +211,7 @@ export const parseConfig = (
     ...(shape.wireName !== undefined && shape.wireName !== shape.name && { wireName: shape.wireName }),
     application: 'application' in file ? placeOf(file.application as string, name) : undefined,
     nodes: inOrder(nodes),
-    ...(file.bootstrap === false && { bootstrap: false }),
+    ...(file.bootstrap !== undefined && { bootstrap: file.bootstrap }),
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),
     ...(file.users && { users: new Map(Object.entries(file.users)) }),
     parameters: (file.parameters ?? {}) as Readonly<Record<string, number>>,

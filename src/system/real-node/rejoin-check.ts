@@ -40,7 +40,7 @@ const isMember = async (config: ClusterConfig, system: WithMembers, me: EndPoint
 };
 
 /** An interrupted first start leaves an identity without a cluster ID. Recovery deals with damaged or older ones. */
-const hasNeverJoined = (dataDir: string | undefined): boolean =>
+export const hasNeverJoined = (dataDir: string | undefined): boolean =>
   dataDir === undefined ||
   !hasIdentity(systemDisk, dataDir) ||
   (storedIdentity(dataDir)?.birth === null && !systemDisk.exists(join(dataDir, highWaterFile)));

@@ -12,6 +12,14 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { ReportSource } from '../admin/reports/report-server.js';
 import type { GuardOptions } from '../builds/guard/guard-options.js';
 
+/** The operator's consent to found a new cluster. */
+export interface FoundingConsent {
+  /** A waiting node calls it repeatedly. */
+  readonly isGiven: () => boolean;
+  /** Why the node does not found the cluster, and how to allow it. `canRejoin`: whether `--join` is an alternative. */
+  readonly request: (canRejoin: boolean) => string;
+}
+
 /** A node's settings and event callbacks. */
 export interface ServeOptions extends NodeEvents, GuardOptions {
   readonly check: CheckLevel;
@@ -38,6 +46,8 @@ export interface ServeOptions extends NodeEvents, GuardOptions {
    * By default the error goes to `onRefused`, like a later disk failure.
    */
   readonly onFolderFault?: (why: string) => void;
+  /** Present if the node would found its cluster, and may do so only with this consent. */
+  readonly consent?: FoundingConsent | undefined;
   /** Called when a node that joins a restored cluster begins to fetch the restored state from a member. */
   readonly onCopyingOrigin?: () => void;
   /** Called if the data directory cannot be locked. Only the bound address then keeps a second process out. */
