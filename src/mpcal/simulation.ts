@@ -24,7 +24,6 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
   const askArguments = Object.fromEntries(requestArgumentsIn(deployment.section.at('clients')));
   const external = deployment.groups.find(({ kind }) => kind.needsHost || kind.isObserved);
   return {
-    ...(asks.length > 0 && { workloadVersion: 3 }),
     exceptions: {
       ...exceptions,
       ...(external && {

@@ -345,7 +345,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
         // A member that installs a snapshot skips inner steps, so it has no complete journal of them.
         const omitted = simulated.decisions ? [`decision rules of ${system.name}`] : [];
         const decisions = ofGroups.decisions && { ...ofGroups.decisions, omitted };
-        return { ...ofGroups, decisions, workloadVersion: simulated.workloadVersion };
+        return { ...ofGroups, decisions };
       },
       ...(parts.plain && { plain: plainGroups(parts.plain) }),
       simulationOptions: { ...parts.simulationOptions, handOvers: handOversOption, changes: changesOption },

@@ -48,7 +48,6 @@ export const core = defineSystem({
   explorations: () => explorations,
   simulation: async () => {
     const { draw, claims, goals, reached } = await import('./checks/simulation.js');
-    // Version 2 runs the real client.
-    return { workloadVersion: 2, draw, claims, goals, reached };
+    return { draw, claims, goals, reached };
   },
 });

@@ -10,7 +10,7 @@ const ofHistory = {
   plant: 'R38',
   seed: '166',
   check: 'LIN',
-  args: '--runs 5 --steps 400 --nodes 3 --faults partition --simulator-version 1 --hold-version 3'.split(' '),
+  args: '--runs 5 --steps 400 --nodes 3 --faults partition --hold-version 3'.split(' '),
 };
 
 describeSaved(ofHistory);
@@ -20,7 +20,7 @@ describeSaved({
   plant: 'M1',
   seed: '60',
   check: 'INV',
-  args: ['--runs', '20', '--steps', '400', '--faults', 'loss,delay,crash,forget', '--simulator-version', '1'],
+  args: ['--runs', '20', '--steps', '400', '--faults', 'loss,delay,crash,forget'],
 });
 describeSaved({
   kind: 'of a whole run',

@@ -56,8 +56,6 @@ it.runIf(isCampaign)('a simulated run makes progress after the sole initial repl
     faults,
     '--hold-version',
     '1',
-    '--simulator-version',
-    '1',
     '--seed',
     '900574',
     '--runs',
@@ -73,18 +71,7 @@ it.runIf(isCampaign)(
   async () => {
     // The seed reaches that case with these faults and versions.
     const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
-    const run = [
-      '--nodes',
-      '2',
-      '--seed',
-      '1030',
-      '--faults',
-      faults,
-      '--hold-version',
-      '1',
-      '--simulator-version',
-      '1',
-    ];
+    const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1'];
     const ended = await bench.run('simulate', 'ironkv', ...run, '--runs', '1', '--jobs', '1');
     expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
   },

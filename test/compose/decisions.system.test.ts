@@ -27,10 +27,9 @@ afterEach(() => void vi.restoreAllMocks());
 
 const run = runOf(1, [], { steps: 60 });
 
-it('a transformer reports a broken rule, except in a run that an earlier release saved', async () => {
+it('a transformer reports a broken rule', async () => {
   const system = await seqNum(forbidding(systemOf(lock.parts))).simulated();
   expect((await simulate(system, run)).found).toMatchObject({ code: 'DECISION_UNJUSTIFIED', rule });
-  expect((await simulate(system, { ...run, simulatorVersion: 2 })).found).toBeUndefined();
 });
 
 it.each([

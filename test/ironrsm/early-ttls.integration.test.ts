@@ -9,7 +9,7 @@ it.runIf(isCampaign)(
     const bench = new Bench();
     onTestFinished(() => bench.clean());
     const run = '--seed 1003 --runs 1 --steps 1000 --nodes 3 --faults stranger --strength stranger=10 --no-shrink';
-    const flags = `${run} --hold-version 5 --simulator-version 3 --jobs 1`.split(' ');
+    const flags = `${run} --hold-version 5 --jobs 1`.split(' ');
     const { code, stdout } = await bench.run('simulate', 'ironrsm', ...flags);
     expect(code, stdout).toBe(0);
   },

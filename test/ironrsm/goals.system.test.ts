@@ -22,7 +22,7 @@ test.runIf(isCampaign)('five runs reach all other goals without a violation', as
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
   const goals: string[] = [];
   for (let seed = 341; seed <= 345; seed++) {
-    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, simulatorVersion: 1, drawChecks: true };
+    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, drawChecks: true };
     const { found, reached } = await simulate(ironrsmSimulation, run);
     expect(found).toBeUndefined();
     goals.push(...Object.keys(reached).filter((goal) => (reached[goal] ?? 0) > 0));

@@ -12,7 +12,7 @@ it.runIf(isCampaign).each([30929, 31500])('the history of seed %i is decided', a
     steps: 1000,
     faults: faultNames,
     nodes: undefined,
-    changes: true,
+    systemOptions: { changes: true },
   });
   expect([found, inconclusive]).toEqual([undefined, undefined]);
 });

@@ -37,15 +37,12 @@ it.each(Array.from({ length: sized(3, 200) }, (_, i) => i + 1))('may adopt any s
     if (++steps % 5 > 0) return;
     Object.assign(linked.variables, new Monitor(ironrsmMonitor, linked.constants, host, after, undefined).variables);
   };
-  const { found } = await simulateWith(adopt, { seed, changes: seed % 2 === 0, handOvers: seed % 3 === 0 });
+  const { found } = await simulateWith(adopt, {
+    seed,
+    systemOptions: { changes: seed % 2 === 0, handOvers: seed % 3 === 0 },
+  });
   expect(found).toBeUndefined();
   expect(steps).toBeGreaterThan(100);
-});
-
-it('does not run in the seeds of earlier releases', async () => {
-  let steps = 0;
-  await simulateWith(() => steps++, { seed: 1, steps: 100, simulatorVersion: 3, holdVersion: 5 });
-  expect(steps).toBe(0);
 });
 
 it('fails a run in which only the replay of a WAL is refused', async () => {

@@ -59,8 +59,6 @@ describe('a system on the spec of the object that it uses', () => {
     expect(found[0]?.rule).toContain('a round has one winner');
     const simulated = await onSpec(voting).simulated();
     expect(await firstFound(simulated, [])).toMatchObject({ rule: 'a round has one winner' });
-    // Saved runs of earlier releases have no such steps.
-    expect(await firstFound(simulated, [], { simulatorVersion: 1 })).toBeUndefined();
   });
 
   it('has a counterexample if it takes an unknown result for a win', async () => {

@@ -81,8 +81,3 @@ it('the simulator names the packet that is delayed, and no other', async () => {
   expect(found).toBeUndefined();
   expect(monitor.warnings).toEqual([expect.stringContaining('marks transfer as settled, but it waits for the disk')]);
 });
-
-it('a seed of release 0.6.0 runs without the delay, as it did', async () => {
-  const { found } = await simulate({ ...simulated, definition: hasty(undefined) }, { ...run, simulatorVersion: 4 });
-  expect(found).toMatchObject({ code: 'LEFT_TOO_EARLY' });
-});

@@ -71,7 +71,6 @@ const otherThings = [
   'spreadTrim',
   'timeoutMs',
   'upTo',
-  'workloadVersion',
 ];
 
 describe('the documents of the package', () => {

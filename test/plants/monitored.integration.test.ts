@@ -6,7 +6,7 @@ import { locatedPlants } from '../../src/cli/plants/plants.js';
 import { campaignOnly } from '../campaign-size.js';
 
 const views = { nodes: 3, mixed: true, parameters: { viewTimeoutMs: { from: 15, to: 30 }, viewTimeoutMsMax: 60 } };
-const changes = { changes: true, faults: ['loss', 'delay', 'reorder', 'partition'] };
+const changes = { systemOptions: { changes: true }, faults: ['loss', 'delay', 'reorder', 'partition'] };
 const losses = { nodes: 3, faults: ['forget', 'loss', 'delay', 'reorder'], strengths: { forget: 1 } };
 const pipelined = {
   ...changes,

@@ -2,7 +2,6 @@
 import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { allFaultNames } from '../../src/checks/simulator/faults/faults.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
@@ -52,23 +51,6 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().host).toEqual(recorded.host);
   expect(seeds().both?.seed).toBe(recorded.both?.seed);
   expect(seeds().both?.digest).not.toBe(recorded.both?.digest);
-
-  const host = { ...recorded.host, simulatorVersion: 2 };
-  writeFileSync(seedsFile, JSON.stringify({ version: 3, plants: { ...seeds(), host } }));
-  expect((await plants('--record', '--changed')).json.rows).toMatchObject([{ id: 'host', searched: true }]);
-  expect(seeds().host.simulatorVersion).toBe(recorded.host.simulatorVersion);
-});
-
-it.runIf(isCampaign)("applies a patch that names one of Ironkeel's files by its path in release 0.3.0", async () => {
-  const file = join(packageRoot, 'dist/src/storage/node-records.js');
-  const patch = {
-    file,
-    find: 'export const firstPlace',
-    replace: 'globalThis.isPlanted = true; export const firstPlace',
-  };
-  edit('plants.ts', 'patches: [', `patches: [${JSON.stringify(patch)}, `);
-  edit('plants.ts', "replace: ''", `replace: "if (!globalThis.isPlanted) { this.highest++; io.touch('highest'); }"`);
-  expect((await plants('--record', '--only', 'host')).json).toMatchObject({ ok: true, caught: 1 });
 });
 
 it('ignores the hunt with --defaults, reports the CPU time, and fails if the limit comes first', async () => {
@@ -86,7 +68,7 @@ it.runIf(isCampaign)('records and replays a light run for a mixed hunt', async (
   edit('plants.ts', 'runs: ', 'mixed: true, runs: 100 + ');
   expect((await plants('--record', '--only', 'host')).code).toBe(0);
   expect(JSON.parse(readFileSync(seedsFile, 'utf8'))).toMatchObject({
-    version: 3,
+    version: 4,
     plants: { host: { tier: 'light' } },
   });
   expect((await plants('--replay-only', '--only', 'host')).json.rows).toMatchObject([{ replay: 'caught' }]);
@@ -95,7 +77,7 @@ it.runIf(isCampaign)('records and replays a light run for a mixed hunt', async (
 it('searches when the recorded seed misses, fails with --replay-only, and records another seed', async () => {
   // The bug now needs more than two nodes, and seed 1 draws two.
   edit('plants.ts', "replace: ''", `replace: "if (this.nodes.length === 2) { this.highest++; io.touch('highest'); }"`);
-  const stale = { seed: 1, steps: 1, faultKinds: allFaultNames.length, protocolVersion: 1, digest: '' };
+  const stale = { seed: 1, steps: 1, faultKinds: 17, protocolVersion: 1, digest: '' };
   const text = JSON.stringify({ version: 1, plants: { host: stale, removed: stale } });
   writeFileSync(seedsFile, text);
 
@@ -111,19 +93,6 @@ it('searches when the recorded seed misses, fails with --replay-only, and record
   expect((await plants('--only', 'host', '--record')).code).toBe(0);
   expect(Object.keys(seeds())).toEqual(['host']);
   expect(seeds().host?.seed).toBeGreaterThan(1);
-});
-
-it.runIf(isCampaign)('replays a seed without the kinds of fault that were added after its recording', async () => {
-  edit('system.ts', 'simulation: {', "simulation: { exceptions: { differentialTests: 'They need no fault.' },");
-  // The host now goes back to an older number, which arrives only if the network reorders or duplicates packets.
-  edit('plants.ts', "this.highest++;\\n io.touch('highest');", 'message.number > this.highest');
-  edit('plants.ts', "replace: ''", "replace: 'message.number !== this.highest'");
-  expect((await plants('--record', '--only', 'host')).code).toBe(0);
-  const recorded = seeds().host;
-  expect(recorded).toMatchObject({ faultKinds: allFaultNames.length, protocolVersion: 1 });
-
-  writeFileSync(seedsFile, JSON.stringify({ version: 1, plants: { host: { ...recorded, faultKinds: 0 } } }));
-  expect((await plants('--only', 'host', '--replay-only')).json.rows).toMatchObject([{ replay: 'missed' }]);
 });
 
 it.runIf(isCampaign)('records nothing for a plant that only another check reports', async () => {
@@ -145,7 +114,7 @@ it('fails a plant that has no seed to replay, or that names a file that does not
 
 it.each([
   ['<<<<<<<', 'plant-seeds.json:1'],
-  ['{ "version": 4 }', 'has format version 4'],
+  ['{ "version": 5 }', 'has format version 5'],
   ['{ "version": 1, "plants": { "host": { "seed": -1 } } }', 'for the plant "host"'],
 ])('refuses the seeds file %s', async (text, problem) => {
   writeFileSync(seedsFile, text);

@@ -33,12 +33,6 @@ describe.each([ironkv, raftSystem, vard, ironkvReplicated, seqNum(lock), reliabl
     expect([found, ...mistakes]).toEqual([undefined]);
     expect(steps).toBeGreaterThan(20);
   });
-
-  it('has no monitor in the seeds of release 0.6.0', async () => {
-    let steps = 0;
-    await simulateMonitored(system, { seed: 1, steps: 50, simulatorVersion: 4 }, () => steps++);
-    expect(steps).toBe(0);
-  });
 });
 
 const rowsOf = ({ variables }): number =>

@@ -89,7 +89,7 @@ it('a probe finds a server that votes for a shorter log after a compaction, with
   expect(found?.rule).toBe(`a server votes only for a log that is at least as up to date as its own${probeSuffix}`);
 });
 
-it.each([{ tier: 'light' }, ...campaignOnly({ simulatorVersion: 2 }, {})] as const)(
+it.each([{ tier: 'light' }, ...campaignOnly({})] as const)(
   'a schedule repeats a snapshot transfer of a run with %o',
   async (options) => {
     const small = steered(await vard.simulated(), { parameters: { retainOpsMax: 1, pieceBytesMax: 16 } });

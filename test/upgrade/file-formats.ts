@@ -60,12 +60,12 @@ export const sampledFormats = (): readonly Format[] => {
     writeClockAnchor(systemDisk, directory, 1, { boot: 'boot', zeroUptimeMs: 2, zeroDateMs: 3 });
     saveRegression(
       { path: pathOf('regressions'), system: 'raft', protocolVersion: 2, runs: [] },
-      { seed: 1, steps: 2, faults: ['loss'], nodes: 3, simulatorVersion: 2, tier: 'light' },
+      { seed: 1, steps: 2, faults: ['loss'], nodes: 3, tier: 'light' },
     );
     const seed = {
       seed: 1,
       steps: 2,
-      scope: { faultKinds: 3, protocolVersion: 4, simulatorVersion: 2 },
+      scope: { tier: 'light' },
       digest: 'digest',
     };
     writeSeeds(pathOf('plant-seeds'), new Map([['P1', seed]]));

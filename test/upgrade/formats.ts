@@ -8,7 +8,7 @@ import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { bootstrapSchema } from '../../src/bootstrap/messages.js';
 import { witnessSchema } from '../../src/bootstrap/rollback-witness.js';
 import { campaignFormat } from '../../src/campaign/records.js';
-import { counterexampleVersionWithTime } from '../../src/checks/counterexamples/counterexample.js';
+import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
@@ -129,7 +129,7 @@ const checkerFormats = (stored: Forms): readonly Format[] => {
     { name: 'trace', version: nodeTraceVersion, versionIn: 'nodeTraceVersion', parts: { trace } },
     {
       name: 'counterexample',
-      version: counterexampleVersionWithTime,
+      version: counterexampleVersion,
       versionIn: 'src/checks/counterexamples/counterexample.ts',
       parts: { counterexample },
     },

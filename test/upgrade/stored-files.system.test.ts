@@ -137,14 +137,28 @@ describe('the other files of an earlier release', () => {
 
   it.each(rowsOf(({ regressions }) => regressions && [regressions]))('regressions: $release', (row) => {
     // These runs were saved at protocol version 1, so they must not switch.
-    const runs = row.runs.map((run) => ({ ...run, holdVersion: 1, workloadVersion: 1 }));
-    expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toEqual(runs);
+    const runs = row.runs.map((run) => ({
+      seed: run.seed,
+      steps: run.steps,
+      faults: run.faults,
+      nodes: run.nodes,
+      holdVersion: 1,
+    }));
+    expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toMatchObject(runs);
+  });
+
+  it.each(rowsOf(({ savedRuns }) => savedRuns))('saved runs: $release, $system', (row) => {
+    expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toHaveLength(row.outcomes.length);
   });
 
   it.each(rowsOf(({ plantSeeds: file }) => (file === undefined ? [] : [{ file }])))('plant seeds: $release', (row) => {
     const path = pathOf(row.release, row.file);
     const read = Array.from(readSeeds(path), ([id, { scope, ...seed }]) => [id, { ...seed, ...scope }]);
-    expect(Object.fromEntries(read)).toMatchObject(jsonIn(path).plants as object);
+    const stored = Object.entries(jsonIn(path).plants).map(([id, { seed, steps, tier, digest }]) => [
+      id,
+      { seed, steps, tier, digest },
+    ]);
+    expect(read).toEqual(stored);
   });
 
   it.each(rowsOf(({ keyFiles }) => keyFiles))('a key file: $release, $file', ({ release, file, publicKey }) => {

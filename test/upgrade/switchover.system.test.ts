@@ -32,10 +32,7 @@ describe('a simulated cluster with a switchover', () => {
   });
 
   it('replays a counterexample with the protocol version under which it was saved', () => {
-    const [before, after] = [1, 2].map((version) =>
-      headOf('tally', { ...options(1, []), simulatorVersion: 1 }, undefined, version),
-    );
-    expect([before.version, after.version]).toEqual([2, 3]);
+    const [before, after] = [1, 2].map((version) => headOf('tally', options(1, []), undefined, version));
     expect(runOptionsOf(before.run)).toMatchObject({ right: { holdVersion: 1 } });
     expect(runOptionsOf(after.run)).toMatchObject({ right: { holdVersion: 2 } });
   });

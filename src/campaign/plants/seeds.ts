@@ -18,16 +18,8 @@ export interface RecordedSeed {
   readonly digest: string;
 }
 
-/**
- * Version 2 adds `tier`, and version 3 `simulatorVersion`. An older reader would ignore the field and replay another
- * run, so a file has the lowest version that holds its entries.
- */
-const versions: readonly unknown[] = [1, 2, 3];
-
-const versionFor = ({ simulatorVersion = 1, tier }: SeedScope): number => {
-  if (simulatorVersion > 1) return 3;
-  return tier === undefined ? 1 : 2;
-};
+/** Versions 1 to 3 also describe the simulator that found each seed. A seed that misses today starts a search. */
+const versions: readonly unknown[] = [1, 2, 3, 4];
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -37,13 +29,11 @@ const isNatural = (value: unknown): boolean => typeof value === 'number' && Numb
 /** An entry as the file holds it. */
 type Entry = Omit<RecordedSeed, 'scope'> & SeedScope;
 
-const numberFields = ['seed', 'steps', 'faultKinds', 'protocolVersion'] as const;
+const numberFields = ['seed', 'steps'] as const;
 
 const isEntry = (value: unknown): value is Entry =>
   isObject(value) &&
   numberFields.every((field) => isNatural(value[field])) &&
-  isNatural(value.workloadVersion ?? 1) &&
-  isNatural(value.simulatorVersion ?? 1) &&
   (value.tier ?? 'light') === 'light' &&
   typeof value.digest === 'string';
 
@@ -62,21 +52,11 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
   if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
   for (const [id, entry] of Object.entries(parsed.plants)) {
     if (!isEntry(entry)) throw malformed(`has no valid ${numberFields.join(', ')} and digest for the plant "${id}"`);
-    const { seed, steps, faultKinds, protocolVersion, workloadVersion, simulatorVersion, tier, digest } = entry;
-    seeds.set(id, {
-      seed,
-      steps,
-      scope: { faultKinds, protocolVersion, workloadVersion, simulatorVersion, ...(tier && { tier }) },
-      digest,
-    });
+    const { seed, steps, tier, digest } = entry;
+    seeds.set(id, { seed, steps, scope: { ...(tier && { tier }) }, digest });
   }
   return seeds;
 };
-
-const optionalFields = ({ workloadVersion = 1, simulatorVersion = 1, tier }: SeedScope): string =>
-  (workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '') +
-  (simulatorVersion > 1 ? `"simulatorVersion": ${simulatorVersion}, ` : '') +
-  (tier ? `"tier": "${tier}", ` : '');
 
 /** Replaces the file. Each plant has one line, in the order of the ids, so that changes merge well. */
 export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed>): void => {
@@ -84,11 +64,10 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(
       ([id, { seed, steps, scope, digest }]) =>
-        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, ${optionalFields(scope)}"digest": ${JSON.stringify(digest)} }`,
+        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, ${scope.tier ? `"tier": "${scope.tier}", ` : ''}"digest": ${JSON.stringify(digest)} }`,
     );
-  const version = Math.max(1, ...[...seeds.values()].map(({ scope }) => versionFor(scope)));
   try {
-    writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);
+    writeFileSync(`${file}.new`, `{\n  "version": ${versions.at(-1)},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);
     renameSync(`${file}.new`, file);
   } catch (error) {
     throw new UsageError(`The seeds cannot be written to ${file} (${(error as NodeJS.ErrnoException).code}).`);
@@ -99,17 +78,6 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
 export const recordedSeedOf = ({ plant, seedsFile }: LocatedPlant): RecordedSeed | undefined =>
   readSeeds(seedsFile).get(plant.id);
 
-const digestWith = (
-  { plant, bug, patches, patchedFiles }: LocatedPlant,
-  reduce: (source: string) => string,
-): string => {
-  const definition = [plant.checks, bug.hunt, patches.map(({ find, replace }) => [find, replace])];
-  const hash = createHash('sha256').update(JSON.stringify(definition));
-  for (const file of patchedFiles)
-    hash.update(existsSync(file) ? reduce(readFileSync(file, 'utf8')).replace(/\s+/g, ' ') : '');
-  return hash.digest('hex').slice(0, 12);
-};
-
 /** Only comments that start a line: elsewhere, the same characters may be part of a string. */
 const commentsAndImports = /^[ \t]*(?:\/\/.*|\/\*[\s\S]*?\*\/)|^import [^;'"]*['"].*['"];?/gm;
 
@@ -117,20 +85,13 @@ const commentsAndImports = /^[ \t]*(?:\/\/.*|\/\*[\s\S]*?\*\/)|^import [^;'"]*['
  * A digest of the plant's definition and of the files that it patches. It ignores paths, whitespace, comments and
  * imports, so it is the same in every checkout and survives the move of a file.
  */
-export const digestOf = (located: LocatedPlant): string =>
-  digestWith(located, (source) => source.replace(commentsAndImports, '').trim());
+export const digestOf = ({ plant, bug, patches, patchedFiles }: LocatedPlant): string => {
+  const definition = [plant.checks, bug.hunt, patches.map(({ find, replace }) => [find, replace])];
+  const hash = createHash('sha256').update(JSON.stringify(definition));
+  for (const file of patchedFiles.filter((path) => existsSync(path)))
+    hash.update(readFileSync(file, 'utf8').replace(commentsAndImports, '').trim().replace(/\s+/g, ' '));
+  return hash.digest('hex').slice(0, 12);
+};
 
 /** Whether the plant has no seed, or it or a file that it patches has changed since its seed last caught it. */
-export const hasChanged = (located: LocatedPlant): boolean => {
-  const recorded = recordedSeedOf(located)?.digest;
-  // Releases up to 0.3.0 digested the whole source.
-  return recorded !== digestOf(located) && recorded !== digestWith(located, (source) => source);
-};
-
-/** Whether the plant's seed replays an earlier simulator, and so cannot show that today's still finds the bug. */
-export const isOutdated = (located: LocatedPlant): boolean => {
-  const recorded = recordedSeedOf(located);
-  // Without monitors, a seed of version 3 gives the same run as one of version 4.
-  const oldest = located.bug.hunt.monitored === true ? 4 : 3;
-  return recorded !== undefined && (recorded.scope.simulatorVersion ?? 1) < oldest;
-};
+export const hasChanged = (located: LocatedPlant): boolean => recordedSeedOf(located)?.digest !== digestOf(located);

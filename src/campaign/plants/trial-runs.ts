@@ -7,10 +7,7 @@ import { type AnyFaultName, allFaultNames, selectFaults } from '../../checks/sim
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
-import { currentSimulatorVersion } from '../../checks/simulator/simulator-version.js';
-import { withAliases } from '../../checks/simulator/system-options.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
-import { baseVersion } from '../../refinement/versions.js';
 import { type Catch, isCaughtBy, type SeedScope, type SystemRegistry, type Trial, type TrialResult } from './trial.js';
 
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
@@ -32,15 +29,8 @@ const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOp
   steps: hunt.steps,
   nodes: hunt.nodes,
   tier: scope.tier,
-  ...selectFaults(
-    (hunt.faults?.map(faultNamed) ?? safeFaults(claims, allFaultNames)).filter(
-      (fault) => allFaultNames.indexOf(fault) < scope.faultKinds,
-    ),
-  ),
-  workloadVersion: scope.workloadVersion ?? 1,
-  simulatorVersion: scope.simulatorVersion ?? 1,
-  holdVersion: scope.protocolVersion,
-  ...withAliases(hunt),
+  ...selectFaults(hunt.faults?.map(faultNamed) ?? safeFaults(claims, allFaultNames)),
+  systemOptions: hunt.systemOptions,
 });
 
 const catchIn = ({ seed, steps, found, tier }: RunResult, scope: SeedScope): Catch | undefined =>
@@ -111,12 +101,7 @@ export const runTrial = async (trial: Trial): Promise<TrialResult> => {
     undefined,
     trial.steering,
   );
-  const scope = trial.scope ?? {
-    faultKinds: allFaultNames.length,
-    protocolVersion: simulation.protocolVersion ?? baseVersion,
-    workloadVersion: simulation.workloadVersion,
-    simulatorVersion: currentSimulatorVersion,
-  };
+  const scope = trial.scope ?? {};
   const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;
   if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };
   const result = await runSeeds(simulation, trial, scope);

@@ -7,19 +7,8 @@ import { nodeExecutable } from '../../network/node-executable.js';
 import type { CheckKind } from '../../spec/check.js';
 import type { System } from '../../system/define/define-system.js';
 
-/**
- * What the simulator could do when a seed was recorded. A new fault or protocol version changes the run of every seed,
- * so a replay leaves out whatever was added since.
- */
+/** What a recorded seed needs besides its number. */
 export interface SeedScope {
-  /** How many kinds of fault existed. New kinds are appended to `allFaultNames`. */
-  readonly faultKinds: number;
-  /** The system's protocol version. */
-  readonly protocolVersion: number;
-  /** The version of the system's simulated workload; 1 if absent. */
-  readonly workloadVersion?: number | undefined;
-  /** The simulator's own version; 1 if absent. */
-  readonly simulatorVersion?: number | undefined;
   /** Absent for a full run. The seed of a light run also decides its length. */
   readonly tier?: 'light' | undefined;
 }

@@ -11,19 +11,9 @@ import { E } from '../../spec/prelude.js';
 import { triggeredFaults } from '../simulator/faults/triggers.js';
 
 export const counterexampleFormat = 'ironkeel-counterexample';
-/** Version 1 lacked `run.clients`, `run.requests` and client steps. */
-export const counterexampleVersion = 2;
-/**
- * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths`, `run.triggers`, `run.mutations` and
- * `run.settledSends`. Only a run that needs one of them uses this version, because an older reader would ignore them.
- */
-export const counterexampleVersionWithOptions = 3;
-/** Adds `run.tier`. Only light runs use it, because an older reader would replay the full run of the same seed. */
-export const counterexampleVersionWithTier = 4;
-/** Adds `run.episodes` and `run.link`. Only runs with one of them use it, because an older reader would ignore them. */
-export const counterexampleVersionWithEpisodes = 5;
-/** Adds `run.healed` and the `instant` of a step. Without them, an older reader would find no violation. */
-export const counterexampleVersionWithTime = 6;
+/** The version of new files. Each of the versions from 2 on only added optional fields (docs/formats.md). */
+export const counterexampleVersion = 6;
+const oldestVersion = 2;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
 
@@ -45,7 +35,7 @@ const scheduledStep = t.intersection([
 
 const body = t.type({
   format: t.literal(counterexampleFormat),
-  version: t.union([t.literal(counterexampleVersion), t.literal(counterexampleVersionWithOptions)]),
+  version: t.number,
   system: t.string,
   /** The bug that was planted, if one was. */
   plant: nullable(t.string),
@@ -69,9 +59,10 @@ const body = t.type({
       }),
       /** For a stall that the episode search found: the steps before the faults healed, and the nodes that ran on. */
       healed: t.type({ after: wholeNumber(0), running: t.array(t.string), forMs: t.number }),
+      /** New files have these two in `systemOptions`. */
       changes: t.boolean,
       handOvers: t.boolean,
-      /** For a whole run: whether sends marked as settled could leave before their step was durable. */
+      /** Only in files of earlier simulators. It has no effect. */
       settledSends: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
@@ -122,16 +113,11 @@ export type Counterexample = t.TypeOf<typeof body>;
 const digestOf = (counterexample: Counterexample): string =>
   createHash('sha256').update(JSON.stringify(counterexample)).digest('hex');
 
-/** The version of the file. The public type keeps its two versions, so a light run has version 3 in memory. */
-export const fileVersionOf = ({ version, run, schedule }: Counterexample): number => {
-  if (run.healed !== undefined || schedule?.some(({ instant }) => instant)) return counterexampleVersionWithTime;
-  if (run.episodes !== undefined || run.link !== undefined) return counterexampleVersionWithEpisodes;
-  return run.tier === undefined ? version : counterexampleVersionWithTier;
-};
+/** The version of the simulator that made the file. */
+export const simulatorVersionIn = ({ run }: Counterexample): number => Number(run.systemOptions?.simulatorVersion ?? 1);
 
 /** The file's text, one step a line, so that people can read it. */
-export const writeCounterexample = (counterexample: Counterexample): string => {
-  const file = { ...counterexample, version: fileVersionOf(counterexample) };
+export const writeCounterexample = (file: Counterexample): string => {
   const { schedule, ...rest } = file;
   const steps =
     schedule === null ? 'null' : `[\n${schedule.map((step) => `  ${JSON.stringify(step)}`).join(',\n')}\n ]`;
@@ -162,17 +148,12 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
     return E.left(`is not in the ${counterexampleFormat} format`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
-  const isLater = [
-    counterexampleVersionWithTier,
-    counterexampleVersionWithEpisodes,
-    counterexampleVersionWithTime,
-  ].some((later) => later === rest.version);
-  const version = isLater ? counterexampleVersionWithOptions : rest.version;
-  if (!body.props.version.is(version))
+  const { version } = rest;
+  if (!wholeNumber(oldestVersion).is(version) || version > counterexampleVersion)
     return E.left(
-      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithTime}`,
+      `is a version ${JSON.stringify(version)} counterexample, but this release reads versions ${oldestVersion} to ${counterexampleVersion}`,
     );
-  const decoded = body.decode({ ...rest, version });
+  const decoded = body.decode(rest);
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);
   if (digest !== digestOf(inOrder(rest)))
     return E.left('was changed after it was written: its digest does not match its content');

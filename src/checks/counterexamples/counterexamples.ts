@@ -8,7 +8,7 @@ import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { highestVersion } from '../simulator/version-offers.js';
-import type { Counterexample } from './counterexample.js';
+import { type Counterexample, simulatorVersionIn } from './counterexample.js';
 import {
   isSame,
   type Made,
@@ -126,13 +126,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { cluster: kept, execution: last, schedule: steps } = small ?? start;
     return E.right({
       counterexample: {
-        ...headOf(
-          this.#system.definition.name,
-          run,
-          options.plant,
-          highestVersion(this.#system.definition, run),
-          this.#system.workloadVersion,
-        ),
+        ...headOf(this.#system.definition.name, run, options.plant, highestVersion(this.#system.definition, run)),
         cluster: clusterOf(this.#plain?.describe(kept.constants)),
         schedule: plainSchedule(last.happened, this.#system.definition.refinement.codec),
         violation: violationOf(last.found as FoundInSchedule),
@@ -183,10 +177,11 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     return E.right({ ...shown, window: healed && windowOf(shown, healed), found });
   }
 
-  async #systemOf({ run, violation }: Counterexample): Promise<ScheduledSystem<T>> {
+  async #systemOf(file: Counterexample): Promise<ScheduledSystem<T>> {
+    const { run, violation } = file;
     if (run.episodes) return protocolOnly(this.#system, run.episodes.requests);
-    const options = runOptionsOf(run);
-    return { ...(await this.#systemFor(violation)), lacksLinks: E.isRight(options) && lacksLinks(options.right) };
+    // The schedules of simulator versions 1 and 2 were recorded without hints.
+    return { ...(await this.#systemFor(violation)), lacksLinks: lacksLinks(run) || simulatorVersionIn(file) < 3 };
   }
 
   /** Returns the system, with its proved modules, decision rules or monitors enabled if `code` needs them. */

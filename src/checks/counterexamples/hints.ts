@@ -1,7 +1,6 @@
 /** Records the transport's hints to a host, and repeats them. */
 import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { type SavedVersions, simulatorVersionOf } from '../simulator/simulator-version.js';
 
 /**
  * The questions of one step that the transport answered with yes, or with the number that follows. Simulated answers do
@@ -35,5 +34,4 @@ export const replayingLinks = (current: () => Hints | undefined): Links =>
   });
 
 /** Whether the run's transport gave no hints at all. Raft then sends snapshots differently, and so must a replay. */
-export const lacksLinks = (run: SavedVersions & { readonly tier?: string | undefined }): boolean =>
-  run.tier === 'light' || simulatorVersionOf(run) < 3;
+export const lacksLinks = (run: { readonly tier?: string | undefined }): boolean => run.tier === 'light';

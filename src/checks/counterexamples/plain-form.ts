@@ -7,14 +7,9 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type AnyFaultName, allFaultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
-import { simulatorVersionOf } from '../simulator/simulator-version.js';
-import { type SystemOptions, splitAliases } from '../simulator/system-options.js';
-import {
-  type Counterexample,
-  counterexampleFormat,
-  counterexampleVersion,
-  counterexampleVersionWithOptions,
-} from './counterexample.js';
+import { currentSimulatorVersion } from '../simulator/simulator-version.js';
+import { type SystemOptions, systemOptionsOf } from '../simulator/system-options.js';
+import { type Counterexample, counterexampleFormat, counterexampleVersion } from './counterexample.js';
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import type { FoundInSchedule } from './scheduled-run.js';
 
@@ -24,23 +19,13 @@ export const headOf = (
   run: RunOptions,
   plant: string | undefined,
   protocolVersion: number = baseVersion,
-  currentWorkload = 1,
 ): Pick<Counterexample, 'format' | 'version' | 'system' | 'plant' | 'run'> => {
   const { seed, steps, simulatedMs = null, nodes = null, rate = null, clients = null, requests = null } = run;
-  const { workloadVersion = currentWorkload } = run;
-  const { aliases, others: declared } = splitAliases(run);
-  const simulatorVersion = simulatorVersionOf(run);
-  // The system's `draw` reads both versions, so they are stored with the system's options.
-  const others = {
-    ...declared,
-    ...(workloadVersion > 1 && { workloadVersion }),
-    ...(simulatorVersion > 1 && { simulatorVersion }),
-  };
-  const hasOthers = Object.keys(others).length > 0;
+  const others = { ...systemOptionsOf(run), simulatorVersion: currentSimulatorVersion };
   // Round-trip the options through JSON, so that the digest covers the same values that a reader will parse.
   const added = {
     ...(run.tier === 'light' && { tier: run.tier }),
-    ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
+    systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown>,
     ...(protocolVersion > baseVersion && { protocolVersion }),
     ...(run.strengths && { strengths: { ...run.strengths } }),
     ...(run.triggers && { triggers: [...run.triggers] }),
@@ -49,7 +34,7 @@ export const headOf = (
   };
   return {
     format: counterexampleFormat,
-    version: Object.keys(added).length > 0 ? counterexampleVersionWithOptions : counterexampleVersion,
+    version: counterexampleVersion,
     system,
     plant: plant ?? null,
     run: {
@@ -61,7 +46,6 @@ export const headOf = (
       rate,
       clients,
       requests,
-      ...aliases,
       ...added,
     },
   };
@@ -145,7 +129,8 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
   const known = (name: string): name is AnyFaultName => (allFaultNames as readonly string[]).includes(name);
   const unknown = [...run.faults, ...Object.keys(run.strengths ?? {})].find((name) => !known(name));
   if (unknown !== undefined) return E.left(`the run uses the unknown fault ${JSON.stringify(unknown)}`);
-  const { seed, steps, simulatedMs, nodes, rate, clients, requests } = run;
+  const { seed, steps, simulatedMs, nodes, rate, clients, requests, changes, handOvers } = run;
+  const { simulatorVersion: _, workloadVersion: __, ...declared } = run.systemOptions ?? {};
   return E.right({
     seed,
     steps,
@@ -162,10 +147,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     ...(run.mutations && { mutations: run.mutations }),
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,
-    workloadVersion: Number(run.systemOptions?.workloadVersion ?? 1),
-    simulatorVersion: Number(run.systemOptions?.simulatorVersion ?? 1),
-    ...splitAliases({ ...run, systemOptions: undefined }).aliases,
     // Whatever was parsed from a file is a JSON value.
-    ...(run.systemOptions !== undefined && { systemOptions: run.systemOptions as SystemOptions }),
+    systemOptions: { changes, handOvers, ...(declared as SystemOptions) },
   });
 };

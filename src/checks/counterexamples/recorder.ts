@@ -28,7 +28,6 @@ export class Recorder<T extends SystemTypes> {
   readonly #steps: ScheduledStep[] = [];
   readonly #hash = new ScheduleHash();
   readonly #hashWithClients = new ScheduleHash();
-  readonly #earlierHash = new ScheduleHash();
   readonly #restarts = new Map<number, Restart<T['state']>>();
   readonly #hints = new Map<number, Hints>();
   /** Restored hosts that have not stepped yet. Most never do, because they only test a recovery. */
@@ -43,18 +42,6 @@ export class Recorder<T extends SystemTypes> {
   #clients = 0;
   readonly #made = new Set<EndPoint>();
   #isFromDisk = false;
-  #hasSettledSends = false;
-  readonly #keepsSettled: boolean;
-
-  /** Without `keepsSettled`, every send waits for the disk, as in the whole runs that earlier releases saved. */
-  constructor(keepsSettled = true) {
-    this.#keepsSettled = keepsSettled;
-  }
-
-  /** Whether a host has marked a send as settled. */
-  get hasSettledSends(): boolean {
-    return this.#hasSettledSends;
-  }
 
   /** The hosts' steps so far. */
   get schedule(): Schedule {
@@ -70,11 +57,6 @@ export class Recorder<T extends SystemTypes> {
   /** The hash of `schedule`. */
   get traceHash(): string {
     return this.#hash.digest();
-  }
-
-  /** `traceHash` as release 0.2.0 saved it: without the steps of a restarted protocol that has no boot action. */
-  get earlierTraceHash(): string {
-    return this.#earlierHash.digest();
   }
 
   /** The restarts, keyed by the ID of the node's first step after each. */
@@ -118,19 +100,14 @@ export class Recorder<T extends SystemTypes> {
     const { definition } = system;
     const { returning, refinement, understudy, restore, handOver } = definition;
     const { codec } = refinement;
-    const keepsSettled = (): boolean => {
-      this.#hasSettledSends = true;
-      return this.#keepsSettled;
-    };
-    const watch = (host: HostOf<T>, me: EndPoint, isInEarlierHash: boolean): HostOf<T> => {
+    const watch = (host: HostOf<T>, me: EndPoint): HostOf<T> => {
       const onStep = (step: WatchedStep<T['action']>): void => {
         const restart = this.#restored.get(host);
         if (restart !== undefined) this.#restarts.set(this.#steps.length, restart);
         this.#restored.delete(host);
-        if (isInEarlierHash) this.#earlierHash.add(step);
         this.#add(this.#handingOver.delete(host) ? { ...step, hints: [...(step.hints ?? []), handOverHint] } : step);
       };
-      return watched(host, me, codec, onStep, keepsSettled);
+      return watched(host, me, codec, onStep);
     };
     // Carries the new incarnation ID from `returning.from` to `createHost`, which a rejoining node calls next.
     let returned: number | undefined;
@@ -161,7 +138,7 @@ export class Recorder<T extends SystemTypes> {
             this.#isFromDisk = true;
             const runner = understudy(me, state);
             this.#restored.set(runner, { state, byProtocol: true });
-            watch(runner as never, me, refinement.protocol.boot !== undefined);
+            watch(runner as never, me);
             return runner;
           },
         }),
@@ -170,7 +147,7 @@ export class Recorder<T extends SystemTypes> {
           else if (this.#made.has(me)) this.#isFromDisk = true;
           this.#made.add(me);
           returned = undefined;
-          return watch(definition.createHost(constants, me), me, true);
+          return watch(definition.createHost(constants, me), me);
         },
       },
       draw: (random, options) => {

@@ -38,10 +38,8 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   readonly durability: StepIo<M, W>['durability'];
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
-  readonly #keepsSettled: () => boolean;
 
-  constructor(io: StepIo<M, W>, codec: Codec<M>, keepsSettled: () => boolean) {
-    this.#keepsSettled = keepsSettled;
+  constructor(io: StepIo<M, W>, codec: Codec<M>) {
     this.me = io.me;
     this.#io = io;
     this.#codec = codec;
@@ -69,7 +67,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   }
 
   send(target: EndPoint, message: M, settled = false): void {
-    this.#io.send(target, message, settled && this.#keepsSettled());
+    this.#io.send(target, message, settled);
     this.events.push({ tag: 'send', target, bytes: this.#codec.encode(message) });
   }
 
@@ -101,20 +99,16 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   }
 }
 
-/**
- * Makes `host` call `onStep` after each step, before the step is judged. Mutates and returns `host`. `keepsSettled` is
- * called for each send that is marked as settled, and returns whether to keep the mark.
- */
+/** Makes `host` call `onStep` after each step, before the step is judged. Mutates and returns `host`. */
 export const watched = <M, W, H extends Host<M, W>>(
   host: H,
   me: EndPoint,
   codec: Codec<M>,
   onStep: (step: WatchedStep<W>) => void,
-  keepsSettled: () => boolean = () => true,
 ): H => {
   const next = host.next.bind(host);
   host.next = (io: StepIo<M, W>): void => {
-    const watching = new WatchingIo(io, codec, keepsSettled);
+    const watching = new WatchingIo(io, codec);
     let threw = true;
     try {
       next(watching);

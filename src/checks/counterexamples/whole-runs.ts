@@ -11,7 +11,7 @@ import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { highestVersion } from '../simulator/version-offers.js';
-import { type Counterexample, counterexampleVersionWithOptions } from './counterexample.js';
+import type { Counterexample } from './counterexample.js';
 import {
   isSame,
   type Made,
@@ -61,24 +61,10 @@ export class WholeRuns<T extends SystemTypes> {
     const recorder = new Recorder<T>();
     const again = await simulate(recorder.watch(this.#system), small);
     const twice = await simulate(this.#system, small);
-    const head = headOf(
-      this.#system.definition.name,
-      small,
-      plant,
-      highestVersion(this.#system.definition, small),
-      this.#system.workloadVersion,
-    );
-    // `settledSends` matters only if sends can wait for a disk. Other runs omit it, so that it does not raise the
-    // file's version beyond what earlier releases read.
-    const hasDisks = again.checks?.crashPoints !== undefined;
+    const head = headOf(this.#system.definition.name, small, plant, highestVersion(this.#system.definition, small));
     return {
       counterexample: {
         ...head,
-        ...(hasDisks &&
-          recorder.hasSettledSends && {
-            version: counterexampleVersionWithOptions,
-            run: { ...head.run, settledSends: true },
-          }),
         cluster: null,
         schedule: null,
         violation: violationOf(again.found ?? found),
@@ -102,15 +88,15 @@ export class WholeRuns<T extends SystemTypes> {
   async replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
-    const [one, two] = [recorderFor<T>(file), recorderFor<T>(file)];
+    const [one, two] = [new Recorder<T>(), new Recorder<T>()];
     const { found } = await simulate(one.watch(this.#system), options.right);
     await simulate(two.watch(this.#system), options.right);
     const violation = found === undefined ? undefined : { ...found, check: found.check as FoundInSchedule['check'] };
     return E.right({
       found: violation,
       steps: one.schedule.length,
-      traceHash: one.earlierTraceHash === file.traceHash ? file.traceHash : one.traceHash,
-      same: [one.traceHash, one.earlierTraceHash].includes(file.traceHash) && isSame(violation, file),
+      traceHash: one.traceHash,
+      same: one.traceHash === file.traceHash && isSame(violation, file),
       partedAt: one.traceHash === two.traceHash ? undefined : one.schedule.length,
     });
   }
@@ -119,7 +105,7 @@ export class WholeRuns<T extends SystemTypes> {
   async show(file: Counterexample): Promise<E.Either<string, ShownExecution>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
-    const recorder = recorderFor<T>(file);
+    const recorder = new Recorder<T>();
     const result = await simulate(recorder.watch(this.#system), options.right);
     const withClients = this.#system.scheduledClients !== undefined;
     const cluster = { ...recorder.cluster, hosts: [...recorder.cluster.hosts, ...recorder.libraries] };
@@ -170,9 +156,6 @@ export class WholeRuns<T extends SystemTypes> {
     });
   }
 }
-
-const recorderFor = <T extends SystemTypes>({ run }: Counterexample): Recorder<T> =>
-  new Recorder<T>(run.settledSends === true);
 
 const stepsBeforeHeal = ({ steps, livenessSteps }: RunResult): number => steps - livenessSteps;
 

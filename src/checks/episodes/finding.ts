@@ -95,7 +95,7 @@ export const counterexampleOf = <T extends SystemTypes>(
 ): Made => {
   const { system, cluster, run } = first.setting;
   const { may } = first.plan;
-  const { definition, workloadVersion } = system;
+  const { definition } = system;
   const endMs = limits === undefined ? 0 : limits.nowMs() + limits.msMax;
   const short = limits ? withFewerEvents(first, () => limits.nowMs() < endMs) : first;
   // The shrinker of schedules drops, repeats and reorders packets. Any protocol stalls without its packets.
@@ -103,7 +103,7 @@ export const counterexampleOf = <T extends SystemTypes>(
   const small =
     limits && mayDropSteps ? withFewerSteps(short, plain, { ...limits, msMax: endMs - limits.nowMs() }) : undefined;
   const { happened, traceHash, found = short.found } = (small ?? short).execution;
-  const head = headOf(definition.name, run, undefined, highestVersion(definition, run), workloadVersion);
+  const head = headOf(definition.name, run, undefined, highestVersion(definition, run));
   const sizeOf = (schedule: Schedule): Made['kept'] => ({ steps: schedule.length, receives: receivesIn(schedule) });
   return {
     counterexample: {

@@ -28,10 +28,6 @@ export interface Hunt<P = Record<string, number>, O = SystemOptions> extends Ste
   readonly nodes?: number;
   /** The names of the faults to inject. By default, all those under which the system claims to be safe. */
   readonly faults?: readonly string[];
-  /** Whether the cluster's members change throughout. */
-  readonly changes?: boolean;
-  /** Whether leaders transfer leadership periodically. */
-  readonly handOvers?: boolean;
 }
 
 /** An injected change: a known bug, a harmless control that must pass, or a sabotaged check. */

@@ -45,10 +45,6 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly recordCoverage?: boolean | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
-  /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
-  readonly workloadVersion?: number | undefined;
-  /** The simulator's own version for a stored run. By default the current one, or 1 if `workloadVersion` is set. */
-  readonly simulatorVersion?: number | undefined;
   /** For a full run: the link between any two machines. By default, links take 1 ms and have no rate or queue. */
   readonly link?: Link | undefined;
   /** Total client requests per simulated second. By default, the system chooses. */

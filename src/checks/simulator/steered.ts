@@ -5,7 +5,7 @@ import { eventsOf } from './events.js';
 import type { Trigger } from './faults/triggers.js';
 import type { SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
-import { systemOptionsOf, withAliases } from './system-options.js';
+import { systemOptionsOf } from './system-options.js';
 
 const withoutInvariants = <T extends SystemTypes>(model: ModelOf<T>, names: readonly string[]): ModelOf<T> => {
   const known = model.invariants.map(({ name }) => name);
@@ -49,7 +49,7 @@ export const steered = <T extends SystemTypes>(
         ...run,
         parameters: run.parameters === undefined ? parameters : { ...run.parameters, ...parameters },
         clients: run.clients ?? clients,
-        ...withAliases({ systemOptions: { ...steering.systemOptions, ...systemOptionsOf(run) } }),
+        systemOptions: { ...steering.systemOptions, ...systemOptionsOf(run) },
       }),
     model: (constants) => withoutInvariants<T>(system.model(constants), invariants),
     proofs: steering.provedModules === true ? system.proofs : undefined,

@@ -24,49 +24,13 @@ export type SimulationOptions = Readonly<Record<string, SimulationOption>>;
 
 /** The part of a run's options that belongs to the system. */
 export interface WithSystemOptions {
-  /** Values of the system's own options. Read them with `systemOptionsOf`, which includes the two aliases below. */
+  /** Values of the system's own options. */
   readonly systemOptions?: SystemOptions | undefined;
-  /** @deprecated Use `systemOptions: { changes }`. */
-  readonly changes?: boolean | undefined;
-  /** @deprecated Use `systemOptions: { handOvers }`. */
-  readonly handOvers?: boolean | undefined;
 }
 
-/** The system-specific options that a run sets. A value in `systemOptions` wins over its deprecated alias. */
-export const systemOptionsOf = ({ systemOptions = {}, changes, handOvers }: WithSystemOptions): SystemOptions =>
-  Object.fromEntries(
-    [...Object.entries({ changes, handOvers }), ...Object.entries(systemOptions)].filter(
-      ([, value]) => value !== undefined,
-    ),
-  );
-
-/**
- * Splits options into the two that have fields of their own and the rest. Stored counterexamples and `draw` functions
- * written for 0.1.0 use those fields.
- */
-export const splitAliases = (
-  options: WithSystemOptions,
-): { readonly aliases: { readonly changes?: boolean; readonly handOvers?: true }; readonly others: SystemOptions } => {
-  const { changes, handOvers, ...others } = systemOptionsOf(options);
-  // An outside system may give either name another type. Such a value has no alias.
-  const hasAlias = (value: unknown): boolean => value === undefined || typeof value === 'boolean';
-  return {
-    aliases: { ...(typeof changes === 'boolean' && { changes }), ...(handOvers === true && { handOvers }) },
-    others: {
-      ...others,
-      ...(!hasAlias(changes) && { changes }),
-      ...((!hasAlias(handOvers) || handOvers === false) && { handOvers }),
-    },
-  };
-};
-
-/** Sets every option both in `systemOptions` and in its alias, so that a reader may use either. */
-export const withAliases = (options: WithSystemOptions): WithSystemOptions => ({
-  changes: undefined,
-  handOvers: undefined,
-  ...splitAliases(options).aliases,
-  systemOptions: systemOptionsOf(options),
-});
+/** The system-specific options that a run sets. */
+export const systemOptionsOf = ({ systemOptions = {} }: WithSystemOptions): SystemOptions =>
+  Object.fromEntries(Object.entries(systemOptions).filter(([, value]) => value !== undefined));
 
 /** Declare this as `handOvers` if the host code exports `handOver`. The simulator then calls it periodically. */
 export const handOversOption: SimulationOption = {

@@ -5,11 +5,10 @@ import { adoptionRefused } from '../../refinement/monitor/trial-adoptions.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
-import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
+import { type AnyFaultName, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import { lightStepsOf } from '../simulator/light/light-run.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
-import { currentSimulatorVersion, simulatorVersionOf, versionFlagsOf } from '../simulator/simulator-version.js';
-import { type Regression, type Regressions, saveRegression } from './regressions.js';
+import { versionFlagsOf } from '../simulator/simulator-version.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
 const hostSteps = 'every host step is allowed by the protocol and meets the reduction obligation';
@@ -54,25 +53,27 @@ export interface RunsPlan extends SuiteBudget {
 
 const evidenceBudget = 2000;
 
+/** Keeps a failing run as a regression. */
+type Save = (options: RunOptions, result: RunResult) => Promise<void>;
+
 /** Runs seeds of one system. */
 export class Runs {
   readonly #system: string;
   readonly #run: (options: RunOptions) => Promise<RunResult>;
   readonly #budget: RunsPlan;
-  readonly #saved: Regressions | undefined;
+  readonly #save: Save | undefined;
   #results: Promise<readonly RunResult[]> | undefined;
 
-  /** `saved`: the file to which runs that fail are added. */
   constructor(
     system: string,
     run: (options: RunOptions) => Promise<RunResult>,
     budget: RunsPlan,
-    saved: Regressions | undefined,
+    save: Save | undefined,
   ) {
     this.#system = system;
     this.#run = run;
     this.#budget = budget;
-    this.#saved = saved;
+    this.#save = save;
   }
 
   /** One case for each group of checks, and one for the goals. */
@@ -83,20 +84,18 @@ export class Runs {
     ];
   }
 
-  /** A run that failed once. */
-  regressionCase(run: Regression): SuiteCase {
-    const faults = run.faults.length === faultNames.length ? '' : `, faults ${selectedFaults(run).join(' ') || 'none'}`;
-    return {
-      name: `a run that once failed now passes (seed ${run.seed}, ${run.steps} steps${faults}${run.tier === 'light' ? ', light' : ''})`,
-      run: () => this.passes(run),
-    };
-  }
-
-  /** Makes one run. Throws `SuiteFailure` if it fails or is inconclusive, and saves a failing run if configured to. */
+  /** Makes one run. Throws `SuiteFailure` if it fails or is inconclusive. */
   async passes(options: RunOptions): Promise<void> {
     const { found, inconclusive } = await this.#run({ ...options, stepMsMax: this.#budget.stepMsMax });
-    if (found !== undefined) throw this.#failure(options, found);
+    if (found !== undefined) throw this.failure(options, found);
     if (inconclusive !== undefined) throw new SuiteFailure(`seed ${options.seed} is inconclusive: ${inconclusive}`);
+  }
+
+  /** Saves a run as a regression if it fails, and if the suite is configured to. */
+  async keep(options: RunOptions): Promise<void> {
+    if (this.#save === undefined) return;
+    const result = await this.#run({ ...options, stepMsMax: this.#budget.stepMsMax });
+    if (result.found !== undefined) await this.#save(options, result);
   }
 
   /** The results of all seeds, computed on first use. */
@@ -146,7 +145,10 @@ export class Runs {
   async nothingFoundBy(name: string): Promise<void> {
     for (const result of await this.all()) {
       const { seed, found, inconclusive } = result;
-      if (found !== undefined && caseNameOf(found) === name) throw this.#failure(this.#optionsOf(result), found);
+      if (found !== undefined && caseNameOf(found) === name) {
+        await this.#save?.(this.#optionsOf(result), result);
+        throw this.failure(this.#optionsOf(result), found);
+      }
       if (inconclusive !== undefined && name === caseOf.LIN)
         throw new SuiteFailure(`seed ${seed} is inconclusive: ${inconclusive}`);
     }
@@ -162,20 +164,7 @@ export class Runs {
     );
   }
 
-  #failure(options: RunOptions, found: Found): SuiteFailure {
-    const { seed, steps, tier, nodes = null } = options;
-    const faults = selectedFaults(options);
-    if (this.#saved !== undefined) {
-      const protocolVersion = options.holdVersion ?? this.#saved.protocolVersion;
-      const { workloadVersion = this.#saved.workloadVersion } = options;
-      const simulatorVersion = simulatorVersionOf(options);
-      const added = { ...(simulatorVersion > 1 && { simulatorVersion }), ...(tier === 'light' && { tier }) };
-      saveRegression({ ...this.#saved, protocolVersion, workloadVersion }, { seed, steps, faults, nodes, ...added });
-    }
-    return this.failure(options, found);
-  }
-
-  /** The error for a failing run. It does not save the run. */
+  /** The error for a failing run. */
   failure(options: RunOptions, found: Found): SuiteFailure {
     const { seed, steps } = options;
     const faults = selectedFaults(options);
@@ -193,8 +182,7 @@ export class Runs {
         showValue(found.evidence, evidenceBudget),
         ...(found.trace.at(-1)?.events ?? []).map((event) => `  ${event}`),
         `again: IRONKEEL_SEED=${seed} npx vitest run -t "${this.#system} refines"`,
-        // For a seed that an earlier release saved, the command would produce a different run.
-        ...(simulatorVersionOf(options) === currentSimulatorVersion ? [`or: ${command}`] : []),
+        `or: ${command}`,
       ].join('\n'),
     );
   }

@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check';
 import { selectFaults } from '../simulator/faults/faults.js';
+import type { RunOptions } from '../simulator/run-result.js';
 import { realNowMs } from '../simulator/watchdog.js';
 import type { Runs, RunsPlan } from './runs.js';
 import type { SuiteCase } from './suite-case.js';
@@ -10,14 +11,15 @@ import type { SuiteCase } from './suite-case.js';
 const shrinkingMs = 10_000;
 
 export const scheduleCase = (
-  runs: Pick<Runs, 'passes'>,
+  runs: Pick<Runs, 'passes' | 'keep'>,
   { seed, steps, scheduleRuns, faults: claimed }: Pick<RunsPlan, 'seed' | 'steps' | 'scheduleRuns' | 'faults'>,
   nowMs: () => number = realNowMs,
 ): SuiteCase => ({
   name: 'runs of random length pass under random sets of faults',
-  run: () => {
+  run: async () => {
     let untilMs = Infinity;
-    return fc.assert(
+    let smallest: RunOptions | undefined;
+    const checked = fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
         fc.integer({ min: 1, max: steps }),
@@ -25,9 +27,11 @@ export const scheduleCase = (
         async (drawn, length, faults) => {
           // Out of time: let all further candidates pass, so that fast-check reports the smallest failure so far.
           if (nowMs() > untilMs) return;
+          const options = { seed: drawn, steps: length, ...selectFaults(faults), nodes: undefined };
           try {
-            await runs.passes({ seed: drawn, steps: length, ...selectFaults(faults), nodes: undefined });
+            await runs.passes(options);
           } catch (error) {
+            smallest = options;
             untilMs = Math.min(untilMs, nowMs() + shrinkingMs);
             throw error;
           }
@@ -35,5 +39,6 @@ export const scheduleCase = (
       ),
       { seed, numRuns: scheduleRuns, includeErrorInReport: true },
     );
+    await checked.finally(() => smallest && runs.keep(smallest));
   },
 });

@@ -3,10 +3,13 @@
  * runner calls. It knows no test runner; `ironkeel/vitest` puts it into one.
  */
 import type { SystemTypes } from '../../refinement/system-types.js';
+import { counterexamplesOf } from '../counterexamples/counterexamples.js';
+import type { PlainConstants } from '../counterexamples/plain-constants.js';
 import { fullRunsMin, runsPerFullRun } from '../simulator/campaign/mix.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
 import { allFaultNames } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
+import type { RunOptions, RunResult } from '../simulator/run-result.js';
 import { tryCanaries } from '../simulator/self-tests/self-tests.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
@@ -16,6 +19,7 @@ import { episodeCase } from './episode-case.js';
 import { IdleActions, idleCase } from './idle-case.js';
 import { initCase } from './init-case.js';
 import { monitorCase } from './monitor-case.js';
+import { regressionCases, saveFailure } from './regression-cases.js';
 import { type Regressions, readRegressions } from './regressions.js';
 import { Runs, type RunsPlan } from './runs.js';
 import { scheduleCase } from './schedule-case.js';
@@ -79,7 +83,10 @@ export const searchStepsOf = (options: SuiteOptions): number => {
  * The refinement suite of `system`. Its cases share the light and full runs from `seed` on, which are made on
  * first use. Throws if the regressions file cannot be read.
  */
-export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, options: SuiteOptions = {}): Suite => {
+export const suiteOf = <T extends SystemTypes>(
+  system: SimulatedSystem<T> & { readonly plain?: PlainConstants<T['constants']> | undefined },
+  options: SuiteOptions = {},
+): Suite => {
   const { name } = system.definition;
   const { goals, drawChecks } = options;
   // A suite that sets `runs` has chosen its duration, so it gets fewer light runs than a campaign.
@@ -98,21 +105,20 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
   };
   const regressions: Regressions | undefined =
     options.regressions === undefined ? undefined : readRegressions(options.regressions, name);
-  const saved =
-    options.saveRegressions === true && regressions !== undefined
-      ? {
-          ...regressions,
-          protocolVersion: system.definition.versions?.current,
-          workloadVersion: system.workloadVersion,
-        }
+  const counterexamples = counterexamplesOf(system, system.plain);
+  const file = regressions && { ...regressions, protocolVersion: budget.protocolVersion };
+  const save =
+    options.saveRegressions === true && file !== undefined
+      ? (run: RunOptions, { endless }: RunResult): Promise<void> =>
+          saveFailure(file, run, endless ? undefined : counterexamples)
       : undefined;
   const parts = new SeenParts(system);
   const idle = new IdleActions(parts.watched);
-  const runs = new Runs(name, (run) => sureOfTheEnd(() => simulate(idle.watched, run)), budget, saved);
+  const runs = new Runs(name, (run) => sureOfTheEnd(() => simulate(idle.watched, run)), budget, save);
   return {
     title: `${name} refines its service (seed ${budget.seed})`,
     cases: [
-      ...(regressions?.runs ?? []).map((run) => runs.regressionCase(run)),
+      ...(regressions === undefined ? [] : regressionCases(regressions, runs, counterexamples)),
       {
         name: 'the checks pass their self-tests',
         run: async () => {

@@ -3,14 +3,7 @@
 import { type Command, Option } from 'commander';
 import { findSeed, replay, search, searchWithDefaults, type Verdict } from '../../campaign/plants/hunts.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
-import {
-  digestOf,
-  hasChanged,
-  isOutdated,
-  readSeeds,
-  recordedSeedOf,
-  writeSeeds,
-} from '../../campaign/plants/seeds.js';
+import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../../campaign/plants/seeds.js';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
 import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { withJunit } from '../output/junit.js';
@@ -75,7 +68,7 @@ export const chosen = async (
   const seeded = named.filter(({ plant }) => kindOf(plant) !== 'control');
   if (seeded.length === 0)
     throw new UsageError('A control has no recorded seed: run it without --record, --replay-only and --changed.');
-  return flags.changed === true ? seeded.filter((one) => hasChanged(one) || isOutdated(one)) : seeded;
+  return flags.changed === true ? seeded.filter(hasChanged) : seeded;
 };
 
 /** Stores the seed at once, so that an interrupted recording keeps its progress. Drops entries of removed plants. */
@@ -105,8 +98,7 @@ export const huntFor = async (
   }
   // Taken before the runs: a file that is edited meanwhile must count as changed.
   const digest = digestOf(located);
-  const needsNewSeed = flags.record === true && flags.replayOnly !== true && isOutdated(located);
-  const recorded = isFresh || needsNewSeed || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
+  const recorded = isFresh || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
   const replayed = recorded && (await replay(located, recorded));
   const searches = replayed?.asExpected !== true && flags.replayOnly !== true;
   const find = (): Promise<Verdict> =>

@@ -11,6 +11,7 @@ import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
+import { otherRunsWarning } from '../../checks/simulator/simulator-version.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { checkName } from '../../refinement/check-kind.js';
@@ -200,7 +201,6 @@ const campaignOf = (
     everyCrashPoint,
     link: flags.link,
     holdVersion: flags.holdVersion,
-    simulatorVersion: flags.simulatorVersion,
     drawChecks: flags.thorough !== true,
     guided: isGuided(flags),
     mutations: flags.mutations,
@@ -262,6 +262,8 @@ const reportCoverage = async (scope: CoverageScope, ofWorkers: readonly Executed
 /** Runs a campaign, prints its report and sets the exit code. `replay --seed` also uses it. */
 export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
   const { named, simulation, seed, options } = await planSimulation(system, flags);
+  const otherRuns = otherRunsWarning(flags.simulatorVersion);
+  if (otherRuns !== undefined) process.stderr.write(`ironkeel: warning: ${otherRuns}.\n`);
   const scope = flags.coverage ? coverageScope(system, flags.application, flags.coverageInclude ?? []) : undefined;
   const executed: ExecutedScript[] = [];
   const running = runCampaign(named, simulation, options, flags.jobs, scope && executed);

@@ -27,7 +27,7 @@ type Simulated = SimulatedSystem<AnyLayer> & { readonly plain: PlainConstants<un
 
 const simulatedLayer = async ({ systems }: Stack, side: Side, application?: string): Promise<Simulated> => {
   const system = systems[side];
-  const { plain = system.parts.plain, ...simulated } = await system.simulated(application);
+  const { plain, ...simulated } = await system.simulated(application);
   if (plain === undefined)
     throw new ModuleFault(`${system.name} needs a "plain" part to be simulated in a stack: membersOf provides one`);
   return { ...simulated, plain };
@@ -170,7 +170,6 @@ export const stackedSimulation = async (stack: Stack, application?: string): Pro
   const { goals, goalsOfFaults, triggers, withoutRight, scheduledClients } = upper;
   return {
     draw: (random, options) => drawStack(stack, { upper, lower }, random, options),
-    workloadVersion: upper.workloadVersion,
     claims: commonClaims(upper.claims, lower.claims),
     plain: stackedPlain(stack, { upper: upper.plain, lower: lower.plain }),
     exceptions: inheritedExceptions(

@@ -16,7 +16,6 @@ export const machineSimulation = <A>(
   isService = false,
 ): SimulationParts<MachineTypes<A>> => ({
   claims: { safeUnder: networks, liveUnder: networks },
-  workloadVersion: 3,
   draw: (random, options) => {
     const size = options.nodes ?? random.pick([3, 3, 4, 5]);
     const nodes = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));

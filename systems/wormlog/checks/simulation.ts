@@ -93,9 +93,6 @@ export const draw = (random: Random, options: DrawOptions) => {
   return { ...cluster, clients: clients.map((user) => throughClient(user, user.beside, history)), history };
 };
 
-/** Version 2 runs the real client. */
-export const workloadVersion = 2;
-
 export const claims = { safeUnder: networks, liveUnder: networks };
 
 export const goals = [

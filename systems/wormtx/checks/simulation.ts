@@ -115,9 +115,6 @@ export const draw = (random: Random, options: DrawOptions) => {
   return { constants, hosts, roles: roleGroups(roleTable, managers), clients, progress, history };
 };
 
-/** Version 2 runs the real client. */
-export const workloadVersion = 2;
-
 export const claims = { safeUnder: networks, liveUnder: networks };
 
 export const goals = ['recover', 'query', 'committed', 'aborted', 'trim'];

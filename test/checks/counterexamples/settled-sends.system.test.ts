@@ -18,19 +18,14 @@ const stuck: typeof ironrsmSimulation = {
   }),
 };
 
-it('records a run with settled sends as it is, and still replays a file that was saved without them', async () => {
+it('records a run with settled sends as it is', async () => {
   const plain = await simulate(stuck, run);
-  const [recorder, earlier] = [new Recorder<RsmTypes>(), new Recorder<RsmTypes>(false)];
+  const recorder = new Recorder<RsmTypes>();
   expect((await simulate(recorder.watch(stuck), run)).traceHash).toBe(plain.traceHash);
-  expect((await simulate(earlier.watch(stuck), run)).traceHash).not.toBe(plain.traceHash);
 
   const counterexamples = counterexamplesOf(stuck);
   const made = await counterexamples.make(run, { plant: undefined, shrink: undefined });
   if (E.isLeft(made)) throw new Error(made.left);
   const file = made.right.counterexample;
-  expect(file.run.settledSends).toBe(true);
   expect(await counterexamples.replay(file)).toMatchObject({ right: { same: true } });
-  const { settledSends: _, ...withoutField } = file.run;
-  const replayed = await counterexamples.replay({ ...file, run: withoutField });
-  expect(replayed).toMatchObject({ right: { traceHash: earlier.traceHash } });
 });

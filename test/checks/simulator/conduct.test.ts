@@ -18,7 +18,7 @@ import { Successor } from '../../../systems/ironrsm/host/successor.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-const run = { steps: 400, faults: [], nodes: 3, handOvers: true };
+const run = { steps: 400, faults: [], nodes: 3, systemOptions: { handOvers: true } };
 
 /** Code and rule of the first violation in 40 seeds. */
 const firstIn = async <T extends SystemTypes>(system: SimulatedSystem<T>, from = 1): Promise<string> => {
@@ -107,6 +107,6 @@ it('real IronKV nodes make the same queries to their hosts as simulated nodes', 
 });
 
 it('a counterexample records membership changes and leadership transfers', () => {
-  const options = { ...run, seed: 1, changes: true };
+  const options = { ...run, seed: 1, systemOptions: { changes: true, handOvers: true } };
   expect(runOptionsOf(headOf('ironrsm', options, undefined).run)).toMatchObject({ right: options });
 });

@@ -78,7 +78,7 @@ export const decisionCases = <T extends SystemTypes, D extends { readonly after:
       };
       const faults = ['partition', 'delay', 'jump', 'restart'] as const;
       const systemOptions = { app: 'kv', changes: seed % 2 === 0, handOvers: true };
-      const run = { seed, steps: 500, nodes: 3, faults, systemOptions, simulatorVersion: 1, drawChecks: true };
+      const run = { seed, steps: 500, nodes: 3, faults, systemOptions, drawChecks: true };
       const { found } = await simulate({ ...small, reached }, { ...run, tier: 'light' });
       expect(found).toBeUndefined();
     }

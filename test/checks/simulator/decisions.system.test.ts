@@ -39,10 +39,7 @@ describe.each(['light', 'full'] as const)('a %s run', (tier) => {
   });
 });
 
-it('neither makes nor lists the checks in a run that an earlier release saved', async () => {
-  const saved = await simulate(forbidding('accept'), { ...run, workloadVersion: 1 });
-  expect(saved.found).toBeUndefined();
-  expect(saved.checked).not.toHaveProperty('decision rules');
+it('lists the checks', async () => {
   const { checked } = await simulate(forbidding('nothing'), run);
   expect(checked).toMatchObject({ 'decision rules': true, 'temporary modes': true });
 });
@@ -84,9 +81,8 @@ describe('a probe', () => {
     expect(await counterexamples.replay(counterexample)).toMatchObject({ right: { same: true } });
   });
 
-  it('changes neither the trace of a run, nor the verdict of a run that an earlier release saved', async () => {
+  it('does not change the trace of a run', async () => {
     expect((await simulate(probing(false), run)).traceHash).toBe((await simulate(plain, run)).traceHash);
-    expect((await simulate(probing(true), { ...run, simulatorVersion: 2 })).found).toBeUndefined();
   });
 });
 

@@ -115,7 +115,6 @@ describe('a liveness counterexample', () => {
     const files = await system.counterexamples();
     const run = {
       ...short,
-      workloadVersion: 2,
       steps: 100,
       clients: 4,
       faults: ['power', 'disk'],

@@ -26,5 +26,4 @@ it('finds a reader that takes an error for the end of its file', async () => {
     }
   });
   expect((await simulate(system, run)).found).toMatchObject({ code: 'NOT_RECOVERED' });
-  expect((await simulate(system, { ...run, simulatorVersion: 2 })).found).toBeUndefined();
 });

@@ -85,9 +85,7 @@ describe('an adopt', () => {
     expect(warnings).toEqual([expect.stringContaining('returns votd'), expect.stringContaining('omits voted')]);
   });
 
-  it('is not tried in a seed of release 0.6.0, and the trials change no run', async () => {
-    const earlier = await outcomeOf(systemWith(withoutTally), { simulatorVersion: 4 });
-    expect(earlier).toMatchObject({ found: undefined, coverage: { adoptions: 0 } });
+  it('changes no run', async () => {
     const unmonitored = await outcomeOf(systemWith({ protocol: {} }));
     expect((await outcomeOf(systemWith({}))).hashes).toEqual(unmonitored.hashes);
   });
@@ -102,14 +100,14 @@ it('a channel that the link never fills gets a warning', async () => {
   expect({ found, warnings }).toEqual({ warnings: [expect.stringContaining('action Issue, which adds to tickets')] });
 });
 
-it.each([
-  ['is for another protocol', () => systemWith({ protocol: { ...protocol } })],
-  ['is for a later simulator', () => systemWith({ sinceSimulatorVersion: 99 })],
-])('a monitor that %s is reported', async (_, system) => {
-  const { warnings, checked } = await outcomeOf(system());
-  expect(checked.monitor).toBe(false);
-  expect(warnings).toEqual([expect.stringContaining('declares a monitor, but no node runs it')]);
-});
+it.each([['is for another protocol', () => systemWith({ protocol: { ...protocol } })]])(
+  'a monitor that %s is reported',
+  async (_, system) => {
+    const { warnings, checked } = await outcomeOf(system());
+    expect(checked.monitor).toBe(false);
+    expect(warnings).toEqual([expect.stringContaining('declares a monitor, but no node runs it')]);
+  },
+);
 
 it("the suite fails for a wrong adopt, and prints the link's warnings", async ({ onTestFinished }) => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);

@@ -45,11 +45,6 @@ it('wormpaxos sends no more than the two copies of its protocol', async () => {
   expect(linkCosts?.wirePerByte).toBeLessThan(2);
 });
 
-it('fails with the transport and the retries of release 0.4.0', async () => {
-  const { found } = await runOnLink('ironrsm', 'rtt=150,bytes=600000', { simulatorVersion: 2, holdVersion: 4 });
-  expect(found).toMatchObject({ code: 'LINK_COST', check: 'LIVE' });
-});
-
 it('stalls a pipeline on a reordering link, unless the nodes hold early requests', async () => {
   const run = () => runOnLink('ironrsm', 'rtt=2,reorder=10,bytes=100');
   expect((await run()).found).toBeUndefined();
@@ -87,7 +82,7 @@ it('adds runs on links only to the default campaign of a store', async () => {
     return Array.from({ length: options.runs }, (_, i) => runAt(options, i, options).link ?? []).flat();
   };
   expect(await linksOf('raft')).toEqual(campaignLinks);
-  expect([await linksOf('lock'), await linksOf('raft', { simulatorVersion: 2 })]).toEqual([[], []]);
+  expect([await linksOf('lock'), await linksOf('raft', { holdVersion: 2 })]).toEqual([[], []]);
 });
 
 it('reads the link that it prints, and explains a wrong one', () => {

@@ -36,7 +36,7 @@ describe('once the faults have healed', () => {
     const deaf: typeof ironrsmSimulation = {
       ...ironrsmSimulation,
       draw: (random, draw) => {
-        const cluster = ironrsmSimulation.draw(random, { ...draw, changes: true });
+        const cluster = ironrsmSimulation.draw(random, { ...draw, systemOptions: { changes: true } });
         return { ...cluster, constants: { ...cluster.constants, administrators: [] } };
       },
     };

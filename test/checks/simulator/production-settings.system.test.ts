@@ -43,10 +43,8 @@ it.each([
   ['batching in clients', ironrsm, light, () => vi.spyOn(ClientCore.prototype, 'flush')],
   ['encryption', lock, withKeys, () => vi.spyOn(Sealing.prototype, 'open')],
   ['the full start', lock, durable, () => vi.spyOn(DurableClock.prototype, 'start')],
-])('only a new run has %s', async (_, simulated, run, spyOn) => {
+])('a run has %s', async (_, simulated, run, spyOn) => {
   const spy = spyOn();
-  await simulated({ ...run, simulatorVersion: 1 });
-  expect(spy).not.toHaveBeenCalled();
   expect((await simulated(run)).found).toBeUndefined();
   expect(spy).toHaveBeenCalled();
 });
@@ -91,7 +89,6 @@ describe('the simulated disk', () => {
       return call === 'write' ? length : Math.max(0, Math.min(length, this.size(file) - position));
     });
     const run = { ...durable, steps: 400, strengths: { restart: 3 } };
-    expect((await lock({ ...run, simulatorVersion: 1 })).found).toBeUndefined();
     expect((await lock(run)).found).toMatchObject({ check: 'DUR' });
   });
 

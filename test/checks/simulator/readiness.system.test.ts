@@ -5,10 +5,10 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import { lockSimulation } from '../../lock/lock.js';
 
-const foundWith = async (reported: Partial<NodeHealth>, saved: { readonly simulatorVersion?: number } = {}) => {
+const foundWith = async (reported: Partial<NodeHealth>) => {
   const health = { state: (): NodeHealth => ({ owed: 0, figures: {}, ...reported }) };
   const system = { ...lockSimulation, definition: { ...lockSimulation.definition, health } };
-  return (await simulate(system, { seed: 1, steps: 50, faults: [], strengths: noFaults, ...saved })).found;
+  return (await simulate(system, { seed: 1, steps: 50, faults: [], strengths: noFaults })).found;
 };
 
 test.each([
@@ -20,8 +20,7 @@ test.each([
   expect(await foundWith(health)).toMatchObject({ code: 'NO_PROGRESS', evidence: { waitingFor } });
 });
 
-test('a run passes if the node is ready or no member, or if an earlier simulator saved the run', async () => {
+test('a run passes if the node is ready or no member', async () => {
   expect(await foundWith({})).toBeUndefined();
   expect(await foundWith({ behind: 1, members: [] })).toBeUndefined();
-  expect(await foundWith({ behind: 1 }, { simulatorVersion: 2 })).toBeUndefined();
 });

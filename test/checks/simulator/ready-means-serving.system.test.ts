@@ -42,7 +42,6 @@ test('a run fails if nodes count processes instead of voters', async () => {
   const found = await firstFailure(blind);
   expect(found).toMatchObject(waitingFor('to stop being ready'));
   expect((await run(ironrsmSimulation, found?.seed ?? 0)).found).toBeUndefined();
-  expect((await run(blind, found?.seed ?? 0, { simulatorVersion: 4 })).found).toBeUndefined();
 });
 
 test('a run fails if a recovered cluster takes its voters for outdated', async () => {

@@ -10,7 +10,7 @@ import { parseSystemOptions, systemOptionFlags } from '../../../src/cli/commands
 import { E } from '../../../src/spec/prelude.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 
-const run: RunOptions = { seed: 3, steps: 60, faults: [], nodes: 3, simulatorVersion: 1 };
+const run: RunOptions = { seed: 3, steps: 60, faults: [], nodes: 3 };
 
 const simulationOptions: SimulationOptions = {
   slow: { type: 'boolean', description: 'slow disks' },
@@ -40,7 +40,7 @@ describe('--option', () => {
   });
 
   it('is printed again in the command that repeats a run', () => {
-    expect(systemOptionFlags({ handOvers: true, systemOptions: { changes: false, writers: 2 } })).toEqual([
+    expect(systemOptionFlags({ systemOptions: { handOvers: true, changes: false, writers: 2 } })).toEqual([
       '--hand-overs',
       '--option changes=false',
       '--option writers=2',
@@ -58,16 +58,15 @@ describe('a counterexample file', () => {
     return { file, options: systemOptionsOf(again.right) };
   };
 
-  it('keeps version 2 and its fields for the two options that 0.1.0 had', () => {
-    const { file, options } = stored({ ...run, systemOptions: { changes: false, handOvers: true } });
-    expect(file).toMatchObject({ version: 2, run: { changes: false, handOvers: true } });
-    expect(options).toEqual({ changes: false, handOvers: true });
+  it('reads the two options that earlier files hold in fields of their own', () => {
+    const { file } = stored(run);
+    const read = runOptionsOf({ ...file.run, changes: false, handOvers: true });
+    expect(E.isRight(read) && systemOptionsOf(read.right)).toEqual({ changes: false, handOvers: true });
   });
 
-  it('has version 3 if it holds any other option', () => {
+  it('keeps the options', () => {
     const systemOptions = { changes: true, writers: 2, mix: { keys: ['a'] } };
-    const { file, options } = stored({ ...run, systemOptions });
-    expect(file.version).toBe(3);
+    const { options } = stored({ ...run, systemOptions });
     expect(options).toEqual(systemOptions);
   });
 });
@@ -78,20 +77,18 @@ describe('a run', () => {
     expect(runs.map(systemOptionsOf)).toEqual([{ writers: 2 }, { writers: 2 }]);
   });
 
-  it('is the same with an option and with its alias', async () => {
+  it('changes its members if the option is set', async () => {
     const system = await ironrsm.simulated();
     const hashOf = async (options: Partial<RunOptions>) => (await simulate(system, { ...run, ...options })).traceHash;
     const changing = await hashOf({ systemOptions: { changes: true } });
-    expect(await hashOf({ changes: true })).toBe(changing);
     expect(await hashOf({ systemOptions: { changes: false } })).not.toBe(changing);
   });
 
-  it('transfers leadership if the option is set, as it does with the alias', async () => {
+  it('transfers leadership if the option is set', async () => {
     const system = await ironrsm.simulated();
     const hashOf = async (options: Partial<RunOptions>) =>
-      (await simulate(system, { ...run, steps: 300, changes: false, ...options })).traceHash;
-    const transferring = await hashOf({ systemOptions: { handOvers: true } });
-    expect(await hashOf({ handOvers: true })).toBe(transferring);
-    expect(await hashOf({})).not.toBe(transferring);
+      (await simulate(system, { ...run, steps: 300, ...options })).traceHash;
+    const transferring = await hashOf({ systemOptions: { changes: false, handOvers: true } });
+    expect(await hashOf({ systemOptions: { changes: false, handOvers: false } })).not.toBe(transferring);
   });
 });

@@ -13,7 +13,7 @@ it('replays each saved run with the protocol version under which it failed', () 
     saveRegression({ path, system: 'tally', protocolVersion, runs: [] }, run);
     return JSON.parse(readFileSync(path, 'utf8')).version;
   };
-  expect([save(1, 1), save(2, 2), save(3, 1)]).toEqual([1, 2, 2]);
+  expect([save(1, 1), save(2, 2), save(3, 1)]).toEqual([5, 5, 5]);
   expect(readRegressions(path, 'tally').runs.map(({ holdVersion }) => holdVersion)).toEqual([1, 2, 1]);
 });
 
@@ -23,7 +23,6 @@ it('replays a run with reboots only if it was saved with them', () => {
   const path = join(directory, 'regressions.json');
   for (const faults of [['loss'], ['loss', 'reboot']] as const)
     saveRegression({ path, system: 'tally', runs: [] }, { seed: 1, steps: 10, faults, nodes: null });
-  expect(JSON.parse(readFileSync(path, 'utf8')).version).toBe(3);
   const { runs } = readRegressions(path, 'tally');
   expect(runs.map(({ faults, reboots }) => [faults, reboots])).toEqual([
     [['loss'], undefined],

@@ -8,7 +8,7 @@ const slowCase = (failsFrom: number) => {
     if (++made.runs >= failsFrom) throw new Error('a violation');
   };
   const plan = { seed: 1, steps: 100, scheduleRuns: 10, faults: ['loss'] } as const;
-  return { made, run: scheduleCase({ passes }, plan, () => made.runs * 60_000).run };
+  return { made, run: scheduleCase({ keep: async () => undefined, passes }, plan, () => made.runs * 60_000).run };
 };
 
 it('a slow system gets all of its generated runs', async () => {

@@ -8,7 +8,6 @@ import type { TypesOf } from '../../../src/system/define/define-system.js';
 import { lock } from '../../../systems/lock/system.js';
 import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';
-import { campaignOnly } from '../../campaign-size.js';
 import { expectSeenWhole, type ShapeOf } from './state-shape.js';
 
 type StateOf<S> = TypesOf<S>['state'];
@@ -48,7 +47,7 @@ describe('the parts of a state', () => {
 });
 
 describe('the judge of a host sees every part of the state of', () => {
-  const seeds = [1, 2, ...campaignOnly(3, 4, 5)];
+  const seeds = Array.from({ length: 60 }, (_, i) => i + 1);
 
   it('the lock', async () => {
     const shape: ShapeOf<Omit<StateOf<typeof lock>, 'place'>> = {

@@ -1,6 +1,8 @@
 /** The shape of a protocol's state, as its type has it: what the runs of a test must have reached of it. */
+
 import { expect } from 'vitest';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
+import { safeFaults } from '../../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SeenParts } from '../../../src/checks/suite/seen-parts.js';
 import type { MapValue } from '../../../src/protocol/maps/map-value.js';
@@ -53,8 +55,7 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
   shape: object,
   seeds: readonly number[],
   // The default seeds were chosen to reach every part under these versions.
-  versions: { readonly simulatorVersion?: number; readonly holdVersion?: number } = {
-    simulatorVersion: 1,
+  versions: { readonly holdVersion?: number } = {
     holdVersion: 4,
   },
 ): Promise<void> => {
@@ -68,7 +69,7 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
     const { found } = await simulate(parts.watched, {
       seed,
       steps: 600,
-      faults: faultNames,
+      faults: safeFaults(parts.watched.claims, faultNames),
       nodes: undefined,
       drawChecks: true,
       ...versions,

@@ -3,7 +3,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { currentSimulatorVersion } from '../../../src/checks/simulator/simulator-version.js';
 import { type SuiteOptions, suiteOf } from '../../../src/checks/suite/suite.js';
 import { violated } from '../../../src/spec/check.js';
 import { LockHost } from '../../../systems/lock/index.js';
@@ -185,6 +186,33 @@ describe('the regressions file', () => {
     await expect(broken?.run()).rejects.toThrow('STATE_MISMATCH');
   });
 
+  it('keeps a shrunk schedule, which finds the bug even if the seed gives another run', async () => {
+    const path = join(folder, 'schedule.json');
+    await failuresOf(neverGrants, { regressions: path, saveRegressions: true }, /allowed by the protocol/);
+    const file = JSON.parse(readFileSync(path, 'utf8'));
+    expect(file.runs[0].counterexample.schedule.length).toBeLessThan(5);
+    const runs = [{ ...file.runs[0], steps: 0, simulatorVersion: 5 }];
+    writeFileSync(path, JSON.stringify({ ...file, runs }));
+    const firstCase = (system: LockSimulation) => suiteOf(system, { ...budget, regressions: path }).cases[0].run();
+    await expect(firstCase(neverGrants)).rejects.toThrow(/STATE_MISMATCH.*steps of the schedule/);
+    await firstCase(lockSimulation);
+
+    runs[0].counterexample.schedule.pop();
+    writeFileSync(path, JSON.stringify({ ...file, runs }));
+    expect(() => firstCase(lockSimulation)).toThrow(/counterexample of lock with seed 7 was changed/);
+  });
+
+  it('says once that the seeds of an earlier simulator are other runs', async ({ onTestFinished }) => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+    onTestFinished(() => warn.mockRestore());
+    const path = join(folder, 'earlier.json');
+    const run = { system: 'lock', steps: 10, faults: [], nodes: null };
+    const runs = [5, 5, currentSimulatorVersion].map((simulatorVersion, seed) => ({ ...run, seed, simulatorVersion }));
+    writeFileSync(path, JSON.stringify({ format: 'ironkeel-regressions', version: 4, runs }));
+    for (const { run } of suiteOf(lockSimulation, { ...budget, regressions: path }).cases.slice(0, 3)) await run();
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/version 5 gives another run.*for 2 of its runs/)]]);
+  });
+
   it('keeps the tier of a light run, which a suite makes by default', async () => {
     const path = join(folder, 'light.json');
     const judgeTiming = () => violated('NOT_RECOVERED', 'a node recovers its state', {});
@@ -206,7 +234,7 @@ describe('the regressions file', () => {
   it('must be valid', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 to 4 regressions file/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 to 5 regressions file/);
     writeFileSync(path, '{"format');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
   });

@@ -1,6 +1,6 @@
 /** Which runs a campaign makes, in their order, and how long it has for them. */
 import type { RunOptions, RunResult } from '../run-result.js';
-import { withAliases } from '../system-options.js';
+import { systemOptionsOf } from '../system-options.js';
 import { type Patience, realNowMs } from '../watchdog.js';
 import { SilentCanaries } from './failure.js';
 import { type Mix, runAt } from './mix.js';
@@ -51,8 +51,8 @@ export const runsOf = (
 /** The options that all runs of a campaign share, with its first seed. */
 export const sharedOptionsOf = (options: RunOptions): RunOptions => {
   const { steps, simulatedMs, faults, strengths, nodes, rate, clients, requests } = options;
-  const { everyCrashPoint, holdVersion, workloadVersion, triggers, drawChecks, mutations, reboots } = options;
-  const ofCluster = { nodes, rate, clients, requests, ...withAliases(options) };
+  const { everyCrashPoint, holdVersion, triggers, drawChecks, mutations, reboots } = options;
+  const ofCluster = { nodes, rate, clients, requests, systemOptions: systemOptionsOf(options) };
   return {
     seed: options.seed,
     steps,
@@ -62,9 +62,7 @@ export const sharedOptionsOf = (options: RunOptions): RunOptions => {
     triggers,
     everyCrashPoint,
     holdVersion,
-    workloadVersion,
     ...ofCluster,
-    ...(options.simulatorVersion !== undefined && { simulatorVersion: options.simulatorVersion }),
     ...(options.tier === 'light' && { tier: options.tier }),
     ...(reboots === true && { reboots }),
     ...(drawChecks === true && { drawChecks }),

@@ -20,8 +20,6 @@ export interface Simulation {
   readonly events?: readonly string[];
   /** The system's current protocol version; 1 if absent. */
   readonly protocolVersion?: number | undefined;
-  /** The current version of its workload; 1 if absent. */
-  readonly workloadVersion?: number | undefined;
 }
 
 /** The simulation of `system`. */
@@ -31,6 +29,5 @@ export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>):
   claims: system.claims,
   drawsBulk: system.drawsBulk,
   events: eventsOf(system),
-  workloadVersion: system.workloadVersion,
   protocolVersion: system.definition.versions?.current,
 });

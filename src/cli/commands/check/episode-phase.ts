@@ -46,7 +46,7 @@ export const episodePhase = async (
 ): Promise<Phase | string> => {
   const typed = (await checkedAlone(await systemNamed(name))) as Partial<TypedSystem<ActionTypes & SystemTypes>>;
   if (typed.simulated === undefined) return 'the system does not come from defineSystem';
-  const { plain = typed.parts?.plain, ...system } = await typed.simulated();
+  const { plain, ...system } = await typed.simulated();
   const clock = workClock();
   const searched = E.tryCatch(
     () => whyNoEpisodes(system) ?? searchEpisodes(system, { seed, goesOn: () => clock() < timeLimitMs }),

@@ -173,7 +173,7 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
     .option(
       '--simulator-version <n>',
-      'use 1 for a seed that release 0.3.0 reported, and 2 for one of 0.4.0',
+      'the simulator that found the seed; warns if it is not this one',
       wholeFlag('--simulator-version', 1, currentSimulatorVersion),
     )
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)

@@ -3,14 +3,13 @@ import {
   type SimulationOption,
   type SystemOptions,
   type SystemOptionValue,
-  splitAliases,
   systemOptionsOf,
   type WithSystemOptions,
 } from '../../../checks/simulator/system-options.js';
 import type { System } from '../../../system/define/define-system.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
 
-/** The flags that set a system's options. `--changes` and `--hand-overs` are accepted for every system, as in 0.1.0. */
+/** The flags that set a system's options. `--changes` and `--hand-overs` are accepted for every system. */
 export interface SystemOptionFlags {
   readonly option?: readonly string[] | undefined;
   readonly changes?: boolean | undefined;
@@ -51,18 +50,19 @@ export const parseSystemOptions = (
     if (value === undefined) throw new UsageError(`--option ${text} is not valid: write ${syntaxOf(name, option)}.`);
     return [name, value];
   });
-  return systemOptionsOf({ ...flags, systemOptions: Object.fromEntries(entries) });
+  const { changes, handOvers } = flags;
+  return systemOptionsOf({ systemOptions: { changes, handOvers, ...Object.fromEntries(entries) } });
 };
 
 const quoted = (word: string): string => (/^[\w=.,:/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
+const shortFlags: ReadonlyMap<string, string> = new Map([
+  ['changes=true', '--changes'],
+  ['handOvers=true', '--hand-overs'],
+]);
+
 /** The flags that set the system options of `run` again. */
-export const systemOptionFlags = (run: WithSystemOptions): readonly string[] => {
-  const { aliases, others } = splitAliases(run);
-  const values = Object.entries(aliases.changes === false ? { changes: false, ...others } : others);
-  return [
-    ...(aliases.changes === true ? ['--changes'] : []),
-    ...(aliases.handOvers === true ? ['--hand-overs'] : []),
-    ...values.map(([name, value]) => `--option ${quoted(`${name}=${String(value)}`)}`),
-  ];
-};
+export const systemOptionFlags = (run: WithSystemOptions): readonly string[] =>
+  Object.entries(systemOptionsOf(run))
+    .map(([name, value]) => `${name}=${String(value)}`)
+    .map((option) => shortFlags.get(option) ?? `--option ${quoted(option)}`);

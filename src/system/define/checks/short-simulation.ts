@@ -23,15 +23,8 @@ import { checkedClients } from './clients.js';
 export interface ShortSimulation<T extends SystemTypes> {
   /** The smallest and the largest cluster size. */
   readonly nodes: readonly [number, number];
-  /**
-   * Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets, and `run` has the
-   * versions of a saved run.
-   */
-  readonly parameters: (
-    random: Random,
-    options?: SystemOptions,
-    run?: Pick<DrawOptions, 'simulatorVersion' | 'workloadVersion'>,
-  ) => Readonly<Record<string, number>>;
+  /** Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets. */
+  readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
   /** Generates the roles of each of `count` nodes. By default every node has all roles. */
   readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   /** The networks under which the system claims to be safe; by default all. */
@@ -83,8 +76,7 @@ export const shortSimulation = <T extends SystemTypes>(
   clientsOf: ((constants: T['constants']) => ClientParts<T['message']>) | undefined,
   { nodes: [least, most], parameters, safeUnder = networks, liveUnder, clocks, progress, roles }: ShortSimulation<T>,
   roleTable?: RoleTable,
-): Pick<SimulatedSystem<T>, 'draw' | 'claims' | 'workloadVersion'> => ({
-  ...(clientsOf && { workloadVersion: 3 }),
+): Pick<SimulatedSystem<T>, 'draw' | 'claims'> => ({
   claims: { safeUnder, liveUnder, ...(clocks && { clocks }) },
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);
@@ -98,7 +90,7 @@ export const shortSimulation = <T extends SystemTypes>(
       nodes,
       application: undefined,
       parameters: {
-        ...parameters(random, systemOptionsOf(options), options),
+        ...parameters(random, systemOptionsOf(options)),
         ...drawNumbers(random, options.parameters),
       },
     });

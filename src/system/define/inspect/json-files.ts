@@ -1,6 +1,6 @@
 /** Lists the two kinds of files that are JSON: counterexamples and node traces. */
 import { readFileSync } from 'node:fs';
-import { fileVersionOf, isCounterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
+import { isCounterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
 import { isNodeTrace, readNodeTrace } from '../../../refinement/host/node-trace.js';
 import { fromPlain } from '../../../refinement/values/index.js';
@@ -15,7 +15,7 @@ const inspectCounterexample = (path: string, parsed: unknown): Inspected => {
   if (E.isLeft(file)) return E.left(`${path} ${file.left}`);
   const { format: _, version: _version, schedule, ...header } = file.right;
   const records = (schedule ?? []).map((step, i): InspectedRecord => ({ type: 'step', step: i + 1, ...step }));
-  return E.right({ kind: 'counterexample', version: fileVersionOf(file.right), header, records: () => records });
+  return E.right({ kind: 'counterexample', version: file.right.version, header, records: () => records });
 };
 
 const isStep = (value: unknown): value is StepRecord<unknown> => {
