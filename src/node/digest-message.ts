@@ -13,7 +13,7 @@ export interface Link {
   readonly digest: number;
 }
 
-/** What a service's replica on an engine adds. Its link is then that of its history, and is on its disk. */
+/** What a replica that confirms results adds. Its link is then that of its history, and is on its disk. */
 export interface HistoryReport {
   /** Without it, a replica's own report would confirm its results if the network reflected it from a peer's address. */
   readonly from: EndPoint;

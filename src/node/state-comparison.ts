@@ -38,10 +38,10 @@ export class StateComparison {
     this.#parts = parts;
   }
 
-  /** Handles an out-of-band message. Returns `false` if it is not a digest. */
+  /** Handles an out-of-band message. Returns `false` if it is not the digest of a state. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = digestIn(bytes);
-    if (message === undefined) return false;
+    if (message === undefined || message.report !== undefined) return false;
     const { birth, position, digest } = message;
     if (birth === this.#parts.birth && this.#parts.peers.includes(source))
       this.#at(position).ofPeers.set(source, digest);

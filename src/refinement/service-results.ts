@@ -33,10 +33,18 @@ export type Guarded =
   | { readonly asks: 'change'; readonly removes: EndPoint | null }
   | { readonly asks: 'vote'; readonly life: number };
 
-/** How a node confirms the results of a service on an engine. `S` is the state, and `M` the messages. */
+/** A node's settings for the confirmation of results. */
+export interface ResultSettings {
+  readonly isWanted: boolean;
+  /** The first protocol version that can confirm them. */
+  readonly since: number;
+  readonly heldBytesMax: number;
+}
+
+/** How a node confirms the results of a user's replicated code. `S` is the state, and `M` the messages. */
 export interface ResultAccess<S, M> {
-  /** `undefined` unless the application is a user's service. */
-  readonly settings: (constants: unknown) => { readonly isWanted: boolean; readonly heldBytesMax: number } | undefined;
+  /** `undefined` unless the application is a user's code. */
+  readonly settings: (constants: unknown) => ResultSettings | undefined;
   readonly inState: (state: S) => Executed;
   /** `undefined` unless `host` is host code. `batches` are those that it has executed since the last call. */
   readonly inHost: (host: unknown) => { readonly now: Executed; readonly batches: readonly HistoryAt[] } | undefined;

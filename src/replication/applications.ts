@@ -7,6 +7,7 @@ import { E } from '../spec/prelude.js';
 import type { ConfiguredBuild } from '../system/builds/service-code.js';
 import { importApart } from '../system/modules/modules.js';
 import { isService } from '../system/service/api.js';
+import { withResultHistory } from './confirmed-application.js';
 import { compatiblePiece, serviceApplication } from './service/application.js';
 import type { AnyApplication, Application } from './shared/application.js';
 import { applications } from './shared/applications/built-in.js';
@@ -35,7 +36,7 @@ const applicationIn = (exported: unknown, build?: ConfiguredBuild): E.Either<str
   if (Object.hasOwn(applications, name))
     return E.left(`has the name of the built-in application ${name}: choose another name`);
   return E.tryCatch(
-    () => service ?? heldToContract({ ...inPieces, ...(exported as Application<unknown>) }),
+    () => service ?? withResultHistory(heldToContract({ ...inPieces, ...(exported as Application<unknown>) })),
     (error) =>
       `has an invalid initial state: ${error instanceof Error ? error.message.replace(/\.$/, '') : String(error)}`,
   );

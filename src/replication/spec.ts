@@ -257,7 +257,8 @@ const applied = (
     bytes += lengthBytes + reply.length;
     if (bytes > wireMax.valueBytes) return { app: s.app, reply: new Uint8Array() };
   }
-  return { app, reply: replyOf(replies) };
+  const reply = replyOf(replies);
+  return { app: c.app.recorded?.(s.app, app, reply) ?? app, reply };
 };
 
 const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configuration): RsmSpec | undefined => {

@@ -3,6 +3,9 @@
 /** The engines' first protocol version in which a service's results can wait until a majority has computed them. */
 export const confirmedVersion = 7;
 
+/** The same for an application over bytes. */
+export const confirmedBytesVersion = 8;
+
 /** A part of a service's state, while the cluster confirms results. */
 export interface ResultHistory {
   /** Covers the state at the start of the history, and every reply and change of state since. */

@@ -59,7 +59,7 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     ...(api && { api }),
     health: ({ me, constants: { nodes }, queue, count, inputs = 0, usage }) => ({
       // The primary sets the quota, from the limits of both nodes.
-      ...(usage && { memory: usage, leader: { view: '1', address: nodes[0] } }),
+      ...(api && usage && { memory: usage, leader: { view: '1', address: nodes[0] } }),
       members: nodes,
       quorum: 2,
       role: me === nodes[0] ? 'primary' : 'backup',
@@ -80,7 +80,7 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     explorations: {
       size: { what: 'nodes', min: 2, max: 2, default: 2 },
       model: (nodes) => ({
-        constants: { nodes, parameters: { resendMs: 0, queueMax: 2 } },
+        constants: { nodes, parameters: { resendMs: 0, queueMax: 2, confirmResults: 1 } },
         clientPackets: asks.slice(0, 3).map((asked, i) => ({
           source: endPoint(`10.0.1.${i + 1}:9000`),
           target: nodes[0] as EndPoint,

@@ -2,21 +2,23 @@
  * The limits on a service under `raft`, `primaryBackup` and `handlers`, which start with their protocol version 2: a
  * memory quota, and a margin on the call stack (docs/memory.md). From version 3 on, every execution of a request fails
  * on an ignored write, and not only its trial on arrival. Version 4 brings the rules of the engines'
- * `recordingVersion`.
+ * `recordingVersion`. From version 5 on, replicas confirm results, and no handler loses a library's write.
  */
 
+import { firstHistory } from '../protocol/maps/history-digest.js';
 import { withLessStack } from '../protocol/purity/call-stack.js';
-import { underRules } from '../protocol/purity/exact-rules.js';
 import { mayIgnoreWrites, screeningWrites } from '../protocol/purity/ignored-writes.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
 import { natMax } from '../spec/nat.js';
+import type { ResultHistory } from '../spec/result-history.js';
 import { refusal } from '../system/service/language.js';
 
 const limitsVersion = 2;
 const writesVersion = 3;
 const exactVersion = 4;
+export const confirmingVersion = 5;
 
 /** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
 const writesInput = 0;
@@ -24,10 +26,21 @@ const writesInput = 0;
 /** The input that switches to `exactVersion`. Earlier logs hold 0, 1, 2 and quotas, of which `natMax` means none. */
 const exactInput = natMax - 1;
 
-const versionInputs: Readonly<Record<number, number>> = { [writesVersion]: writesInput, [exactVersion]: exactInput };
+const confirmingInput = natMax - 2;
+
+/** The input that starts or ends the history of results. */
+export const historyInput = (isOn: boolean): number => natMax - (isOn ? 3 : 4);
+
+const firstReservedInput = historyInput(false);
+
+const versionInputs: Readonly<Record<number, number>> = {
+  [writesVersion]: writesInput,
+  [exactVersion]: exactInput,
+  [confirmingVersion]: confirmingInput,
+};
 
 const quotaInput = (limitBytes: number): number =>
-  limitBytes === exactInput ? natMax : Math.max(limitsVersion + 1, limitBytes);
+  limitBytes >= firstReservedInput ? natMax : Math.max(limitsVersion + 1, limitBytes);
 
 /** A node's state has this from version 2 on. Its fields are absent until the first quota. */
 export interface Usage {
@@ -35,6 +48,8 @@ export interface Usage {
   readonly usedBytes?: number;
   /** The protocol version, from 3 on. */
   readonly version?: number;
+  /** Under `raft`, while the cluster confirms results. */
+  readonly history?: ResultHistory;
 }
 
 /** Whether the rules of protocol version 3 apply. */
@@ -43,8 +58,14 @@ export const checksWrites = (usage: Usage | undefined): boolean => usage?.versio
 /** Runs a user's code under the rules of the active version. */
 export const underVersion = <A>(usage: Usage | undefined, run: () => A): A => {
   if (!checksWrites(usage)) return run();
-  const isExact = usage?.version !== writesVersion;
-  return underRules(isExact, () => screeningWrites(run, isExact ? 'lost' : 'any'));
+  return screeningWrites(run, usage?.version === writesVersion ? 'any' : 'lost');
+};
+
+/** The usage after a `historyInput`; `undefined` for another input. */
+export const withHistorySetting = (usage: Usage, state: unknown, input: number): Usage | undefined => {
+  const { history, ...rest } = usage;
+  if (input === historyInput(true)) return { ...rest, history: history ?? firstHistory(state) };
+  return input === historyInput(false) ? rest : undefined;
 };
 
 /**
@@ -53,8 +74,10 @@ export const underVersion = <A>(usage: Usage | undefined, run: () => A): A => {
  */
 export const configured = (usage: Usage | undefined, state: unknown, input: number): Usage | undefined => {
   if (input === writesInput) return { ...usage, version: usage?.version ?? writesVersion };
-  if (input === exactInput) return { ...usage, version: exactVersion };
+  if (input === exactInput) return { ...usage, version: Math.max(exactVersion, usage?.version ?? 0) };
+  if (input === confirmingInput) return { ...usage, version: confirmingVersion };
   if (usage === undefined) return input === limitsVersion ? {} : undefined;
+  if (input >= firstReservedInput && input < natMax) return withHistorySetting(usage, state, input);
   return input > limitsVersion
     ? { ...usage, limitBytes: input, usedBytes: usage.usedBytes ?? bytesOfValue(state) }
     : usage;
@@ -66,8 +89,8 @@ export const limitVersions = <S, M>(
   usageOf: (state: S) => Usage | undefined,
   runningService: (state: S) => RunningService<M>,
 ): Versions<unknown, S, M> => ({
-  current: exactVersion,
-  earlier: { 1: {}, 2: {}, 3: {} },
+  current: confirmingVersion,
+  earlier: { 1: {}, 2: {}, 3: {}, 4: {} },
   inGroups: { startVersion: 1 },
   switchover: {
     message: (version) => message(versionInputs[version] ?? version),

@@ -21,7 +21,7 @@ import { defaultParameters, parameterTable, raftSchema } from './shared/replica.
 import { streamingVersion } from './shared/streaming.js';
 import { raft } from './transformer.js';
 
-const parameters = withConfirmResults(parameterTable, false);
+const parameters = withConfirmResults(parameterTable);
 
 const nodes = serviceNodes<ReplicaTypes>({
   parameters,

@@ -13,6 +13,7 @@ import {
   type TypedSystem,
   wordsOf,
 } from '../../src/index.js';
+import { withConfirmResults } from '../../src/replication/refinement/index.js';
 import { type StateMachine, stateMachineParts } from '../../src/transformers/index.js';
 import { machineExplorations } from './checks/models.js';
 import { type MachineServer, machineProtocol } from './protocol/machine.js';
@@ -22,7 +23,8 @@ import { coreHealth, incarnationsUnder } from './refinement/health.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { machineCluster } from './refinement/machine-cluster.js';
 import { machineMonitor } from './refinement/machine-monitor.js';
-import { runningService } from './refinement/machine-service.js';
+import { machineResults } from './refinement/machine-results.js';
+import { memoryHealth, runningService } from './refinement/machine-service.js';
 import { machineSnapshots } from './refinement/machine-snapshots.js';
 import type { MachineTypes } from './refinement/machine-types.js';
 import { storedServer } from './refinement/stored.js';
@@ -72,12 +74,26 @@ const ownLanguage = ({ asks, askArguments, request, result, call, model }: RaftC
   },
 });
 
-const members = membersOf(machineParameterTable, [1, 9]);
+const memberParts = (confirms: boolean) => {
+  const table = confirms ? withConfirmResults(machineParameterTable) : machineParameterTable;
+  const members = membersOf(table as typeof machineParameterTable, [1, 9]);
+  const constantsOf = (cluster: ClusterDescription): E.Either<readonly string[], MachineConstants> => {
+    const constants = members.constants(cluster);
+    const mistakes = E.isLeft(constants) ? [] : coreMistakes(constants.right.parameters);
+    return mistakes.length > 0 ? E.left(mistakes) : constants;
+  };
+  return { ...members, constants: constantsOf };
+};
 
-const constantsOf = (cluster: ClusterDescription): E.Either<readonly string[], MachineConstants> => {
-  const constants = members.constants(cluster);
-  const mistakes = E.isLeft(constants) ? [] : coreMistakes(constants.right.parameters);
-  return mistakes.length > 0 ? E.left(mistakes) : constants;
+const versionsOf = <A>(machine: ReturnType<typeof stateMachineParts<A, MachineMessage>>['machine']) => {
+  const limits = machine.serviceLimits;
+  if (limits === undefined) return undefined;
+  const versions = limits.versions<MachineServer<A>, MachineMessage>(
+    (s) => s.machine.usage,
+    (s) => runningService(machine, s.machine, s.raft),
+  );
+  const switchover = versions.switchover && { ...versions.switchover, results: machineResults(limits) };
+  return { versions: { ...versions, ...(switchover && { switchover }) } };
 };
 
 const noNewcomers: readonly never[] = [];
@@ -103,8 +119,7 @@ export const raft = <A>(
   const protocol = machineProtocol(name, machine, appliedCodec);
   const cluster = (constants: MachineConstants) => checked(machineCluster(machine, constants));
   return systemOf<RaftTypes<A>>({
-    ...members,
-    constants: constantsOf,
+    ...memberParts(machine.serviceLimits !== undefined),
     protocol,
     monitor: machineMonitor<A>(protocol),
     proofs: async () => (await import('./proof/link.js')).proofs,
@@ -112,13 +127,8 @@ export const raft = <A>(
     fixed: ['me', 'constants'],
     stored: storedServer(['me', 'constants']),
     varying: ['app', 'usage'],
-    ...(machine.serviceLimits && {
-      snapshots: machineSnapshots(machine, `${machine.name} ${machine.version}`),
-      versions: machine.serviceLimits.versions<MachineServer<A>, MachineMessage>(
-        (s) => s.machine.usage,
-        (s) => runningService(machine, s.machine, s.raft),
-      ),
-    }),
+    ...(api && { snapshots: machineSnapshots(machine, `${machine.name} ${machine.version}`) }),
+    ...versionsOf(machine),
     agreed,
     ...(machine.unchecked !== true && {
       userCode: {
@@ -140,7 +150,7 @@ export const raft = <A>(
       ...coreHealth(s.raft, configOf(s.raft)),
       ...incarnationsUnder(configOf(s.raft), s.life),
       requests: s.machine.count,
-      ...(s.machine.usage && { memory: s.machine.usage }),
+      ...memoryHealth(machine, s.machine.usage),
     }),
     asks,
     askArguments,

@@ -74,7 +74,7 @@ const deploying = async (engine: string, settings = '') => {
 
 const founded = async (engine: string) => {
   // Where results are confirmed, a stored copy counts like any other replica.
-  const cluster = await deploying(engine, engine === 'ironrsm' ? '\nparameters: { confirmResults: false }' : '');
+  const cluster = await deploying(engine, '\nparameters: { confirmResults: false }');
   await cluster.serve('abc', cluster.old);
   await Promise.all([...'abc'].map((id) => cluster.nodes[id].printed('"event":"quota"')));
   expect(await cluster.ask('put 5')).toBe('ok');

@@ -28,7 +28,7 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
   // The module's path ends its line of the configuration, so a setting can follow it.
   const module = (confirms?: boolean) =>
     bench.file('till.mjs', till) + (confirms === undefined ? '' : `\nparameters: { confirmResults: ${confirms} }`);
-  const usual = module(engine === 'ironrsm' ? undefined : true);
+  const usual = module();
   const ask = async (line: string, timeoutMs = 60_000) =>
     (
       await bench.run('client', '--config', cluster.config(usual), `--timeout=${timeoutMs}`, ...line.split(' '))
@@ -134,10 +134,10 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
   async (engine) => {
     const ids = isCampaign ? 'abc' : 'ab';
     const cluster = await tills(engine, 'test', ids);
-    await cluster.serve(ids, cluster.module(engine === 'raft' ? undefined : false));
+    await cluster.serve(ids, cluster.module(false));
     expect(await cluster.ask('sell bread')).toBe('100');
     await cluster.isOn(false);
-    await cluster.restart(ids, cluster.module(true));
+    await cluster.restart(ids, cluster.usual);
     await cluster.isOn(true);
     await cluster.restart('a', cluster.module(false));
     await eventually(async () => expect(await cluster.status()).toContain('although confirmResults is false on a.'));
@@ -158,7 +158,7 @@ it('the setting is refused for a built-in store, and must be true or false', asy
     );
   expect(await refusal('confirmResults: true')).toMatchObject({
     code: 2,
-    stderr: expect.stringContaining('only to a service'),
+    stderr: expect.stringContaining('only to your own code'),
   });
   expect(await refusal('confirmResults: 1')).toMatchObject({ code: 2, stderr: expect.stringMatching(/false.*true/) });
   const { parameters } = lastJson((await bench.run('config', 'parameters', 'ironrsm', '--json')).stdout);

@@ -54,6 +54,7 @@ export class Replicas {
         contacts: [...'abcde'].map(addressOf),
         access: resultAccess({}),
         isWanted: true,
+        since: 7,
         heldBytesMax: 1 << 20,
         timers: { nowMs: () => this.nowMs, at },
         periodMs: 100,

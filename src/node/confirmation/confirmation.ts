@@ -5,13 +5,13 @@
  */
 import type { LoopTransport } from '../../host/main-loop.js';
 import type { StepRecord } from '../../host/step/step-io.js';
-import { confirmedVersion } from '../../refinement/service-control.js';
 import type { Executed, ResultAccess } from '../../refinement/service-results.js';
 import { baseVersion } from '../../refinement/versions.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { HistoryAt } from '../../spec/result-history.js';
+import { versionSource } from '../../spec/version-source.js';
 import { digestIn } from '../digest-message.js';
 import { every, type Timers } from '../environment.js';
 import { HeldResults } from './held-results.js';
@@ -29,6 +29,8 @@ export interface ConfirmationParts<M> {
   readonly access: Pick<ResultAccess<never, M>, 'resultIn' | 'guarded' | 'input'>;
   /** Whether this node is set to confirm results, and proposes a protocol version that can. */
   readonly isWanted: boolean;
+  /** The first protocol version that can. */
+  readonly since: number;
   readonly heldBytesMax: number;
   readonly timers: Timers;
   /** The time between two ticks. */
@@ -160,7 +162,8 @@ export class Confirmation<M> {
   /** A filter for the node's inbox. */
   admits(message: M, source: EndPoint): boolean {
     const guarded = this.#parts.access.guarded(message);
-    if (guarded === undefined) return true;
+    // Under `raft(machine)`, the runtime's own inputs have the form of requests.
+    if (guarded === undefined || source === versionSource) return true;
     // A request that executes now could not be answered, and its client would not learn whether it took effect.
     if (guarded.asks === 'result') return !this.#isAwaited && this.#disputedTicks < ticks.dispute && !this.held.isFull;
     if (!this.#isOn || (guarded.asks !== 'change' && !this.#knows(source))) return true;
@@ -169,12 +172,12 @@ export class Confirmation<M> {
     return isVoter || this.#historyGuard.admits({ source, target: this.#parts.me, message }, guarded);
   }
 
-  /** Handles an out-of-band message. Returns `false` if it is not a digest. */
+  /** Handles an out-of-band message. Returns `false` if it is not a report. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = digestIn(bytes);
-    if (message === undefined) return false;
+    if (message?.report === undefined) return false;
     const { birth, report } = message;
-    if (this.#isStopped || birth !== this.#parts.birth || report?.from !== source || !this.#knows(source)) return true;
+    if (this.#isStopped || birth !== this.#parts.birth || report.from !== source || !this.#knows(source)) return true;
     this.#tally.reported(message, report, this.#guard?.survey ?? -1);
     this.#exchange.received(report);
     if (report.asks) this.#startTicking();
@@ -191,7 +194,7 @@ export class Confirmation<M> {
     const { isNew, membership } = this.#now;
     if (!isNew || this.#isOn || !this.#parts.isWanted) return false;
     const { version = baseVersion } = membership;
-    return (version === baseVersion || version >= confirmedVersion) && !this.#exchange.settings.includes(false);
+    return (version === baseVersion || version >= this.#parts.since) && !this.#exchange.settings.includes(false);
   }
 
   get #historyGuard(): HistoryGuard<M> {
@@ -300,8 +303,8 @@ export class Confirmation<M> {
 
   /** One node's setting turns confirmation on, once that node leads. Only all that report can turn it off. */
   #offerSetting(): void {
-    const { isWanted, access, offer } = this.#parts;
-    if (isWanted === this.#isOn || (this.#now.membership.version ?? baseVersion) < confirmedVersion) return;
+    const { isWanted, since, access, offer } = this.#parts;
+    if (isWanted === this.#isOn || (this.#now.membership.version ?? baseVersion) < since) return;
     const { settings } = this.#exchange;
     const hasHeardAll = this.#ticks > 2 * ticks.repeat && settings.length >= this.#tally.othersNeeded;
     if (isWanted || (hasHeardAll && !settings.includes(true))) offer(access.input(isWanted));

@@ -1,6 +1,5 @@
 /** Connects the confirmation of a service's results to the node that runs it. */
 import type { StepRecord } from '../../host/step/step-io.js';
-import { confirmedVersion } from '../../refinement/service-control.js';
 import type { Executed, ResultAccess } from '../../refinement/service-results.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { HistoryAt } from '../../spec/result-history.js';
@@ -24,7 +23,7 @@ export interface NodeConfirmation<T extends HostTypes> {
   readonly stepped: (record: StepRecord<T['action']>) => void;
 }
 
-/** Call it before the first step. `undefined` unless the node runs a user's service on an engine. */
+/** Call it before the first step. `undefined` unless the node replicates a user's code with an engine or with Raft. */
 export const startConfirmation = <T extends HostTypes>(
   given: NodeConfirmationParts<T>,
 ): NodeConfirmation<T> | undefined => {
@@ -46,7 +45,8 @@ export const startConfirmation = <T extends HostTypes>(
     ...given,
     access,
     me: transport.me,
-    isWanted: settings.isWanted && reachableVersion >= confirmedVersion,
+    isWanted: settings.isWanted && reachableVersion >= settings.since,
+    since: settings.since,
     heldBytesMax: settings.heldBytesMax,
     timers,
     periodMs: askPeriodMs,

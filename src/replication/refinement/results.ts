@@ -20,9 +20,9 @@ export interface EngineResults<T extends EngineTypes> {
 }
 
 /** An engine's parameters, with `confirmResults` added. An engine without that parameter confirms no results. */
-export const withConfirmResults = (table: ParameterTable, byDefault: boolean): ParameterTable => {
+export const withConfirmResults = (table: ParameterTable): ParameterTable => {
   const meaning = "whether a service's replies wait until a majority has computed the same results";
-  return { ...table, confirmResults: rolledOut(choice(['false', 'true'], meaning, byDefault ? 'true' : 'false')) };
+  return { ...table, confirmResults: rolledOut(choice(['false', 'true'], meaning, 'true')) };
 };
 
 /** The fields of a host that this file reads. They are repeated, because it must not import host code. */
@@ -67,7 +67,8 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
   settings: (constants) => {
     const { app, parameters } = constants as ServiceTypes['constants'];
     const { confirmResults = table.confirmResults?.[0] } = parameters as { readonly confirmResults?: number };
-    return app.historyOf && { isWanted: confirmResults === 1, heldBytesMax: parameters.heldBytesMax };
+    const since = app.historySince ?? confirmedVersion;
+    return app.historyOf && { isWanted: confirmResults === 1, since, heldBytesMax: parameters.heldBytesMax };
   },
   inState: (state): Executed => {
     const { opsComplete, machine, decided } = state.executor;

@@ -56,7 +56,7 @@ export const compatiblePiece = wholeOrPieceOf(wireMax.pieceBytes);
 /** The service that `application` runs, if it is one. */
 export const serviceOf = (application: AnyApplication): Definition | undefined => {
   const { api } = application as { readonly api?: unknown };
-  return application.command !== undefined && isService(api) ? definitionOf(api) : undefined;
+  return application.storedCopies !== undefined && isService(api) ? definitionOf(api) : undefined;
 };
 
 const failureStart = bytesOf(jsonOf(failure('')).slice(0, -'"}'.length));

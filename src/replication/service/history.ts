@@ -1,8 +1,7 @@
 /** Keeps a digest of everything that a service has done in its state, so that restarts and transfers carry it. */
 import { differenceDigest } from '../../protocol/maps/difference-digest.js';
-import { everyTurn, leafDigest } from '../../protocol/maps/value-digest.js';
+import { extendedHistory, firstStateBytesMax, historyFrom } from '../../protocol/maps/history-digest.js';
 import { isFreezing } from '../../protocol/purity/storable.js';
-import type { ResultHistory } from '../../spec/result-history.js';
 import type { ServiceCommand } from '../shared/application.js';
 import type { ManagedState } from './state.js';
 
@@ -16,39 +15,20 @@ export const historyCommand = (isOn: boolean): ServiceCommand => ({ command: 'sw
 export const settingIn = ({ command, values }: ServiceCommand): boolean | undefined =>
   command === 'switch' && values[0] === 0 ? values[1] === 1 : undefined;
 
-/** Every replica hashes the first state in one step, at the same log entry, so a larger one would stall the cluster. */
-const firstStateBytesMax = 16 * 2 ** 20;
-
-/** `app` with a history, or without one. The first digest covers the state, because replicas may differ already. */
+/** `app` with a history, or without one. */
 export const withHistory = (app: ManagedState, isOn: boolean): ManagedState => {
   const { history, ...rest } = app;
   if (isOn === (history !== undefined)) return app;
   if (!isOn) return rest;
   const covered = app.usedBytes <= firstStateBytesMax ? rest : { ...rest, state: undefined, timers: undefined };
-  return { ...rest, history: { digest: differenceDigest(undefined, covered), request: 'the first state' } };
+  return { ...rest, history: historyFrom(covered) };
 };
-
-const pair = new Float64Array(2);
-const pairBytes = new Uint8Array(pair.buffer);
-const pairView = new DataView(pair.buffer);
-
-/** Unlike a sum, this depends on the order, so that two errors cannot cancel each other. */
-const chained = (digest: number, next: number): number => {
-  pairView.setFloat64(0, digest);
-  pairView.setFloat64(8, next);
-  return leafDigest(pairBytes, 0, everyTurn);
-};
-
-const extended = ({ digest }: ResultHistory, change: number, request: string, reply?: string): ResultHistory => ({
-  digest: chained(chained(digest, change), leafDigest(reply, 0, everyTurn)),
-  request,
-});
 
 /** `after`, whose history also covers the change from `before`, which a timer or a command has made. */
 export const recorded = (before: ManagedState, after: ManagedState, request: string): ManagedState => {
   const { history } = before;
   if (history === undefined || after === before) return after;
-  return { ...after, history: extended(history, differenceDigest(before, after), request) };
+  return { ...after, history: extendedHistory(history, differenceDigest(before, after), request) };
 };
 
 /** The fields that a request can change. The others would add nothing to the digest of its change. */
@@ -59,7 +39,7 @@ export const withReply = (before: ManagedState, after: ManagedState, request: st
   const { history } = before;
   if (history === undefined) return after;
   const change = differenceDigest(effectsIn(before), effectsIn(after));
-  const next = { ...after, history: Object.freeze(extended(history, change, request, reply)) };
+  const next = { ...after, history: Object.freeze(extendedHistory(history, change, request, reply)) };
   // All its parts are frozen by now, and the next request would otherwise visit each of them to find that out.
   return isFreezing() ? Object.freeze(next) : next;
 };

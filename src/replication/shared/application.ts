@@ -149,7 +149,7 @@ export interface AnyApplication extends Application<unknown> {
   readonly quota?: QuotaAccess<unknown>;
   /** Built-in applications only: skips `count` revisions of a restored state, and compacts its history. */
   bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
-  /** Services only: executes a command of the leader's node. */
+  /** Users' code only: executes a command of the leader's node. */
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   /**
    * Selects the part of the state that replicas hash and compare to detect divergence. `turn` differs for each
@@ -158,11 +158,18 @@ export interface AnyApplication extends Application<unknown> {
   comparedPart?(state: unknown, turn: number, protocolVersion?: number): unknown;
   /** Services only: the form in which replicas compare the joined replies to a request. */
   comparedReply?(reply: Uint8Array, protocolVersion: number): Uint8Array;
-  /** Services only: the history in `state`, if the cluster confirms results. */
+  /** Users' code only: the history in `state`, if the cluster confirms results. */
   historyOf?(state: unknown): ResultHistory | undefined;
+  /** The first protocol version in which the state can have a history. By default `confirmedVersion`. */
+  readonly historySince?: number;
+  /**
+   * Users' applications over bytes only: `after`, whose history also covers a logged request and its joined replies.
+   * `apply` cannot do that, because `applyMany` skips its intermediate states and a read must change nothing.
+   */
+  recorded?(before: unknown, after: unknown, reply: Uint8Array): unknown;
   /** Services only: replicas trust a stored copy of a build less than the build itself. */
   readonly storedCopies?: StoredCopies;
-  /** Services only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
+  /** Users' code only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
   restoredService?(state: unknown): E.Either<string, unknown>;
   /** Whether this node waits for a leader to switch the service's code. It is not a part of the replicated state. */
   needsLeader?(): boolean;

@@ -6,7 +6,7 @@ import type { Entry } from './messages.js';
 
 export interface Copy<A> {
   readonly machine: A;
-  /** Only for a service, from protocol version 2 on. */
+  /** From protocol version 2 on. */
   readonly usage?: Usage;
 }
 

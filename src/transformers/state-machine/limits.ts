@@ -1,4 +1,4 @@
-/** How the transformers of a state machine keep a service within its limits. */
+/** How the transformers of a state machine keep a service within its limits, and confirm results. */
 
 import { isStackOverflow } from '../../protocol/purity/call-stack.js';
 import { growthOf } from '../../protocol/values/footprint.js';
@@ -11,18 +11,29 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { type Definition, execute, ignoredWriteFailure, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
-import { jsonOf } from '../../system/service/language.js';
+import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
 import {
   configured,
+  confirmingVersion,
   drainingFactor,
+  historyInput,
   limitVersions,
   outOfMemory,
   type Usage,
   underVersion,
+  withHistorySetting,
   withStackMargin,
 } from '../service-limits.js';
 import type { StateMachine } from '../state-machine.js';
+import {
+  type Comparing,
+  comparingBytes,
+  comparingService,
+  historyAfter,
+  type Outcome,
+  outcomeDigest,
+} from './results.js';
 
 export interface MachineRequest {
   readonly tag: 'request';
@@ -36,7 +47,7 @@ interface Limited<A> {
   readonly usage: Usage;
 }
 
-/** What a service has beyond a plain state machine. */
+/** What protocol versions add to a state machine. A plain one has no quota and no screening. */
 export interface MachineLimits<A> {
   /** The usage after a request from `versionSource`, whose seqno is the `input`. Such a request gets no reply. */
   configured(usage: Usage | undefined, state: A, input: number): Usage | undefined;
@@ -48,6 +59,13 @@ export interface MachineLimits<A> {
     usageOf: (state: S) => Usage | undefined,
     runningService: (state: S) => RunningService<M | MachineRequest>,
   ): Versions<unknown, S, M | MachineRequest>;
+  /** The first protocol version in which replicas confirm results. */
+  readonly confirmedSince: number;
+  readonly historyInput: typeof historyInput;
+  /** The digest of one request's result. */
+  digestOf(outcome: Outcome): number;
+  /** The reply to a request that was dropped because replicas computed different results, if the machine has errors. */
+  readonly differenceReply?: Uint8Array;
   readonly piece: typeof pieceOf;
   readonly join: typeof joinPiece;
 }
@@ -83,10 +101,26 @@ const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
   };
 };
 
-/** The limits of `service`, which `machine` executes. */
-export const machineLimits = <A>(service: Definition, machine: StateMachine<A>): MachineLimits<A> => ({
-  configured,
+type LimitedApply<A> = MachineLimits<A>['apply'];
+
+/** The parts that confirm the results of `apply`. */
+const confirming = <A>(
+  comparing: Comparing,
+  apply: LimitedApply<A>,
+): Pick<MachineLimits<A>, 'apply' | 'historyInput' | 'digestOf'> => ({
   apply: (usage, before, request, timeMs) => {
+    const limited = apply(usage, before, request, timeMs);
+    if (usage.history === undefined) return limited;
+    const history = historyAfter(usage.history, comparing, { ...limited, before, request });
+    return history === usage.history ? limited : { ...limited, usage: { ...limited.usage, history } };
+  },
+  historyInput,
+  digestOf: (outcome) => outcomeDigest(comparing, outcome),
+});
+
+const withinLimits =
+  <A>(service: Definition, machine: StateMachine<A>): LimitedApply<A> =>
+  (usage, before, request, timeMs) => {
     const refused = (reply: unknown): Limited<A> => ({ state: before, reply: bytesOf(jsonOf(reply)), usage });
     const marked = request[0] === overflowMark.charCodeAt(0) ? textOf(request).slice(1) : '';
     if (service.requests.has(marked)) return refused(overflowFailure(marked));
@@ -98,13 +132,54 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
     const { bytes, entries } = growthOf(before, state);
     if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor)) return refused(outOfMemory);
     return { state, reply, usage: { ...usage, usedBytes: usedBytes + bytes } };
-  },
+  };
+
+const inputOf = (seqno: number): MachineRequest => ({ tag: 'request', seqno, body: new Uint8Array() });
+
+const differenceReply = bytesOf(
+  jsonOf(
+    failure(
+      'the primary and the backup computed different results, so nothing was changed: run the same code and Node.js on both',
+    ),
+  ),
+);
+
+/** The limits of `service`, which `machine` executes. */
+export const machineLimits = <A>(service: Definition, machine: StateMachine<A>): MachineLimits<A> => ({
+  ...confirming(comparingService(service), withinLimits(service, machine)),
+  configured,
   screen: screenOf(service),
-  versions: (usageOf, runningService) =>
-    limitVersions((seqno) => ({ tag: 'request' as const, seqno, body: new Uint8Array() }), usageOf, runningService),
+  versions: (usageOf, runningService) => limitVersions(inputOf, usageOf, runningService),
+  confirmedSince: confirmingVersion,
+  differenceReply,
   piece: pieceOf,
   join: joinPiece,
 });
 
-/** A state machine, which has limits if it executes a service. */
+/** The protocol version from which a plain state machine has a usage, and replicas confirm its results. */
+const plainConfirmingVersion = 2;
+
+/** The same parts for a plain state machine. */
+export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
+  ...confirming<A>(comparingBytes, (usage, before, request, timeMs) => {
+    const { state, reply } = machine.apply(before, request, timeMs);
+    return { state, reply, usage };
+  }),
+  configured: (usage, state, input) => {
+    if (usage !== undefined) return withHistorySetting(usage, state, input) ?? usage;
+    return input === plainConfirmingVersion ? {} : undefined;
+  },
+  screen: () => undefined,
+  versions: (usageOf) => ({
+    current: plainConfirmingVersion,
+    earlier: { 1: {} },
+    inGroups: { startVersion: 1 },
+    switchover: { message: inputOf, active: (state) => (usageOf(state) === undefined ? 1 : plainConfirmingVersion) },
+  }),
+  confirmedSince: plainConfirmingVersion,
+  piece: pieceOf,
+  join: joinPiece,
+});
+
+/** A state machine, which has limits unless it is `unchecked`. */
 export type LimitedMachine<A> = StateMachine<A> & { readonly serviceLimits?: MachineLimits<A> };

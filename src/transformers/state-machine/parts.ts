@@ -18,7 +18,7 @@ import { bytesOf, machineOf, requestIn, textOf } from '../../system/service/mach
 import { positionModelOf } from '../../system/service/model.js';
 import { exampleLines } from '../../system/service/workload.js';
 import type { StateMachine } from '../state-machine.js';
-import { type LimitedMachine, type MachineRequest, machineLimits } from './limits.js';
+import { type LimitedMachine, type MachineRequest, machineLimits, plainLimits } from './limits.js';
 
 /** `position` counts the executed requests, from 1. */
 interface MachineReply {
@@ -68,11 +68,12 @@ const assertMachine = (transformer: string, machine: Partial<StateMachine<unknow
 };
 
 /** `machine`, whose `apply` throws if a restart could not replay it. */
-const checkedMachine = <A>(machine: StateMachine<A>): StateMachine<A> => {
+const checkedMachine = <A>(machine: StateMachine<A>): LimitedMachine<A> => {
   const { name, initial } = machine;
   // A service answers a write to its state with an error, which logs already hold.
   const checked = pureApply(machine, undefined, 'api' in machine && isService(machine.api) ? 'refuse' : 'warn');
-  return { ...machine, name, initial, apply: unlessInMemory(checked, machine.apply.bind(machine)) };
+  const own = { ...machine, name, initial, apply: unlessInMemory(checked, machine.apply.bind(machine)) };
+  return { ...own, serviceLimits: plainLimits(own) };
 };
 
 /** `raw`, with the requests and the checks of a service. */
@@ -145,7 +146,8 @@ export const stateMachineParts = <A, M extends { readonly tag: string }>(
       // The spec checks each reply against its position. That leaves the positions, which must behave like a counter.
       model: 'counter',
       recorded: reading(({ position }) => position),
-      call: ({ message }) => (message.tag === 'request' ? { op: 'increment', args: [] } : undefined),
+      call: ({ source, message }) =>
+        message.tag === 'request' && source !== versionSource ? { op: 'increment', args: [] } : undefined,
     },
   };
 };

@@ -15,7 +15,7 @@ export const awaitsConfirmation = (
   { version, app, hasServed }: Executed,
 ): boolean =>
   !hasServed &&
-  version >= confirmedVersion &&
+  version >= (application.historySince ?? confirmedVersion) &&
   application.historyOf !== undefined &&
   application.historyOf(app) === undefined &&
   Reflect.get(parameters, 'confirmResults') !== 0;

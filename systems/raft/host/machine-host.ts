@@ -37,6 +37,12 @@ const executing: ActionRecord = { action: 'execute' };
 /** Entries that one step applies at most, so that a server that is catching up still answers its leader. */
 const appliesMax = 256;
 
+/** The history after the entry at `position`. */
+export interface HistoryAt {
+  readonly position: number;
+  readonly history: Usage['history'];
+}
+
 /** One node. */
 export class MachineHost implements Host<MachineMessage, ActionRecord> {
   life = 0;
@@ -49,6 +55,8 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
   readonly #constants: MachineConstants;
   readonly #executable: Executable<unknown>;
   readonly #codec: AppliedCodec;
+  /** Absent until the node begins to take them. */
+  #histories: HistoryAt[] | undefined;
 
   constructor(constants: MachineConstants, me: EndPoint, executable: Executable<unknown>, codec: AppliedCodec) {
     const { nodes, parameters } = constants;
@@ -79,14 +87,26 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
       if (message.tag === 'request') this.#admit(io, { client: source, seqno: message.seqno, body: message.body });
     }
     consensus.decide();
-    for (let i = 0; i < appliesMax && consensus.nextCommitted !== undefined; i++)
+    for (let i = 0; i < appliesMax && consensus.nextCommitted !== undefined; i++) {
       this.#execute(io, consensus.nextCommitted);
+      const history = this.usage?.history;
+      this.#histories?.push({ position: consensus.server.applied, history });
+      // A confirmed result waits until a follower has executed too, so the followers need the commit index at once.
+      if (history !== undefined && consensus.server.lead !== null) consensus.replication.noticeAtMs = 0;
+    }
     this.#promote();
     consensus.flush();
   }
 
   wakeAtMs(): number {
     return this.consensus.nextCommitted === undefined ? this.consensus.wakeAtMs() : 0;
+  }
+
+  /** The history after each entry that was applied since the last call. */
+  takeHistories(): readonly HistoryAt[] {
+    const histories = this.#histories ?? [];
+    this.#histories = [];
+    return histories;
   }
 
   #admit(io: Io, command: Command): void {

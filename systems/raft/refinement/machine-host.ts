@@ -8,7 +8,7 @@ import type { AppliedCodec, Executable, MachineConstants } from '../shared/machi
 import { isSplit } from '../shared/split-image.js';
 import { coreComponents, restoreCore } from './components.js';
 import { coreHealth, incarnationsUnder } from './health.js';
-import { runningService } from './machine-service.js';
+import { memoryHealth, runningService } from './machine-service.js';
 
 type Server = MachineServer<unknown>;
 
@@ -74,7 +74,7 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     isStarting: server.lead === null && server.reportedCommit < 0,
     requests: count,
     ...(transfers.length > 0 && { transfers }),
-    ...(usage && { memory: usage }),
+    ...memoryHealth(executable, usage),
   }),
   activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : (usage.version ?? 2)),
   runningService: (host: MachineHost) => host.usage && runningService(executable, host, host.consensus.server),

@@ -60,15 +60,17 @@ export const machineParameterTable = {
 /** The nodes and the parameters of a cluster. */
 export type MachineConstants = Members<typeof machineParameterTable>;
 
-/** A service's memory quota. It exists from protocol version 2 on, and is empty until the first quota. */
+/** A service's memory quota, and any machine's history. It exists from protocol version 2 on, and starts empty. */
 export interface Usage {
   readonly limitBytes?: number;
   readonly usedBytes?: number;
   /** The protocol version, from 3 on. */
   readonly version?: number;
+  /** While the cluster confirms results. */
+  readonly history?: { readonly digest: number; readonly request: string };
 }
 
-/** What `stateMachineParts` adds to the machine of a service. */
+/** What `stateMachineParts` adds to a machine that is not `unchecked`. */
 export interface ServiceLimits<A> extends Omit<Pieces, 'initial'> {
   configured(usage: Usage | undefined, state: A, input: number): Usage | undefined;
   apply(
@@ -78,6 +80,8 @@ export interface ServiceLimits<A> extends Omit<Pieces, 'initial'> {
     timeMs: number,
   ): { readonly state: A; readonly reply: Uint8Array; readonly usage: Usage };
   screen(state: A, packet: Packet<MachineMessage>): Packet<MachineMessage> | undefined;
+  readonly confirmedSince: number;
+  readonly historyInput: (isOn: boolean) => number;
 }
 
 /** The part of a state machine that a server runs. */
@@ -110,7 +114,7 @@ export const noPieces: Pieces = {
   join: () => E.right(null),
 };
 
-/** A service's state follows the head in pieces, but only from protocol version 2 on, when it has a `usage`. */
+/** The state follows the head in pieces, but only from protocol version 2 on, when it has a `usage`. */
 export const imageOfRecord = (codec: AppliedCodec, record: AppliedRecord): Image =>
   record.usage === undefined
     ? { head: codec.encode(record), app: null }

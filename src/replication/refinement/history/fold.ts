@@ -285,7 +285,8 @@ class Operation {
       app = next.state;
       replies.push(next.reply);
     }
-    return { app, reply: replyOf(replies) };
+    const reply = replyOf(replies);
+    return { app: this.#c.app.recorded?.(this.#fold.app, app, reply) ?? app, reply };
   }
 
   /** The live sessions, the least recently used first. */
