@@ -93,7 +93,7 @@ export class LinkedCluster {
       ...(!this.#founders.includes(node) && { joined: true }),
     }));
     const administrators = [`${addressOf(0)}:${ports.administrator}`];
-    const access = keys ? { administrators: { ops: this.#publicKey('ops') } } : undefined;
+    const access = keys ? { clients: 'any', administrators: { ops: this.#publicKey('ops') } } : undefined;
     const config = { cluster: name, system, application, administrators, keys: access, nodes };
     writeFileSync(this.configFile, JSON.stringify(config));
   }

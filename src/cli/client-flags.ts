@@ -4,6 +4,8 @@ import type { ClientKeys } from '../network/encryption/key-ring.js';
 import type { NameOptions } from '../network/names/options.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
+import { unlistedClientAdvice } from '../system/config/client-config.js';
+import { isReadableByAll, readersOf } from '../system/config/key-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
@@ -37,9 +39,10 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
   if (keys === undefined && key !== undefined) throw noKeys(file);
   if (keys?.clients !== undefined && key === undefined)
     throw new UsageError(
-      `The cluster accepts only the client keys listed in ${file}. Pass your secret key file with --key.`,
+      `The cluster accepts only the client keys listed in ${file}. Pass your secret key file with --key${unlistedClientAdvice(loaded.config)}.`,
     );
   const own = key === undefined ? undefined : keyIn(key);
+  if (key !== undefined && isReadableByAll(key)) process.stderr.write(`ironkeel: ${readersOf(key)}.\n`);
   // A command may open several sockets, and each learns the same.
   const printed = new Set<string>();
   const onNews: ClientKeys['onNews'] = ({ message }) => {

@@ -297,14 +297,15 @@ export class Transport<M> {
   }
 
   /**
-   * Why datagrams may not be leaving, as a sentence without a full stop: a name that does not resolve, or a failed send
-   * after which nothing arrived. `undefined` if no reason is known.
+   * Why datagrams may not be leaving, as a sentence without a full stop: a name that does not resolve, a refused key, or a
+   * failed send after which nothing arrived. `undefined` if no reason is known.
    */
   get obstacle(): string | undefined {
     const failed = this.#sendError?.datagramsBefore === this.counters.datagramsReceived ? this.#sendError : undefined;
     const from = this.#sockets.bound.map(({ address }) => address).join(' or ');
     const advice = 'check that the local address and the routes of this machine can reach the servers';
-    return this.#router.obstacle ?? (failed && `sending from the address ${from} failed (${failed.code}): ${advice}`);
+    const known = this.#router.obstacle ?? this.#sealing?.refusal;
+    return known ?? (failed && `sending from the address ${from} failed (${failed.code}): ${advice}`);
   }
 
   /** Whether two endpoints that this transport has sent to lead to one socket, such as a name and its IP address. */

@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { codecOf } from '../network/codec/message-codec.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
 import type { NodeHealth } from '../refinement/health.js';
-import { buildsVersion, type PeerFinding, type ServiceControl } from '../refinement/service-control.js';
+import { buildsVersion, misfitWords, type PeerFinding, type ServiceControl } from '../refinement/service-control.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
@@ -72,6 +72,8 @@ export interface ServiceStatus {
   readonly waitingFor: readonly EndPoint[];
   /** Why this node cannot switch, although all members have the code. */
   readonly obstacle?: string | undefined;
+  /** Whether `obstacle` may quote stored data. */
+  readonly mayQuoteData?: boolean;
 }
 
 /** The dependencies of a `ServiceRollout`. */
@@ -144,6 +146,7 @@ export class ServiceRollout<M> {
       changedInputs,
       waitingFor,
       obstacle: waitingFor.length === 0 ? obstacle : undefined,
+      ...(!isHeld && this.#dryRun?.mistake?.startsWith(misfitWords) === false && { mayQuoteData: true }),
     };
   }
 

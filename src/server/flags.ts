@@ -4,6 +4,7 @@ import { UsageError } from '../system/define/tools/outcome.js';
 import type { CheckLevel } from '../system/real-node/serve.js';
 import type { EtcdFlags } from './etcd-port.js';
 import type { GatewayFlags } from './gateway-port.js';
+import type { TrustedPort } from './trust.js';
 
 /** The flags of `ironkeel serve`. */
 export interface ServeFlags extends GatewayFlags, EtcdFlags {
@@ -22,7 +23,7 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly run?: string;
   readonly onViolation: string;
   readonly key?: string;
-  readonly trustNetwork?: boolean;
+  readonly trustNetwork?: boolean | readonly TrustedPort[];
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
   readonly switchWithMajority?: boolean;

@@ -8,7 +8,6 @@ import type { Handshake, TlsProtocol } from '../ports/tls.js';
 import type { RespPort } from '../redis/server.js';
 import type { RespOrder } from '../redis/sharded/shards.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
-import { isLoopback } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { readFormerNames } from '../system/backup/former-names.js';
 import { memoryBudget, spareMeter } from '../system/config/memory-limit.js';
@@ -152,11 +151,6 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   if (problem !== undefined) throw new UsageError(`The gateway cannot start: ${problem}.`);
   const handshake = await handshakeOf(tlsPort, { cert: flags.respCert, key: flags.respKey, ca: flags.respCa }, log);
   const listenAt = await listenAddress(respAddress(flags.resp), '--resp', log);
-  if (handshake === undefined && config.users !== undefined && !isLoopback(listenAt.host)) {
-    const message =
-      'passwords and data of Redis clients cross the network unencrypted: pass --resp-cert and --resp-key';
-    log('warn', 'tls', { message });
-  }
   const onHttp = throttled((address) => {
     const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
     log('warn', 'http', { message, address });

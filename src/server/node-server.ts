@@ -21,6 +21,7 @@ import { monitorWords } from '../system/monitoring/monitor-words.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
 import { logStoreTooLarge } from '../system/monitoring/quota-watch.js';
 import { violationWords } from '../system/monitoring/violation-words.js';
+import { exceptionWithoutData, violationWithoutData } from '../system/monitoring/withheld.js';
 import {
   type CheckLevel,
   InitViolation,
@@ -30,7 +31,9 @@ import {
   type ServeOptions,
   type TakenPart,
 } from '../system/real-node/serve.js';
+import { logAdmission } from './admission.js';
 import { connectionBudget, processDescriptors } from './connection-budget.js';
+import { detailsWriter } from './details-file.js';
 import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
@@ -192,6 +195,7 @@ export class NodeServer {
     dataDir: string | undefined,
     joinProgress: JoinProgress,
   ): NodeObserver {
+    this.#owner.events.withholdData(detailsWriter(this.#flags.traceDir, node.id));
     this.#observer = new NodeObserver({
       nodes: config.nodes,
       me: node.address,
@@ -244,7 +248,7 @@ export class NodeServer {
   #storageOptions(): Pick<ServeOptions, 'onStateNotWritten'> & Partial<ServeOptions> {
     return {
       ...this.#monitorOptions(),
-      onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
+      onHostThrew: (message) => this.#log('error', 'hostThrew', exceptionWithoutData(message), { message }),
       onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       onNoRestore: () => {
         const message =
@@ -275,18 +279,19 @@ export class NodeServer {
         if (adopted !== undefined) this.#log('info', 'monitorAdopted', { message, mode, since, adopted });
       },
       onMonitorWarning: ({ violation, step, trace }, earlierStart) => {
-        const { code, rule, evidence } = violation;
         if (earlierStart !== undefined) {
-          const message = `The monitor refused step ${step} of start ${earlierStart} in the write-ahead log: ${violationWords(violation)}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
+          const message = (words: string): string =>
+            `The monitor refused step ${step} of start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
           const none = 'none: the step was taken before this start';
-          this.#log('error', 'monitorWarning', { message, code, rule, step, evidence, trace: none });
+          this.#logRefusal('monitorWarning', message, violation, step, none);
           return;
         }
-        const message = `The monitor refused step ${step}, and the node takes it all the same: ${violationWords(violation)}.`;
+        const message = (words: string): string =>
+          `The monitor refused step ${step}, and the node takes it all the same: ${words}.`;
         // A false alarm may repeat for as long as the node runs, and each trace holds the whole state.
         const path = hasWarned ? 'none: only the first warning gets one' : this.#saved(step, trace);
         hasWarned = true;
-        this.#log('error', 'monitorWarning', { message, code, rule, step, evidence, trace: path });
+        this.#logRefusal('monitorWarning', message, violation, step, path);
       },
       onRefusalOverridden: () => {
         const message = `The monitor had stopped this node (${monitorRefused}). It continues with the same state, because of --monitor ${mode}, and has removed the mark from its data directory.`;
@@ -361,6 +366,7 @@ export class NodeServer {
   }
 
   #announce(node: ServedNode, { config }: LoadedCluster): void {
+    logAdmission(config, this.#flags, this.#log);
     // A node can fail before `serve` has returned it, and `#finish` could not close it then.
     if (this.#ending) void node.close();
     this.#owner.onStarted({ node, config, drain: (why) => this.#drain(why), stop: (why) => this.#stop(why) });
@@ -374,9 +380,20 @@ export class NodeServer {
   }
 
   #logViolation(what: string, violation: Violation, step: number, trace?: string): void {
-    const { code, rule, evidence } = violation;
-    const message = `${what}: ${violationWords(violation)}.`;
-    this.#log('error', 'violation', { message, code, rule, step, evidence, trace });
+    this.#logRefusal('violation', (words) => `${what}: ${words}.`, violation, step, trace);
+  }
+
+  #logRefusal(
+    event: 'violation' | 'monitorWarning',
+    sentence: (words: string) => string,
+    violation: Violation,
+    step: number,
+    trace: string | undefined,
+  ): void {
+    const { code, rule } = violation;
+    const form = (shown: Violation) => ({ message: sentence(violationWords(shown)), evidence: shown.evidence });
+    const { message, evidence } = form(violationWithoutData(violation));
+    this.#log('error', event, { message, code, rule, step, evidence, trace }, form(violation));
   }
 
   #refused({ violation, step, trace, goesOn }: RefusedStep): void {

@@ -1,87 +1,156 @@
-/** Requires `--trust-network` before a node accepts unauthenticated traffic on a non-loopback address. */
+/** Refuses to start a node that would admit outsiders, unless `--trust-network` accepts that for the port. */
 import { gatewayAddressOf } from '../ports/address.js';
 import { addressOf, isLoopback } from '../spec/endpoint.js';
-import { type ClusterConfig, isLocal } from '../system/config/cluster-file.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
+import { isReachableByAll, isReadableByAll, nodeKeyFile } from '../system/config/key-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 
-interface TrustFlags {
+const ports = ['nodes', 'resp', 'etcd'] as const;
+
+/** A port that `--trust-network` can name. `nodes` is the UDP port. */
+export type TrustedPort = (typeof ports)[number];
+
+/** The flags that decide whom a node admits. */
+export interface TrustFlags {
   readonly config: string;
+  readonly node: string;
+  readonly key?: string;
   readonly resp?: string;
   readonly respCa?: string;
+  readonly respCert?: string;
+  readonly respKey?: string;
   readonly etcd?: string;
   readonly etcdCa?: string;
-  readonly metrics?: string;
-  readonly trustNetwork?: boolean;
+  readonly etcdKey?: string;
+  readonly trustNetwork?: boolean | readonly TrustedPort[];
 }
 
-const ofNodes = "anyone who can send packets from a node's address can modify or stop the cluster";
-const ofGateway = 'anyone who can reach the Redis port can read and write all data';
-const ofEtcd = 'anyone who can reach the etcd port can read and write all data';
-const ofMetrics = "anyone who can reach the metrics port can read this node's status and peer list";
-
-/** An unauthenticated endpoint, with its risk (`meaning`) and its fix (`mend`). */
-interface Trust {
-  readonly meaning: string;
-  /** The missing protection and the exposed address. */
-  readonly lack: string;
-  readonly mend: string;
+/** A way in for an outsider. */
+interface Exposure {
+  readonly port: TrustedPort;
+  readonly finding: string;
+  readonly fix: string;
+  readonly risk: string;
 }
+
+/** Parses the value of `--trust-network`, and adds it to that of an earlier such flag. */
+export const trustedPortsIn = (text: string, earlier: TrustFlags['trustNetwork']): TrustFlags['trustNetwork'] => {
+  // The values of IRONKEEL_TRUST_NETWORK as a switch.
+  if (/^(1|true|yes|on)$/i.test(text)) return true;
+  if (/^(0|false|no|off)$/i.test(text)) return false;
+  const named = text.split(',').map((word) => {
+    const port = ports.find((known) => known === word.trim());
+    if (port !== undefined) return port;
+    throw new UsageError(`--trust-network takes nodes, resp or etcd, separated by commas, not "${word}".`);
+  });
+  return earlier === true || [...(earlier || []), ...named];
+};
 
 /**
- * Returns a warning about the node's exposed endpoints, or `undefined` if it has none. Throws a `UsageError` if it has
- * any and `--trust-network` was not given.
+ * Returns a warning about the exposures that `--trust-network` accepts, or `undefined` if there are none. Throws a
+ * `UsageError` that lists all others.
  */
 export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string | undefined => {
-  const { trustNetwork = false } = flags;
-  const trusts = trustsIn(config, flags);
-  const [first] = trusts;
-  if (first === undefined) return undefined;
-  const meaning = trusts.map((trust) => trust.meaning).join('; ');
-  if (trustNetwork) return `this node trusts its network: ${meaning}`;
-  const { lack, mend } = first;
-  throw new UsageError(
-    `${lack} is not a loopback address. ${mend}, or pass --trust-network to accept that ${meaning}.`,
-  );
+  const trusted = flags.trustNetwork === true ? ports : flags.trustNetwork || [];
+  const exposures = [
+    ...ofNodes(config, flags),
+    ...ofRedis(config, flags),
+    ...ofEtcd(config, flags),
+    ...ofKeyFiles(config, flags),
+  ];
+  const refused = exposures.filter(({ port }) => !trusted.includes(port));
+  if (refused.length > 0)
+    throw new UsageError(
+      ...refused.map(
+        ({ port, finding, fix, risk }) => `${finding}. ${fix}, or pass --trust-network=${port} to accept that ${risk}.`,
+      ),
+    );
+  if (exposures.length === 0) return undefined;
+  return `this node trusts its network: ${exposures.map(({ risk }) => risk).join('; ')}`;
 };
 
-/** The unauthenticated endpoints on non-loopback addresses. */
-const trustsIn = (
-  config: ClusterConfig,
-  { config: file, resp, respCa, etcd, etcdCa, metrics }: TrustFlags,
-): readonly Trust[] => {
-  const trusts: Trust[] = [];
-  const open = config.nodes.map(({ address }) => addressOf(address)).find((address) => !isLoopback(address));
-  if (config.keys === undefined && !isLocal(config))
-    trusts.push({
-      meaning: ofNodes,
-      lack: `${file} has no node keys, and ${open}`,
-      mend: 'Generate keys with ironkeel keys new',
-    });
-  const gateway = publicHostIn(resp);
-  if (config.users === undefined && respCa === undefined && gateway !== undefined)
-    trusts.push({
-      meaning: ofGateway,
-      lack: `${file} has no users, and ${gateway}`,
-      mend: 'Add users with passwords from ironkeel keys password',
-    });
-  const etcdHost = publicHostIn(etcd);
-  if (etcdCa === undefined && etcdHost !== undefined)
-    trusts.push({
-      meaning: ofEtcd,
-      lack: `The etcd port has no authentication, and ${etcdHost}`,
-      mend: 'Require client certificates with --etcd-cert, --etcd-key and --etcd-ca',
-    });
-  const watched = publicHostIn(metrics);
-  if (watched !== undefined)
-    trusts.push({
-      meaning: ofMetrics,
-      lack: `The metrics port has no authentication, and ${watched}`,
-      mend: 'Pass only a port to listen on 127.0.0.1',
-    });
-  return trusts;
+/** The credential that an open port would bypass, as a clause; `undefined` if the node asks for none. */
+const credentialOf = ({ users }: ClusterConfig, { respCa, etcdCa }: TrustFlags): string | undefined => {
+  if (users !== undefined) return 'Redis users need a password';
+  if (respCa !== undefined) return 'Redis clients need a certificate';
+  return etcdCa === undefined ? undefined : 'etcd clients need a certificate';
 };
 
-const publicHostIn = (flag: string | undefined): string | undefined => {
+/** Why a port without authentication is unsafe. On loopback, it is only if it bypasses another port's credential. */
+const reasonOf = (hosts: readonly string[], credential: string | undefined): string | undefined => {
+  const open = hosts.find((host) => !isLoopback(host));
+  if (open !== undefined) return `and ${open} is not a loopback address`;
+  return hosts.length === 0 || credential === undefined ? undefined : `although ${credential}`;
+};
+
+const hostsIn = (flag: string | undefined): readonly string[] => {
   const host = gatewayAddressOf(flag ?? '')?.host;
-  return host === undefined || isLoopback(host) ? undefined : host;
+  return host === undefined ? [] : [host];
+};
+
+const ofNodes = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
+  const hosts = config.nodes.map(({ address }) => addressOf(address));
+  const reason = reasonOf(hosts, credentialOf(config, flags));
+  if (config.keys !== undefined || reason === undefined) return [];
+  return [
+    {
+      port: 'nodes',
+      finding: `${flags.config} has no node keys, ${reason}`,
+      fix: 'Add "key: PUBLIC_KEY" from ironkeel keys new to every node (ironkeel config new does so for a new cluster)',
+      risk: "anyone who can reach a node's UDP port can read and write all data, and stop the cluster",
+    },
+  ];
+};
+
+const ofRedis = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
+  const hasUsers = config.users !== undefined;
+  if (hasUsers ? flags.respCert !== undefined : flags.respCa !== undefined) return [];
+  const reason = reasonOf(hostsIn(flags.resp), hasUsers ? undefined : credentialOf(config, flags));
+  if (reason === undefined) return [];
+  return [
+    hasUsers
+      ? {
+          port: 'resp',
+          finding: `The Redis port has no TLS, ${reason}`,
+          fix: 'Add --resp-cert FILE and --resp-key FILE',
+          risk: 'passwords and data of Redis clients cross the network unencrypted',
+        }
+      : {
+          port: 'resp',
+          finding: `${flags.config} has no users, ${reason}`,
+          fix: 'Add "users: { NAME: HASH }" with a hash from ironkeel keys password',
+          risk: 'anyone who can reach the Redis port can read and write all data',
+        },
+  ];
+};
+
+const ofEtcd = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
+  const reason = reasonOf(hostsIn(flags.etcd), credentialOf(config, flags));
+  if (flags.etcdCa !== undefined || reason === undefined) return [];
+  return [
+    {
+      port: 'etcd',
+      finding: `The etcd port has no authentication, ${reason}`,
+      fix: 'Require client certificates with --etcd-cert, --etcd-key and --etcd-ca',
+      risk: 'anyone who can reach the etcd port can read and write all data',
+    },
+  ];
+};
+
+const ofKeyFiles = ({ keys }: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
+  const nodeKey = keys && (flags.key ?? nodeKeyFile(flags.config, flags.node));
+  // Tools that issue certificates often protect the directory of a key instead of the file.
+  const files = [
+    { port: 'nodes', path: nodeKey, isOpen: isReadableByAll },
+    { port: 'resp', path: flags.respKey, isOpen: isReachableByAll },
+    { port: 'etcd', path: flags.etcdKey, isOpen: isReachableByAll },
+  ] as const;
+  return files
+    .filter(({ path, isOpen }) => path !== undefined && isOpen(path))
+    .map(({ port, path }) => ({
+      port,
+      finding: `Every user of this machine can read the secret key in ${path}`,
+      fix: `Run chmod 600 ${path} (for a mounted secret, set its mode to 0440)`,
+      risk: `anyone who reads ${path} can pose as this node`,
+    }));
 };

@@ -15,6 +15,8 @@ export interface Violation {
   readonly evidence: Readonly<Record<string, unknown>>;
   /** The kind of check. Needed for system-defined codes, which are not in the table of built-in codes. */
   readonly kind?: CheckKind;
+  /** An explanation that quotes no stored data, which a node's log shows in place of the evidence. */
+  readonly wordsWithoutData?: string;
 }
 
 /** `Right` when the rule holds. */

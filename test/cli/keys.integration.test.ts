@@ -1,8 +1,9 @@
 /** Keys on the command line: made, checked, and what is said where they are missing or wrong. */
-import { chmodSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { askStatus, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { keyPair } from '../network/encryption/keys.js';
@@ -78,6 +79,42 @@ describe('a node with keys', () => {
     ]);
   });
 
+  it('admits only nodes and administrators unless its file has keys.clients, and says so to both sides', async () => {
+    const [node, ops] = [await newKey('a'), await newKey('ops'), await newKey('stranger')];
+    const config = await clusterOf(node, `keys: { administrators: { ops: ${ops} } }\n`);
+    const served = await bench.serve(config, 'a');
+    const ask = (...flags: readonly string[]) => bench.run('client', '--config', config, ...flags, 'incr', 'n');
+    const keyOf = (name: string) => ['--key', join(bench.folder, `${name}.key`)];
+    expect(logLines(served.stderr).find(({ event }) => event === 'access')).toMatchObject({
+      level: 'warn',
+      message: expect.stringMatching(/admits the nodes, 1 administrator key and 0 client keys.*clients: any/),
+    });
+    expect(await ask()).toMatchObject({ code: 2, stderr: expect.stringContaining('clients: any') });
+    expect((await ask(...keyOf('stranger'), '--timeout', '1000')).stderr).toContain('keys.clients');
+    const address = endPoint(addressIn(served.stderr));
+    const keys = { members: new Map([[address, node]]) };
+    const opened = await RsmClient.open({ cluster: 'test', replicas: [address], keys });
+    if (E.isLeft(opened)) throw new Error(opened.left);
+    const refused = await new KvClient(opened.right).incr(Buffer.from('n'), { timeoutMs: 1000 });
+    await opened.right.close();
+    expect(E.isLeft(refused) && refused.left.message).toContain("rejected this program's key");
+    expect(await ask(...keyOf('ops'))).toMatchObject({ code: 0, stdout: '1\n' });
+
+    bench.file('cluster.yaml', readFileSync(config, 'utf8').replace('keys: {', 'keys: { clients: any,'));
+    served.child.kill('SIGHUP');
+    await served.printed('"event":"reloaded"');
+    expect(await ask()).toMatchObject({ code: 0, stdout: '2\n' });
+  });
+
+  it('does not start with a key that every user can read, and creates no data directory', async () => {
+    const config = await clusterOf(await newKey('a'));
+    const [key, dataDir] = [join(bench.folder, 'a.key'), join(bench.folder, 'data')];
+    chmodSync(key, 0o644);
+    const refused = await bench.run('serve', '--config', config, '--node', 'a', '--data-dir', dataDir);
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining(`chmod 600 ${key}`) });
+    expect(existsSync(dataDir)).toBe(false);
+  });
+
   it("does not start without its secret key, or with another node's", async () => {
     const config = await clusterOf(await newKey('b'));
     const serve = (...flags: readonly string[]) =>
@@ -121,12 +158,12 @@ it("an IronKV host moves ranges only for a client with an administrator's key", 
   const [a, b, ops] = [await newKey('a'), await newKey('b'), await newKey('ops')];
   const [order, ...ports] = await bench.ports(3);
   const nodes = ports.map((port, i) => `  - { id: ${'ab'[i]}, address: "127.0.0.1:${port}", key: ${[a, b][i]} }\n`);
-  const rights = `administrators: ["127.0.0.1:${order}"]\nkeys: { administrators: { ops: ${ops} } }\n`;
+  const rights = `administrators: ["127.0.0.1:${order}"]\nkeys: { administrators: { ops: ${ops} }, clients: { web: ${await newKey('web')} } }\n`;
   const config = bench.file('kv.yaml', `cluster: kv\nsystem: ironkv\n${rights}nodes:\n${nodes.join('')}`);
   await bench.serveAll(config, ['a', 'b']);
   const shard = (...flags: readonly string[]) =>
     bench.run('client', '--config', config, '--timeout', '2000', ...flags, 'shard', 'a', 'z', 'b');
-  const refused = await shard('--json');
+  const refused = await shard('--json', '--key', join(bench.folder, 'web.key'));
   expect(refused).toMatchObject({ code: 4, stderr: expect.stringContaining('keys.administrators') });
   expect(lastJson(refused.stdout)).toMatchObject({ ok: false, operation: 'shard', error: 'TIMEOUT' });
   expect(await shard('--key', join(bench.folder, 'ops.key'))).toMatchObject({ code: 0, stderr: '' });
@@ -164,7 +201,7 @@ describe('a node that trusts its network', () => {
     // No address of this machine: what it means is said before.
     const trusting = await serve(config, '--trust-network', '--resp', '0.0.0.0:0');
     expect(trusting.stderr).toContain('anyone who can reach the Redis port can read and write');
-    expect(trusting.stderr).toContain('can modify or stop the cluster');
+    expect(trusting.stderr).toContain('and stop the cluster');
     expect(trusting.stderr).toContain('is not an address of this machine');
   });
 

@@ -105,7 +105,7 @@ it.skipIf(!hasIpv6)(
     const nodes = [];
     for (const id of ['a', 'b'])
       nodes.push(`  - { id: ${id}, address: "[::1]:${await port()}", ${await newKey(id)} }\n`);
-    const rights = `administrators: ["[::1]:${await port()}"]\nkeys: { administrators: { ${(await newKey('ops')).replace('key', 'ops')} } }\n`;
+    const rights = `administrators: ["[::1]:${await port()}"]\nkeys: { clients: any, administrators: { ${(await newKey('ops')).replace('key', 'ops')} } }\n`;
     const config = bench.file('cluster.yaml', `cluster: test\nsystem: ironkv\n${rights}nodes:\n${nodes.join('')}`);
     const [journals, resp] = [join(bench.folder, 'journals'), await port()];
     const running = ['a', 'b'].map((id) => start(config, id, '--journal', journals));

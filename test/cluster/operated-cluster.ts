@@ -36,7 +36,7 @@ export class OperatedCluster {
 
   /** Call it before `list`. */
   async useKeys(): Promise<void> {
-    this.set({ keys: { administrators: { ops: await this.#newKey('ops') } } });
+    this.set({ keys: { clients: 'any', administrators: { ops: await this.#newKey('ops') } } });
   }
 
   async replaceAdministrator(): Promise<void> {

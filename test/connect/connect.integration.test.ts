@@ -1,6 +1,6 @@
 /** `connect` against real nodes of every kind of system. */
 import { execFile } from 'node:child_process';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -148,8 +148,10 @@ describe('connect', () => {
     const cluster = await startCluster({
       system: resolve('examples/handlers-store.ts'),
       keys: true,
-      prepare: async ({ configFile }) =>
-        appendFileSync(configFile, `keys: { clients: { web: "${must(newKeyFile(keyBeside(configFile, 'web')))}" } }\n`),
+      prepare: async ({ configFile }) => {
+        const clients = `clients: { web: "${must(newKeyFile(keyBeside(configFile, 'web')))}" }`;
+        writeFileSync(configFile, readFileSync(configFile, 'utf8').replace('clients: any', clients));
+      },
     });
     const { configFile } = cluster;
     const keyFile = keyBeside(configFile, 'web');

@@ -23,7 +23,9 @@ test.skipIf(!isInstalled('etcdctl'))(
     const authority = issue('authority');
     const [server, client, ca] = [issue('server', authority), issue('client', authority), saved(authority.cert)];
     const flags = ['--etcd', '0', '--etcd-cert', saved(server.cert), '--etcd-key', saved(server.key), '--etcd-ca', ca];
-    const port = portOf((await gatewaysForTest({ nodes: 1, serveFlags: () => flags })).node('r1'));
+    const port = portOf(
+      (await gatewaysForTest({ nodes: 1, serveFlags: () => [...flags, '--trust-network=nodes'] })).node('r1'),
+    );
     const url = `https://127.0.0.1:${port}`;
     const statusOf = async (own?: Issued, path = '/health', body?: string) => {
       const options = {
@@ -52,9 +54,8 @@ test.skipIf(!isInstalled('etcdctl'))(
 test('flags that are unsafe or do not fit are refused', async () => {
   const file = saved('{ cluster: c, system: ironrsm, application: kv, nodes: [{ id: a, address: "127.0.0.1:7001" }] }');
   const { config } = await loadCluster(file);
-  const open = { config: file, etcd: '0.0.0.0:2379' };
+  const open = { config: file, node: 'a', etcd: '0.0.0.0:2379' };
   expect(() => trustedNetwork(config, open)).toThrow(/--etcd-ca, or pass --trust-network/);
-  expect(trustedNetwork(config, { ...open, etcdCa: 'ca.pem' })).toBeUndefined();
   expect(() => checkEtcdFlags({ etcd: 'x' })).toThrow('--etcd takes PORT');
   expect(() => checkEtcdFlags({ etcd: '0', etcdCa: 'ca.pem' })).toThrow('--etcd-ca requires --etcd-cert');
   await expect(

@@ -30,7 +30,17 @@ describe('a node with --resp-cert', () => {
   beforeAll(async () => {
     const users = `users: { web: "${passwordHash(Buffer.from('sesame'))}" }\n`;
     const config = await bench.cluster(1, `system: ironrsm\napplication: kv\n${users}`);
-    node = await bench.serve(config, 'a', '--resp', '0', '--resp-cert', cert, '--resp-key', key);
+    node = await bench.serve(
+      config,
+      'a',
+      '--resp',
+      '0',
+      '--resp-cert',
+      cert,
+      '--resp-key',
+      key,
+      '--trust-network=nodes',
+    );
     port = Number(/"resp":(\d+)/.exec(node.stderr)?.[1]);
   }, 60_000);
 
@@ -229,7 +239,11 @@ describe('serve', () => {
     ['a key file without a key', pair(cert, cert), /cert\.pem \(--resp-key\) has no valid private key/],
     ['an encrypted key', pair(cert, bench.file('locked.pem', String(encrypted))), /needs a passphrase/],
     ['another key', pair(cert, bench.file('other.pem', authority.key)), /does not belong to the first certificate/],
-    ['an empty list of authorities', [...pair(cert, key), '--resp-ca', bench.file('empty', '')], /--resp-ca\) has no/],
+    [
+      'an empty list of authorities',
+      [...pair(cert, key), '--resp-ca', bench.file('empty', ''), '--trust-network=nodes'],
+      /--resp-ca\) has no/,
+    ],
     ['a certificate alone', ['--resp-cert', cert], /--resp-cert requires --resp-key/],
     ['authorities alone', ['--resp-ca', ca], /--resp-ca requires --resp-cert/],
   ])('refuses %s', async (_, flags, message) => {

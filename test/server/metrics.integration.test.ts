@@ -128,16 +128,10 @@ describe('a node with --metrics', () => {
     expect(posted.status).toBe(405);
   });
 
-  it('refuses a public address in one sentence, unless the network is trusted', async () => {
-    const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
-    const refused = await bench.run(...flags, '0.0.0.0:0');
-    expect(refused.stderr).toBe(
-      "ironkeel: The metrics port has no authentication, and 0.0.0.0 is not a loopback address. Pass only a port to listen on 127.0.0.1, or pass --trust-network to accept that anyone who can reach the metrics port can read this node's status and peer list.\n",
-    );
-    expect(refused.code).toBe(2);
-    const trusting = bench.start(...flags, '0.0.0.0:0', '--trust-network');
-    await trusting.printed('"event":"ready"');
-    expect(trusting.stderr).toContain('"event":"trustNetwork"');
+  it('listens on a public address without any other flag', async () => {
+    const node = await bench.serve(await bench.cluster(1), 'a', '--metrics', '0.0.0.0:0');
+    expect((await get(Number(/"metrics","port":(\d+)/.exec(node.stderr)?.[1]), '/livez')).status).toBe(200);
+    expect(node.stderr).not.toContain('"event":"trustNetwork"');
   });
 
   it.each(['nonsense', '70000'])('refuses the address %s in one sentence', async (address) => {
@@ -170,6 +164,11 @@ describe('a node that gets SIGTERM', () => {
     expect(code).toBe(0);
     // A timer logs the quota and the stages of the version switch, so they have no fixed place.
     const events = logLines(stderr).map(({ event }) => String(event));
-    expect(events.filter((event) => !/^(version|quota)/.test(event))).toEqual(['ready', 'stopping', 'stopped']);
+    expect(events.filter((event) => !/^(version|quota)/.test(event))).toEqual([
+      'access',
+      'ready',
+      'stopping',
+      'stopped',
+    ]);
   });
 });

@@ -120,10 +120,15 @@ const configurationOf = (
     })),
     ...(application && { application }),
     ...(administrators.length > 0 && { administrators }),
-    ...(members &&
-      administrators.length > 0 && {
-        keys: { administrators: { [administratorId]: newKey(configFile, administratorId) } },
-      }),
+    ...(members && {
+      keys: {
+        // Load generators open many sockets, each with a key of its own.
+        clients: 'any',
+        ...(administrators.length > 0 && {
+          administrators: { [administratorId]: newKey(configFile, administratorId) },
+        }),
+      },
+    }),
     ...(parameters && { parameters }),
     ...(options.datagramBytesMax !== undefined && { network: { datagramBytesMax: options.datagramBytesMax } }),
   };

@@ -25,6 +25,8 @@ export interface KeyRing extends Pick<ClientKeys, 'members'> {
   readonly administrators: { readonly from: ReadonlySet<EndPoint>; readonly keys: ReadonlySet<PublicKey> };
   /** The authorized client keys; `undefined` allows any client. */
   readonly clients: ReadonlySet<PublicKey> | undefined;
+  /** Whether `clients` is empty only because the configuration does not mention it. */
+  readonly omitsClients?: boolean;
 }
 
 /**

@@ -123,6 +123,7 @@ export class Sealing {
   readonly #quietPorts: QuietPorts | undefined;
   readonly #loudSenders: LoudSenders | undefined;
   readonly #reportedAtMs = new Map<string, number>();
+  readonly #refusals = new Map<EndPoint, string>();
   #revision: number | undefined;
 
   constructor(parts: SealingParts) {
@@ -190,6 +191,12 @@ export class Sealing {
   keyHeardFrom(source: EndPoint): string | undefined {
     this.#closeRevoked();
     return this.#peers.get(source)?.channels[0]?.parts.key;
+  }
+
+  /** A sentence about a peer that refused the latest handshake; `undefined` if none did. */
+  get refusal(): string | undefined {
+    const [first] = this.#refusals.values();
+    return first;
   }
 
   /** Forgets all keys, and cancels all timers. */
@@ -327,9 +334,14 @@ export class Sealing {
     if (answered === 'forged') return 'droppedForged';
     if (answered === 'refused') {
       this.#giveUp(source, nowMs + pauseMs.refused);
-      const mend = "that node's cluster configuration must list the key for this address";
-      this.#report('refused', source, `the node at ${source} rejected this program's key: ${mend}`, nowMs);
-    } else this.#adopt(answered, nowMs);
+      const mend = `that node's cluster configuration must list the key for this address${this.#responder ? '' : ', or under keys.clients'}`;
+      const message = `the node at ${source} rejected this program's key: ${mend}`;
+      this.#refusals.set(source, message);
+      this.#report('refused', source, message, nowMs);
+    } else {
+      this.#refusals.delete(source);
+      this.#adopt(answered, nowMs);
+    }
     return 'handshakesReceived';
   }
 

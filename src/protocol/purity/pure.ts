@@ -193,7 +193,7 @@ export const deterministic = <A extends readonly unknown[], R>(
       throw notDeterministic(
         words,
         `two calls with the same arguments gave different results${placeOf(path)}. Keep counters and other variables in the state, not in the module`,
-      );
+      ).quoting(placeOf(path));
     }
     if (checked.twin === undefined) return result;
     const twin = checked.twin as typeof step;
@@ -202,14 +202,14 @@ export const deterministic = <A extends readonly unknown[], R>(
     throw notDeterministic(
       words,
       `its result${placeOf(inTwin)} depends on a time or a random number that its module read while loading. Use a constant`,
-    );
+    ).quoting(placeOf(inTwin));
   };
 };
 
 /** Throws an `ImpureStep` unless a checkpoint can hold `state`, which the function `name` made from `before`. */
 export const assertStorable = (name: string, before: unknown, state: unknown): void => {
   const mistake = storageMistake(before, state);
-  if (mistake !== undefined) throw new ImpureStep(`after ${name}, ${mistake}`);
+  if (mistake !== undefined) throw new ImpureStep(`after ${name}, ${mistake}`).quoting(mistake);
 };
 
 /**

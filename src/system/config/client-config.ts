@@ -5,6 +5,12 @@ import { isModulePath, packageFile } from '../modules/modules.js';
 import { type ClusterConfig, parseConfig, readConfig, type SystemShape, systemIn } from './cluster-file.js';
 import { readKeyFile } from './key-file.js';
 
+/** For a program without a key, if the file has no `keys.clients`. Otherwise empty. */
+export const unlistedClientAdvice = ({ keys }: ClusterConfig): string =>
+  keys?.omitsClients === true
+    ? `. The file has no keys.clients, so only the keys of nodes and administrators work. List the client's public key there, or write "clients: any" under "keys"`
+    : '';
+
 /** `config`, which was read from `path`, with the program's secret key. `Left`: why the two do not fit. */
 export const withClientKey = (
   config: ClusterConfig,
@@ -16,7 +22,7 @@ export const withClientKey = (
     return keys?.clients === undefined
       ? E.right(config)
       : E.left(
-          `the cluster accepts only the client keys listed in ${path}: pass the file of your secret key as keyFile`,
+          `the cluster accepts only the client keys listed in ${path}: pass the file of your secret key as keyFile${unlistedClientAdvice(config)}`,
         );
   if (keys === undefined) return E.left(`a key file was given, but ${path} has no node keys: omit the key file`);
   const own = readKeyFile(keyFile);

@@ -1,6 +1,6 @@
 /** Secret key files. Each holds 32 bytes in base64, and only its owner should be able to read it. */
 import { randomBytes } from 'node:crypto';
-import { rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type KeyPair, keyPairOf, loadNoise } from '../../network/encryption/noise.js';
 import { E } from '../../spec/prelude.js';
@@ -42,6 +42,24 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
     return E.left(`${path} ${why}`);
   }
   return E.right(keyPairOf(secret).publicKey.toString('base64'));
+};
+
+/**
+ * Whether the mode of a secret file lets every user read it. Access for a group is deliberate, as with Kubernetes's
+ * `fsGroup`. A Secret volume, which has the link `..data`, has mode 0644 by default, but only its pod can see it.
+ */
+export const isReadableByAll = (path: string): boolean => {
+  if (process.platform === 'win32' || !existsSync(path) || existsSync(join(dirname(path), '..data'))) return false;
+  const found = statSync(path);
+  return found.isFile() && (found.mode & 0o004) !== 0;
+};
+
+/** Like `isReadableByAll`, but a private directory above the file protects it too. */
+export const isReachableByAll = (path: string): boolean => {
+  if (!isReadableByAll(path)) return false;
+  for (let at = dirname(realpathSync(path)); at !== dirname(at); at = dirname(at))
+    if ((statSync(at).mode & 0o001) === 0) return false;
+  return true;
 };
 
 /** A warning if other users have access to the key file. `undefined` if the file is private or missing. */

@@ -11,7 +11,7 @@ export interface WrittenKeys {
   readonly keys?:
     | {
         readonly administrators?: Readonly<Record<string, PublicKey>> | undefined;
-        readonly clients?: Readonly<Record<string, PublicKey>> | undefined;
+        readonly clients?: Readonly<Record<string, PublicKey>> | 'any' | undefined;
       }
     | undefined;
   readonly administrators?: readonly EndPoint[] | undefined;
@@ -67,6 +67,7 @@ export const keyRingOf = (
   return E.right({
     members,
     administrators: { from: new Set(administrators), keys: ordering },
-    clients: keys?.clients && setOf(keys.clients),
+    clients: keys?.clients === 'any' ? undefined : setOf(keys?.clients),
+    ...(keys?.clients === undefined && { omitsClients: true }),
   });
 };

@@ -60,7 +60,9 @@ export const pastedSecrets = (text: string, path: string): readonly string[] => 
   const written: (readonly [Path, string | undefined])[] = [
     ...nodes.map(({ key }, i) => [['nodes', i, 'key'], key] as const),
     ...(['administrators', 'clients'] as const).flatMap((group) =>
-      Object.entries(keys?.[group] ?? {}).map(([name, key]) => [['keys', group, name], key] as const),
+      Object.entries(typeof keys?.[group] === 'object' ? (keys[group] ?? {}) : {}).map(
+        ([name, key]) => [['keys', group, name], key] as const,
+      ),
     ),
   ];
   const secrets = secretsIn(dirname(path));

@@ -92,7 +92,7 @@ const spelled = <A, O>(type: t.Type<A, O, unknown>, convert: (u: unknown) => unk
 
 /**
  * A section whose entries may all be commented out, which YAML reads as null. It is then empty, not absent: an empty
- * list of users or client keys rejects all clients, while an absent list accepts all.
+ * list of users rejects all clients, while an absent list accepts all.
  */
 const section = <A, O>(type: t.Type<A, O, unknown>, empty: object = {}): t.Type<A, O, unknown> =>
   spelled(type, (u) => u ?? empty);
@@ -191,8 +191,19 @@ const byName = (value: t.Type<string, string, unknown>, what: string) =>
 
 const namedKeys = section(byName(publicKey, 'public keys'));
 
-/** The keys of administrators and clients. If `clients` is present, unlisted client keys are rejected. */
-const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: namedKeys }, {}));
+const clientKeys = new t.Type<t.TypeOf<typeof namedKeys> | 'any', unknown, unknown>(
+  'clients',
+  (u): u is t.TypeOf<typeof namedKeys> | 'any' => u === 'any' || namedKeys.is(u),
+  (u, c) => {
+    if (u === 'any') return t.success(u);
+    if (u === null || isMap(u)) return namedKeys.validate(u, c);
+    return fail(u, c, `must be a map from names to public keys, or "any", but is ${kindOf(u)}`);
+  },
+  t.identity,
+);
+
+/** The keys of administrators and clients. Unlisted client keys are rejected, unless `clients` is `any`. */
+const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: clientKeys }, {}));
 
 const users = section(byName(passwordHash, 'password hashes'));
 

@@ -15,6 +15,7 @@ interface Described {
 
 /** The fields of each event. They are the fields of its log line, and so a public interface. */
 export interface EventFields {
+  access: Described;
   bootstrapped: Described;
   catchUpBegun: { behind: number };
   catchUpEnded: Record<never, never>;
@@ -25,7 +26,7 @@ export interface EventFields {
   excluded: Described;
   groupOfTwo: Described;
   hostName: Described & { what: string; host: string };
-  hostThrew: Described;
+  hostThrew: Described & { stack?: string | undefined };
   http: Described & { address: string };
   internal: Described & { stack: string | undefined };
   key: Described & { what: string; source: EndPoint };
@@ -120,20 +121,39 @@ export type NodeEvent = {
   };
 }[EventName];
 
-/** Publishes an event. */
-export type Log = <Name extends EventName>(level: LogLevel, event: Name, fields: EventFields[Name]) => void;
+/** Publishes an event. `fields` must hold no stored data. `withData` has the complete form of those that omit some. */
+export type Log = <Name extends EventName>(
+  level: LogLevel,
+  event: Name,
+  fields: EventFields[Name],
+  withData?: Partial<EventFields[Name]>,
+) => void;
+
+/** `complete` is `event` with the stored data that it omits. Only administrators may see it. */
+type Listener = (event: NodeEvent, complete: NodeEvent) => void;
 
 /** The stream of one node. Listeners run at once, in the order in which they subscribed, and must not throw. */
 export class NodeEvents {
-  readonly #listeners = new Set<(event: NodeEvent) => void>();
+  readonly #listeners = new Set<Listener>();
+  #keep: ((complete: NodeEvent) => string) | undefined;
 
-  readonly log: Log = (level, event, fields) => {
-    const published = { timeMs: Date.now(), level, event, fields } as NodeEvent;
-    for (const listener of this.#listeners) listener(published);
+  readonly log: Log = (level, event, fields, withData) => {
+    const complete = { timeMs: Date.now(), level, event, fields: { ...fields, ...withData } } as NodeEvent;
+    const details = withData && this.#keep?.(complete);
+    const published = details === undefined ? complete : ({ ...complete, fields: { ...fields, details } } as NodeEvent);
+    for (const listener of this.#listeners) listener(published, complete);
   };
 
+  /**
+   * Call it before the node reads any data. From then on, events omit their `withData`. `keep` stores such an event
+   * privately, and returns the place, which becomes the field `details`.
+   */
+  withholdData(keep: (complete: NodeEvent) => string): void {
+    this.#keep = keep;
+  }
+
   /** Returns the function that ends the subscription. */
-  subscribe(listener: (event: NodeEvent) => void): () => void {
+  subscribe(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

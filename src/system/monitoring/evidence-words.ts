@@ -8,7 +8,8 @@ const shown = (value: unknown): string =>
 export const evidenceParts = (evidence: Violation['evidence']): readonly string[] => {
   const { component, where, host, protocol, stack: _stack, picture: _picture, ...rest } = evidence;
   const parts: string[] = [];
-  if (component !== undefined) {
+  if (component !== undefined && host === undefined && protocol === undefined) parts.push(`in ${shown(component)}`);
+  else if (component !== undefined) {
     const place = where === undefined || where === '' ? '' : ` at ${shown(where)}`;
     parts.push(`in ${shown(component)}${place} the host has ${shown(host)} and the protocol ${shown(protocol)}`);
   }

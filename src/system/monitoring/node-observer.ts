@@ -90,7 +90,7 @@ export class NodeObserver {
 
   constructor(parts: ObserverParts) {
     this.#parts = parts;
-    parts.events.subscribe((event) => this.#note(event));
+    parts.events.subscribe((_, complete) => this.#note(complete));
   }
 
   /** The node, once it has joined its cluster. */

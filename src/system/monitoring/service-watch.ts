@@ -9,15 +9,18 @@ const stableLooksMin = 3;
 /** Returns the function to call with each new status. */
 export const watchService = (log: Log, nameOf: (address: EndPoint) => string): ((now: ServiceStatus) => void) => {
   let [last, looks] = ['', 0];
-  return ({ name, active, supported, build, pendingBuild, changedInputs, differsFrom, waitingFor, obstacle }) => {
+  return (status) => {
+    const { name, active, supported, build, pendingBuild, changedInputs, differsFrom, waitingFor, obstacle } = status;
     const key = `${active} ${build} ${pendingBuild} ${waitingFor} ${obstacle} ${differsFrom}`;
     [last, looks] = [key, key === last ? looks + 1 : 1];
     if (looks !== stableLooksMin) return;
     const names = waitingFor.map(nameOf);
     const stays = `${name} stays at version ${active}${build === undefined ? '' : `, build ${build}`}`;
     const cause = differsFrom && `, because its samples differ from those of ${differsFrom.map(nameOf).join(', ')}`;
-    if (obstacle !== undefined)
-      log('error', 'serviceBlocked', { active, supported, message: `${stays}${cause ?? ''}: ${obstacle}` });
+    const blocked = (why: string) => ({ active, supported, message: `${stays}${cause ?? ''}: ${why}` });
+    if (obstacle !== undefined && status.mayQuoteData)
+      log('error', 'serviceBlocked', blocked('the switch would fail on the current data'), blocked(obstacle));
+    else if (obstacle !== undefined) log('error', 'serviceBlocked', blocked(obstacle));
     else if (active === supported && pendingBuild === undefined)
       log('info', 'serviceVersion', { service: name, version: active, build });
     else if (names.length > 0) {

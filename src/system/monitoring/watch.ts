@@ -14,6 +14,7 @@ import { watchQuota } from './quota-watch.js';
 import { watchResults } from './result-watch.js';
 import { watchService } from './service-watch.js';
 import { watchTransfers } from './transfer-watch.js';
+import { exceptionWithoutData } from './withheld.js';
 
 /** The polling interval. It is shorter than the default `viewTimeoutMs` of 500, so that views are rarely missed. */
 const lookMs = 200;
@@ -61,7 +62,7 @@ export class NodeWatch {
     this.#compareService = watchService(log, nameOf);
     this.#compareResults = watchResults(log, nameOf);
     this.#stopFailures = onRequestFailure(({ request, error, stack }) =>
-      log('error', 'requestFailed', { message: error, request, stack }),
+      log('error', 'requestFailed', { ...exceptionWithoutData(stack), request }, { message: error, stack }),
     );
     this.#timer = setInterval(() => this.look(), lookMs).unref();
     this.look();

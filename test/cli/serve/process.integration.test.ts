@@ -108,7 +108,10 @@ describe("a node's log", () => {
     const node = await serve(config);
     expect(await end([node], 'SIGUSR2')).toEqual([3]);
     expect(eventIn(node, 'runtimeWarning')).toMatchObject({ node: 'a', message: 'it is old', code: 'DEP9999' });
-    expect(eventIn(node, 'internal')).toMatchObject({ level: 'error', message: 'nobody catches this' });
+    const internal = eventIn(node, 'internal');
+    expect(internal).toMatchObject({ level: 'error', message: expect.stringContaining('Error was thrown') });
+    expect(node.stderr).not.toContain('nobody catches this');
+    expect(readFileSync(String(internal?.details), 'utf8')).toContain('nobody catches this');
   });
 });
 

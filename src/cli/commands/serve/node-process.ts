@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { boundOutputs, nodeEvents, startLog } from '../../../server/process-log.js';
 import { exitCodes } from '../../../system/define/tools/outcome.js';
 import type { Log } from '../../../system/monitoring/events.js';
+import { exceptionWithoutData } from '../../../system/monitoring/withheld.js';
 import { environmentValue } from '../../environment-flags.js';
 
 /** How long an exiting node waits for the readers of its output. */
@@ -78,7 +79,7 @@ export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
     },
     fail: (error) => {
       const { message, stack } = error instanceof Error ? error : { message: String(error), stack: undefined };
-      log('error', 'internal', { message, stack });
+      log('error', 'internal', exceptionWithoutData(stack), { message, stack });
       process.exit(exitCodes.internal);
     },
   };

@@ -27,8 +27,8 @@ export const objectionToReload = (
     isEmptied(({ keys }) => keys?.administrators.keys.size)
   )
     return lastAdministrator;
-  if (now.keys?.clients !== undefined && next.keys?.clients === undefined)
-    return 'without keys.clients every key would be accepted, so write "clients: {}" to revoke the last client';
+  if (next.keys?.omitsClients === true && now.keys?.clients?.size !== 0)
+    return 'without keys.clients every client would be refused, so write "clients: {}" if you mean to revoke them all';
   // The node would fall back to the key with which the member was added, which may have been replaced since.
   const missing = now.nodes.find(
     ({ address }) => members.includes(address) && next.nodes.every((node) => node.address !== address),

@@ -1,0 +1,50 @@
+/**
+ * The forms of violations and exceptions that a node's log may hold. Logs travel to collectors that many people read,
+ * and evidence or an exception's text can quote any stored key or value.
+ */
+import type { Violation } from '../../spec/check.js';
+import { isDivergence } from '../../storage/divergence.js';
+import { thrownAt } from '../../text/thrown-at.js';
+
+/** For each code, the fields of its evidence that name only code, files or positions. */
+const placeFields: Readonly<Record<string, readonly string[]>> = {
+  APPLICATION_DIFFERS: ['application', 'client', 'session', 'seqno'],
+  COMPONENTS_WRONG: ['twice', 'missing'],
+  JOURNAL_NOT_WRITTEN: ['message'],
+  MONITOR_REFUSED: ['falseGuard', 'channel'],
+  REDUCTION_OBLIGATION: ['index', 'event', 'events', 'message'],
+  STATE_MISMATCH: ['component'],
+  UNDECLARED_CHANGE: ['component'],
+  UNKNOWN_COMPONENT: ['component'],
+};
+
+/** The frames at the end of a stack, without the exception's text before them. */
+const framesOf = (stack: unknown): string | undefined => {
+  if (typeof stack !== 'string') return undefined;
+  const lines = stack.split('\n');
+  const frames = lines.slice(
+    lines.findLastIndex((line) => !/^ {4}at .*(:\d+:\d+\)?|>\)?|\(index \d+\))$/.test(line)) + 1,
+  );
+  return frames.length === 0 ? undefined : frames.join('\n');
+};
+
+/** An exception's class, place and frames. */
+export const exceptionWithoutData = (stack: string | undefined): { message: string; stack: string | undefined } => {
+  const frames = framesOf(stack);
+  const name = (frames && /^\w*(Error|Exception)\b/.exec(stack ?? '')?.[0]) ?? 'an exception';
+  const place = thrownAt(frames);
+  return { message: `${name} was thrown${place === undefined ? '' : ` at ${place}`}`, stack: frames };
+};
+
+/** `violation` with only the evidence that says where it happened. A field that is not known to be safe is left out. */
+export const violationWithoutData = (violation: Violation): Violation => {
+  const { code, rule, evidence, wordsWithoutData } = violation;
+  const message = isDivergence(violation) ? evidence.message : wordsWithoutData;
+  const fields = Object.hasOwn(placeFields, code) ? (placeFields[code] ?? []) : [];
+  const kept = [
+    ['message', message],
+    ...fields.map((name) => [name, evidence[name]]),
+    ['stack', framesOf(evidence.stack)],
+  ];
+  return { code, rule, evidence: Object.fromEntries(kept.filter(([, value]) => value !== undefined)) };
+};

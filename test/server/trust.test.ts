@@ -1,0 +1,63 @@
+/** Which settings a node refuses to start with, and what `--trust-network` accepts. */
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { type TrustFlags, trustedNetwork, trustedPortsIn } from '../../src/server/trust.js';
+import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
+
+const local = { nodes: [{ id: 'a', address: '127.0.0.1:7001' }] };
+const remote = { nodes: [{ id: 'a', address: '192.0.2.1:7001' }] };
+const keys = { keys: {} };
+const users = { users: new Map() };
+const open = '0.0.0.0:1';
+
+/** The ports that the refusal names; empty if the node may start. */
+const refusedPorts = (config: object, flags: Partial<TrustFlags>): readonly string[] => {
+  try {
+    trustedNetwork(config as ClusterConfig, { config: 'missing/cluster.yaml', node: 'a', ...flags });
+    return [];
+  } catch (error) {
+    return [...(error as Error).message.matchAll(/--trust-network=(\w+)/g)].map(([, port]) => String(port));
+  }
+};
+
+it.each<[string, object, Partial<TrustFlags>, string[]]>([
+  ['loopback without credentials', local, { resp: '1', etcd: '2' }, []],
+  ['a network without keys', remote, {}, ['nodes']],
+  ['users without keys', { ...local, ...users }, { resp: '1' }, ['nodes']],
+  ['users without keys, on a node without a gateway', { ...local, ...users }, {}, ['nodes']],
+  ['Redis certificates without keys', local, { resp: '1', respCa: 'ca' }, ['nodes']],
+  ['etcd certificates without keys', local, { etcd: '1', etcdCa: 'ca' }, ['nodes']],
+  ['users on loopback without TLS', { ...local, ...keys, ...users }, { resp: '1' }, []],
+  ['users on a network without TLS', { ...remote, ...keys, ...users }, { resp: open }, ['resp']],
+  ['users with TLS', { ...remote, ...keys, ...users }, { resp: open, respCert: 'c' }, []],
+  ['TLS alone', { ...remote, ...keys }, { resp: open, respCert: 'c', etcd: open }, ['resp', 'etcd']],
+  ['client certificates', { ...remote, ...keys }, { resp: open, respCa: 'ca', etcd: open, etcdCa: 'ca' }, []],
+  ['an open etcd port beside users', { ...local, ...keys, ...users }, { etcd: '1' }, ['etcd']],
+  ['an open Redis port beside certificates', { ...local, ...keys }, { resp: '1', etcd: '2', etcdCa: 'ca' }, ['resp']],
+  ['one trusted port', remote, { resp: open, etcd: open, trustNetwork: ['resp'] }, ['nodes', 'etcd']],
+  ['a trusted network', remote, { resp: open, etcd: open, trustNetwork: true }, []],
+])('%s', (_, config, flags, ports) => {
+  expect(refusedPorts(config, flags)).toEqual(ports);
+});
+
+it("a key that every user can read is refused, except in a pod's Secret volume", () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const key = join(directory, 'a.key');
+  writeFileSync(key, '');
+  const withMode = (mode: number): readonly string[] => {
+    chmodSync(key, mode);
+    return refusedPorts({ ...local, ...keys }, { key, respKey: key });
+  };
+  expect([0o600, 0o440, 0o644].map(withMode)).toEqual([[], [], ['nodes']]);
+  mkdirSync(join(directory, '..data'));
+  expect(withMode(0o644)).toEqual([]);
+});
+
+it('--trust-network takes ports, and the values of a switch from the environment', () => {
+  expect(trustedPortsIn('resp,etcd', ['nodes'])).toEqual(['nodes', 'resp', 'etcd']);
+  expect(['true', 'false', '0'].map((text) => trustedPortsIn(text, undefined))).toEqual([true, false, false]);
+  expect(() => trustedPortsIn('redis', undefined)).toThrow('takes nodes, resp or etcd');
+});
