@@ -13,12 +13,14 @@ import { commandsOf } from './api/commands.mjs';
 import { commandBreaksBetween } from './api/compare-commands.mjs';
 import { declarationBreaks, errorsIn } from './api/compare-declarations.mjs';
 import { declarationsOf } from './api/declarations.mjs';
+import { documentedNamesOf, isDocumented } from './api/documented.mjs';
 import { acceptedIn, unaccepted } from './api/known-breaks.mjs';
 
 const root = process.cwd();
 const currentDirectory = 'api/current';
 const releasesDirectory = 'api/releases';
-const knownBreaksFile = 'known-breaks.txt';
+const knownBreaksFile = 'api/known-breaks.txt';
+const documentedFile = 'documented.txt';
 const files = { declarations: 'exports.d.ts', commands: 'commands.json' };
 
 /** JSON with each flag, argument and list of words on one line. */
@@ -42,19 +44,20 @@ const write = (directory, report) => {
   for (const [part, name] of Object.entries(files)) writeFileSync(join(directory, name), report[part]);
 };
 
-/** The breaking changes since each release. Only frozen reports count, so `update` cannot hide one. */
+/** The breaking changes since the last release. Only its frozen report counts, so `update` cannot hide one. */
 const breakProblems = (report) => {
-  const names = existsSync(releasesDirectory) ? readdirSync(releasesDirectory).sort() : [];
-  if (names.length === 0) return [`${releasesDirectory} holds no release to compare with. Restore it from git.`];
-  const releases = names.map((name) => read(join(releasesDirectory, name)));
-  const earlier = releases.map(({ declarations }) => declarations);
-  const found = declarationBreaks(root, earlier, report.declarations).map((breaks, i) => [
-    names[i],
-    [...breaks, ...commandBreaksBetween(JSON.parse(releases[i].commands), JSON.parse(report.commands))],
-  ]);
-  const directories = ['api', ...names.map((name) => join(releasesDirectory, name))];
-  const lists = directories.map((directory) => join(directory, knownBreaksFile)).filter(existsSync);
-  return unaccepted(new Map(found), lists.flatMap(acceptedIn));
+  const names = existsSync(releasesDirectory) ? readdirSync(releasesDirectory) : [];
+  const name = names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1);
+  if (name === undefined) return [`${releasesDirectory} holds no release to compare with. Restore it from git.`];
+  const directory = join(releasesDirectory, name);
+  const release = read(directory);
+  const documented = new Set(readFileSync(join(directory, documentedFile), 'utf8').split(/\s+/));
+  const breaks = declarationBreaks(root, release.declarations, report.declarations);
+  const found = [
+    ...breaks.filter((finding) => isDocumented(finding, documented)),
+    ...commandBreaksBetween(JSON.parse(release.commands), JSON.parse(report.commands)),
+  ];
+  return unaccepted(new Map([[name, found]]), existsSync(knownBreaksFile) ? acceptedIn(knownBreaksFile) : []);
 };
 
 const staleProblems = (report) => {
@@ -80,6 +83,7 @@ const commands = {
     const directory = join(releasesDirectory, name);
     if (existsSync(directory)) return [`${directory} exists. A frozen release is never rewritten.`];
     write(directory, reportOf(resolve(checkout)));
+    writeFileSync(join(directory, documentedFile), `${documentedNamesOf(checkout).join('\n')}\n`);
     return [];
   },
 };

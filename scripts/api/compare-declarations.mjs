@@ -494,21 +494,19 @@ export const errorsIn = (root, text) => {
 
 /**
  * @param {string} root the project, from which the reports' imports are resolved
- * @param {readonly string[]} earlier the reports of earlier releases
+ * @param {string} released the report of the last release
  * @param {string} current
- * @returns {string[][]} the breaking changes since each earlier report
+ * @returns {string[]} the breaking changes
  */
-export const declarationBreaks = (root, earlier, current) => {
-  const texts = new Map([current, ...earlier].map((text, i) => [fileOf(root, i), text]));
+export const declarationBreaks = (root, released, current) => {
+  const texts = new Map([current, released].map((text, i) => [fileOf(root, i), text]));
   const program = programOf(root, [...texts.keys()], texts);
   const checker = program.getTypeChecker();
-  const [now, ...olds] = [...texts.keys()].map((path) => checker.getSymbolAtLocation(program.getSourceFile(path)));
-  return olds.map((old) => {
-    const comparison = new Comparison(checker, unchangedBetween(old.valueDeclaration, now.valueDeclaration));
-    comparison.reports(old, now);
-    const isRepeat = (finding) =>
-      / variant /.test(finding) &&
-      comparison.findings.has(finding.replace(/variant (.*) removed$/, 'no longer accepts $1'));
-    return sorted(comparison.findings).filter((finding) => !isRepeat(finding));
-  });
+  const [now, old] = [...texts.keys()].map((path) => checker.getSymbolAtLocation(program.getSourceFile(path)));
+  const comparison = new Comparison(checker, unchangedBetween(old.valueDeclaration, now.valueDeclaration));
+  comparison.reports(old, now);
+  const isRepeat = (finding) =>
+    / variant /.test(finding) &&
+    comparison.findings.has(finding.replace(/variant (.*) removed$/, 'no longer accepts $1'));
+  return sorted(comparison.findings).filter((finding) => !isRepeat(finding));
 };

@@ -1,5 +1,5 @@
 /**
- * The list of breaking changes that cannot be repaired. The file is a series of groups: a line `since RELEASE...`,
+ * The list of accepted differences from the last release. The file is a series of groups: a line `since RELEASE...`,
  * lines that start with `#` and give the reason, and one indented line for each finding, as the check prints it.
  */
 import { readFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ export const unaccepted = (found, accepted) => {
     return unknown.length === 0 ? [] : [`Breaking changes since ${release}:\n  ${unknown.join('\n  ')}`];
   });
   const advice =
-    breaking.length === 0 ? [] : ['Restore the old form, as a deprecated alias if need be. See api/README.md.'];
+    breaking.length === 0 ? [] : ['Restore the old form, or list the change with its reason. See api/README.md.'];
   const stale = accepted
     .filter(({ release, finding }) => !found.get(release)?.includes(finding))
     .map(

@@ -24,7 +24,8 @@ const released: Readonly<Record<string, string>> = {
     export declare const tree: () => Tree;
     export declare const boxed: Box<'a'>;
     export declare const version: string;
-    export declare const spare: number;`,
+    export declare const spare: number;
+    export declare const unshown: { inner: number };`,
   'dist/client.d.ts': `type Reply = { tag: 'value'; value: string } | { tag: 'none' };
     interface Stats { sent: number; lost: number }
     export interface Options { host: string; port?: number; mode?: 'fast' | 'safe'; onStats?(stats: Stats): void }
@@ -143,6 +144,8 @@ describe('the API check', () => {
 
   beforeAll(() => {
     symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
+    const shown = `${released['dist/index.d.ts']} ${released['dist/client.d.ts']}`.replace(/unshown|inner/g, '');
+    writeFileSync(join(project, 'README.md'), `The word unshown is prose.\n\n\`\`\`\n${shown}\n\`\`\`\n`);
     expect(run([], 'freeze', '1.0.0')).toEqual({ status: 0, lines: [] });
   });
   afterAll(() => rmSync(project, { recursive: true }));
@@ -160,6 +163,11 @@ describe('the API check', () => {
     const { status, lines } = run(edits, 'check');
     expect(status).toBe(1);
     expect(lines.slice(1, -1).sort()).toEqual(breaks.map(([finding]) => `  ${finding}`).sort());
+  });
+
+  it.each(['const renamed: { inner: number }', 'const unshown: {}'])('ignores undocumented names: %s', (text) => {
+    const edit: Edit = ['dist/index.d.ts', 'const unshown: { inner: number }', text];
+    expect(run([edit], 'update')).toEqual({ status: 0, lines: [] });
   });
 
   it('accepts a listed break, and refuses a listed one that does not occur', () => {
