@@ -110,7 +110,7 @@ export const exportOf = async <A>(
   return found;
 };
 
-/** In the first release a system was a bare `SystemDefinition`, which lacks most of what commands need. */
+/** A bare `SystemDefinition` lacks most of what commands need. */
 const adviceFor = (exports: Exports): string => {
   if (isService(exports.default))
     return `it exports a service. Configure "system: ${serviceEngine}", and name this file as the "application"`;
@@ -119,7 +119,7 @@ const adviceFor = (exports: Exports): string => {
   const [name] = Object.entries(exports).find(([, value]) => isDefinition(value)) ?? [];
   return name === undefined
     ? 'export the result of defineSystem'
-    : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem, and see "Migrate type parameters" in docs/first-release.md`;
+    : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem`;
 };
 
 /** The system in a module, or that of a Modular PlusCal spec. */

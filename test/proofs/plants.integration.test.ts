@@ -16,6 +16,7 @@ describe.each([
     const hunt = {
       ...plant.hunt,
       provedModules: true,
+      monitored: false,
       withoutInvariants: invariants.map(({ name }) => name),
     };
     const run = { runs: hunt.runs, drawChecks: true, expected: ['REF'], selfTests: 'never' } as const;

@@ -1,22 +1,23 @@
-/** Real nodes on slow disks, from release 0.6.0 to the protocol version whose requests leave early. */
+/** Real nodes on slow disks, from a held protocol version to one whose requests leave early. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { Load, mistakeIn } from '../../bench/restarts/load.js';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { must } from './fixtures.js';
 
-it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
+it.skipIf(whyNoBuild(lastRelease) !== undefined)(
   'loses no write if the leader is killed before the switch, and after it with a stalled disk',
   async () => {
-    const { bin } = earlierBuild(releases['0.6.0']);
+    const { bin } = earlierBuild(lastRelease);
     const cluster = await ProcessCluster.start({
       ...{ name: 'early', nodes: 3, system: 'ironrsm', application: 'counter', check: 'inline', durable: true, bin },
+      holdVersion: 6,
       within: `${packageRoot}/.ironkeel`,
       execArgv: ['--require', fileURLToPath(new URL('slow-syncs.cjs', import.meta.url))],
       // No timeout ends a view here, so r1 leads until a restart ends its ballot.
@@ -43,11 +44,11 @@ it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
     for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: isCampaign ? 6 : undefined });
     if (isCampaign) {
       await replace('r1', { bin: undefined, holdVersion: 6 });
-      await replace('r1', { bin, holdVersion: undefined });
+      await replace('r1', { bin, holdVersion: 6 });
       for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: undefined });
     }
     await replace('r1', { bin: undefined, holdVersion: undefined });
-    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([7, 7, 7]);
+    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([8, 8, 8]);
     await load.answers(20);
 
     const stall = join(cluster.dataDirOf(cluster.node('r1')) as string, 'stall');
@@ -62,7 +63,7 @@ it.skipIf(whyNoBuild(releases['0.6.0']) !== undefined)(
     await load.close();
     expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
     await cluster.node('r1').end('SIGTERM');
-    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 7/);
+    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 8/);
   },
 );
 
@@ -70,11 +71,11 @@ const groups = ['g1', 'g1', 'g1'];
 
 // In CI, rolling.integration.test.ts upgrades a group.
 it
-  .skipIf(whyNoBuild(releases['0.6.0']) !== undefined)
-  .each(campaignOnly(['raft', 7, { application: 'counter' }], ['ironkv-replicated', 4, { groups }]))(
+  .skipIf(whyNoBuild(lastRelease) !== undefined)
+  .each(campaignOnly(['raft', 8, { application: 'counter' }], ['ironkv-replicated', 5, { groups }]))(
   '%s rolls back while its version is held, and loses no write with an early append',
   async (system, version, more) => {
-    const { bin } = earlierBuild(releases['0.6.0']);
+    const { bin } = earlierBuild(lastRelease);
     const cluster = await ProcessCluster.start({
       ...{ name: 'early', nodes: 3, system, check: 'inline', durable: true, bin, ...more },
       within: `${packageRoot}/.ironkeel`,

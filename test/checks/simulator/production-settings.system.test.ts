@@ -1,4 +1,4 @@
-/** New runs use the settings of real nodes and clients, and runs that earlier releases saved do not. */
+/** Runs use the settings of real nodes and clients. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { runAt } from '../../../src/checks/simulator/campaign/mix.js';
 import { drawNodeSettings, type NodeSettings } from '../../../src/checks/simulator/node-settings.js';
