@@ -36,7 +36,12 @@ it.each([
     /thrown at .*vault\.mjs:3/,
     overBytes('throw new Error(String(Buffer.from(requests[0])));'),
   ],
-  ['an exception of a service', 'requestFailed', /^RangeError was thrown at .*vault\.mjs:4/, throwingService],
+  [
+    'an exception of a service',
+    'requestFailed',
+    /^request failed.*RangeError was thrown at .*vault\.mjs:4/,
+    throwingService,
+  ],
 ])('%s is logged with its place, and without keys or values', async (_, event, place, module) => {
   const config = await bench.cluster(1, `system: ironrsm\napplication: ${bench.file('vault.mjs', module)}\n`);
   const node = await bench.serve(config, 'a', '--trace-dir', bench.folder);

@@ -54,8 +54,9 @@ it('a rollout survives a migration that throws and a rollback, and then locks ou
   await eventually(async () => expect(await cluster.status()).toMatch(/version 1.*Version 2 waits for c\b/s));
   await cluster.restart('c', broken);
   await eventually(async () => expect(await cluster.status()).toContain('cannot migrate'));
-  await cluster.nodes.c.printed('too rich');
   await cluster.nodes.c.printed('at Object.migrate');
+  await cluster.nodes.c.printed('"event":"serviceBlocked"');
+  expect(cluster.nodes.c.stderr).not.toContain('too rich');
   await cluster.restart('a', v1);
   expect(await old.add({ n: 1 })).toBe(987_001);
 

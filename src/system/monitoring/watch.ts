@@ -61,9 +61,11 @@ export class NodeWatch {
     this.#compareQuota = watchQuota(log, nameOf);
     this.#compareService = watchService(log, nameOf);
     this.#compareResults = watchResults(log, nameOf);
-    this.#stopFailures = onRequestFailure(({ request, error, stack }) =>
-      log('error', 'requestFailed', { ...exceptionWithoutData(stack), request }, { message: error, stack }),
-    );
+    this.#stopFailures = onRequestFailure(({ request, error, stack }) => {
+      const thrown = exceptionWithoutData(stack);
+      const message = `${request} failed with an internal error${stack === undefined ? '' : `: ${thrown.message}`}`;
+      log('error', 'requestFailed', { message, request, stack: thrown.stack }, { message: error, stack });
+    });
     this.#timer = setInterval(() => this.look(), lookMs).unref();
     this.look();
   }

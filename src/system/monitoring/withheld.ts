@@ -18,13 +18,20 @@ const placeFields: Readonly<Record<string, readonly string[]>> = {
   UNKNOWN_COMPONENT: ['component'],
 };
 
-/** The frames at the end of a stack, without the exception's text before them. */
+const frame = /^ {4}at .*(:\d+:\d+\)?|>\)?|\(index \d+\))$/;
+
+/** The frames of an exception and its causes, without the text that precedes each run of them. */
 const framesOf = (stack: unknown): string | undefined => {
   if (typeof stack !== 'string') return undefined;
-  const lines = stack.split('\n');
-  const frames = lines.slice(
-    lines.findLastIndex((line) => !/^ {4}at .*(:\d+:\d+\)?|>\)?|\(index \d+\))$/.test(line)) + 1,
-  );
+  const frames = stack.split('\nrethrown as ').flatMap((part) => {
+    const lines = part.split('\n');
+    return lines.slice(
+      Math.max(
+        0,
+        lines.findLastIndex((line) => !frame.test(line)),
+      ) + 1,
+    );
+  });
   return frames.length === 0 ? undefined : frames.join('\n');
 };
 
