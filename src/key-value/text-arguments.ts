@@ -1,4 +1,5 @@
 /** Lets the stores' clients take strings for keys and values. */
+import { fieldAt } from '../platform/field.js';
 
 /** Bytes, or a string that stands for its UTF-8 bytes. */
 export type BytesOrText = Uint8Array | string;
@@ -25,7 +26,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const encoded = (command: Fields): Fields => {
   let result = command;
   for (const field in command) {
-    const given = command[field];
+    const given = fieldAt(command, field);
     const holdsBytes =
       field === 'key' || field === 'value' || field === 'old' || (field === 'by' && command.tag === 'add');
     if (holdsBytes && typeof given === 'string') result = { ...result, [field]: asBytes(given) };

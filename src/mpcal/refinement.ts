@@ -1,4 +1,5 @@
 /** Ties the generated host to the interpreted protocol, and states the cluster-wide checks. */
+import { fieldAt } from '../platform/field.js';
 import type { ActionStep } from '../protocol/actions.js';
 import type { ClusterInvariant, ClusterModel } from '../refinement/cluster/cluster.js';
 import type { Hosted } from '../refinement/definition.js';
@@ -43,7 +44,7 @@ const resourceStatesOf = ({ resources: { states } }: NodeState): Record<string, 
   let visible = visibleStates.get(states);
   if (visible === undefined) {
     visible = {};
-    for (const name in states) visible[name] = withoutGhost(states[name]);
+    for (const name in states) visible[name] = withoutGhost(fieldAt(states, name));
     visibleStates.set(states, visible);
   }
   return visible;

@@ -1,6 +1,7 @@
 /**
  * The inbox of a node: packets that arrived and wait for a step. Bounded, so that a flood costs packets and not memory.
  */
+import { fieldAt } from '../platform/field.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 
@@ -24,7 +25,7 @@ export const decodedBytesOf = (value: unknown): number => {
   let bytes = objectBytes;
   if (Array.isArray(value)) for (let i = 0; i < value.length; i++) bytes += itemBytes + decodedBytesOf(value[i]);
   else if (!ArrayBuffer.isView(value))
-    for (const name in value) bytes += decodedBytesOf((value as Readonly<Record<string, unknown>>)[name]);
+    for (const name in value) bytes += decodedBytesOf(fieldAt(value as Readonly<Record<string, unknown>>, name));
   return bytes;
 };
 

@@ -2,6 +2,7 @@
  * Writes and reads one line of JSON in parts. A large map inside an array or another map is a single line of a state
  * file. As one string, that line would stall the node, and could exceed V8's limit of 512 MB.
  */
+import { fieldAt } from '../platform/field.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { isPlainObject, type PlainObject, unsupported } from '../protocol/values/kind.js';
@@ -23,7 +24,8 @@ const roomAfter = (value: unknown, room: number): number => {
       left = roomAfter(item, left);
       if (left < 0) break;
     }
-  } else for (const name in value) if (left >= 0) left = roomAfter((value as PlainObject)[name], left - name.length);
+  } else
+    for (const name in value) if (left >= 0) left = roomAfter(fieldAt(value as PlainObject, name), left - name.length);
   return left;
 };
 

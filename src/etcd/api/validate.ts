@@ -1,4 +1,5 @@
 /** Decodes requests of the KV service, with the checks that need no state. */
+import { fieldAt } from '../../platform/field.js';
 import { errors } from './errors.js';
 import {
   compareResults,
@@ -33,7 +34,7 @@ const checkTxn = ({ compare, success, failure }: TxnRequest, allowed: number): v
   }
   for (const operation of [...success, ...failure]) {
     let kinds = 0;
-    for (const kind in operation) if (operation[kind as keyof Operation] !== undefined) kinds++;
+    for (const kind in operation) if (fieldAt(operation, kind as keyof Operation) !== undefined) kinds++;
     if (kinds !== 1) throw kinds === 0 ? errors.keyNotFound : errors.malformed;
     check(operation, allowed - count);
   }

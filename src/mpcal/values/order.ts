@@ -1,4 +1,5 @@
 /** Equality, and the total order that keeps small sets and functions sorted. */
+import { fieldAt } from '../../platform/field.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { elementsOf, entriesOf, itemsOf } from './contents.js';
 import {
@@ -27,7 +28,7 @@ const sameParts = (a: unknown, b: unknown): boolean => {
   if (a instanceof MapValue) return b instanceof MapValue && a.equals(b, sameParts);
   let fields = 0;
   for (const field in a) {
-    if (!sameParts((a as Fields)[field], (b as Fields)[field])) return false;
+    if (!sameParts(fieldAt(a as Fields, field), fieldAt(b as Fields, field))) return false;
     fields++;
   }
   for (const _ in b) fields--;

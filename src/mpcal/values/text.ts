@@ -1,4 +1,5 @@
 /** Values as JSON, which is their form in messages. Equal values have the same text. */
+import { fieldAt } from '../../platform/field.js';
 import type { MapKey } from '../../protocol/maps/persistent-map.js';
 import { elementsOf, entriesOf, itemsOf } from './contents.js';
 import { type Data, isModelValue, isRecord, isSequence, isSet } from './data.js';
@@ -20,8 +21,8 @@ const plainOf = (value: Data): unknown => {
   if (isRecord(value)) {
     let copy: Record<string, unknown> | undefined;
     for (const field in value) {
-      const plain = plainOf(value[field] as Data);
-      if (plain === value[field]) continue;
+      const plain = plainOf(fieldAt(value, field) as Data);
+      if (plain === fieldAt(value, field)) continue;
       copy ??= { ...value };
       copy[field] = plain;
     }

@@ -1,6 +1,7 @@
 /** Deep copies of protocol values, for a host that mutates its state. */
 
 import { BytePool } from '../../network/codec/byte-pool.js';
+import { fieldAt } from '../../platform/field.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.js';
@@ -15,7 +16,7 @@ function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<read
 
 const copiedFields = (value: PlainObject, copyOf: (field: unknown) => unknown): PlainObject => {
   const copy: Record<string, unknown> = { ...value };
-  for (const name in copy) if (typeof copy[name] === 'object') copy[name] = copyOf(copy[name]);
+  for (const name in copy) if (typeof fieldAt(copy, name) === 'object') copy[name] = copyOf(fieldAt(copy, name));
   return copy;
 };
 

@@ -1,4 +1,5 @@
 /** Deep equality of protocol values. It checks identity first, so shared structure costs nothing. */
+import { fieldAt } from '../../platform/field.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject, unsupported } from '../../protocol/values/kind.js';
 import { equalBytes } from '../../spec/bytes.js';
@@ -45,9 +46,9 @@ const mayBeInherited = (value: unknown): boolean =>
 const equalObjects = (a: PlainObject, b: PlainObject): boolean => {
   let count = 0;
   for (const key in a) {
-    const value = b[key];
+    const value = fieldAt(b, key);
     if (mayBeInherited(value) && !Object.hasOwn(b, key)) return false;
-    if (a[key] !== value && !equalValues(a[key], value)) return false;
+    if (fieldAt(a, key) !== value && !equalValues(fieldAt(a, key), value)) return false;
     count++;
   }
   for (const _ in b) count--;

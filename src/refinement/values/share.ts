@@ -1,4 +1,5 @@
 /** Lets a deployed host keep its stored values in its judge's memory (docs/reduction.md). */
+import { fieldAt } from '../../platform/field.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
@@ -32,6 +33,7 @@ export const shareEqualMaps = (before: unknown, ofProtocol: unknown, ofHost: unk
   const fieldsBefore = hasFields(before) ? before : undefined;
   if (fieldsBefore?.ends !== ofProtocol.ends) shareExpiryTimes(ofProtocol, ofHost);
   for (const name in ofProtocol)
-    if (!shareEqualMaps(fieldsBefore?.[name], ofProtocol[name], ofHost[name])) return false;
+    if (!shareEqualMaps(fieldsBefore && fieldAt(fieldsBefore, name), fieldAt(ofProtocol, name), fieldAt(ofHost, name)))
+      return false;
   return true;
 };
