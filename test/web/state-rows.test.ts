@@ -1,5 +1,5 @@
 /** Large states: a change stays visible, and the rows stay few. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { stateRows, withDifferences } from '../../src/web/trace/state-rows.js';
 
@@ -31,4 +31,18 @@ it('an unchanged row is marked if host and protocol disagree inside it', () => {
     ['a', true],
     ['ab', undefined],
   ]);
+});
+
+it('a step in a large map visits only the changed entries', () => {
+  const table = PersistentMap.of(numbers.map((n) => [n, n] as const));
+  const visits = vi.spyOn(PersistentMap.prototype, Symbol.iterator);
+  onTestFinished(() => visits.mockRestore());
+  const rows = stateRows({ table }, { table: table.set(5, 0).set(2000, 1).delete(7) });
+  expect(rows.map(({ path, change }) => `${path} ${change}`)).toEqual([
+    'table.5 changed',
+    'table.7 removed',
+    'table.2000 added',
+    'table.… same',
+  ]);
+  expect([rows.at(-1).after, visits.mock.calls.length]).toEqual(['998 more entries', 0]);
 });

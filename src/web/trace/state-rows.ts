@@ -1,4 +1,5 @@
 /** A state before and after a step, as rows: what changed in detail, and each unchanged part in one row. */
+import { MapValue } from '../../protocol/maps/map-value.js';
 import { compareKeys } from '../../protocol/maps/persistent-map/hash.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
@@ -46,20 +47,34 @@ const summary = (path: string, text: string): StateRow => ({ path, change: 'same
 
 const within = (path: string, key: string | number): string => (path === '' ? String(key) : `${path}.${key}`);
 
+type Parts = ReturnType<ValueReader['parts']>;
+
+/** The parts of two versions of a value, and the number of shared entries that both leave out. */
+const partsOfBoth = (old: unknown, now: unknown, reader: ValueReader): readonly [Parts, Parts, number] => {
+  if (!(old instanceof MapValue && now instanceof MapValue) || Math.min(old.size, now.size) <= rowsMax)
+    return [reader.parts(old), reader.parts(now), 0];
+  // A large map lists only its changed entries, and `diff` finds those without visiting the others.
+  const keys = now.diff(old).toSorted(compareKeys);
+  const changedIn = (map: MapValue<string | number, unknown>): ReadonlyMap<string | number, unknown> =>
+    new Map(keys.filter((key) => map.has(key)).map((key) => [key, map.get(key)]));
+  const after = changedIn(now);
+  return [changedIn(old), after, now.size - after.size];
+};
+
 /** The rows of a state. A large one is cut, and its last row says so. */
 export const stateRows = (before: unknown, after: unknown, reader = protocolValues): readonly StateRow[] => {
   const rows: StateRow[] = [];
   const add = (path: string, old: unknown, now: unknown, isTop: boolean): void => {
     const same = reader.equal(old, now);
-    const [a, b] = same && !isTop ? [] : [reader.parts(old), reader.parts(now)];
+    const [a, b, shared = 0] = same && !isTop ? [] : partsOfBoth(old, now, reader);
     if (a === undefined || b === undefined) {
       rows.push({ path, change: same ? 'same' : 'changed', before: reader.show(old), after: reader.show(now) });
       return;
     }
     const keys = [...new Set([...a.keys(), ...b.keys()])];
     const changed = keys.filter((key) => !(a.has(key) && b.has(key) && reader.equal(a.get(key), b.get(key))));
-    const unchanged = keys.length - changed.length;
-    const isCounted = unchanged > (isTop ? rowsMax / 2 : unchangedMax);
+    const unchanged = shared + keys.length - changed.length;
+    const isCounted = shared > 0 || unchanged > (isTop ? rowsMax / 2 : unchangedMax);
     for (const key of isCounted ? changed : keys) {
       const at = within(path, key);
       if (rows.length >= rowsMax) return;
