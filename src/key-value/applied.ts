@@ -2,10 +2,13 @@
  * The effect of a command on one key's value and TTL, as a pure function. IronRSM's key-value application and IronKV's
  * protocol and spec use it. IronKV's host code has its own implementation.
  */
+
 import { equalBytes } from '../spec/bytes.js';
 import { natMax } from '../spec/nat.js';
 import { unreachable } from '../spec/prelude.js';
+import type { Budget } from './budget.js';
 import { type Command, type CommandError, numberBytesMax, type Outcome, textOfKey, type When } from './commands.js';
+import { withPiece } from './growing.js';
 import { decimalSum, integerSum } from './numbers.js';
 
 /** A key's value (`undefined` if absent) and expiry time (`Infinity` without a TTL). Do not modify the bytes. */
@@ -47,6 +50,9 @@ const where = (took: boolean, before: Held, after: Held): Applied => ({
 });
 
 const incremented = (held: Held, by: number): Applied => {
+  // Reject a long value by its beginning if possible, because decoding copies it.
+  const head = held.value !== undefined && held.value.length > numberBytesMax && held.value.subarray(0, numberBytesMax);
+  if (head && !decimal.test(textOfKey(head))) return failed(held, 'NOT_AN_INTEGER');
   const text = held.value === undefined ? '0' : textOfKey(held.value);
   if (!decimal.test(text)) return failed(held, 'NOT_AN_INTEGER');
   const sum = Number(text) + by;
@@ -67,24 +73,13 @@ const added = (held: Held, { by, kind }: Extract<Command, { tag: 'add' }>, value
   return { value: Buffer.from(sum), endsAtMs: held.endsAtMs, outcome: { tag: 'sum', sum } };
 };
 
-const written = (held: Held, at: number, piece: Uint8Array, valueBytesMax: number): Applied => {
-  const before = held.value ?? new Uint8Array();
-  if (piece.length === 0) {
-    return { value: held.value, endsAtMs: held.endsAtMs, outcome: { tag: 'number', number: before.length } };
-  }
+const noBytes = new Uint8Array();
+
+const written = (held: Held, at: number, piece: Uint8Array, valueBytesMax: number, writer?: object): Applied => {
+  const before = held.value ?? noBytes;
   const length = Math.max(before.length, at + piece.length);
   if (length > valueBytesMax) return failed(held, 'VALUE_TOO_LARGE');
-  const value = new Uint8Array(length);
-  value.set(before);
-  value.set(piece, at);
-  return numbered(value, held.endsAtMs, length);
-};
-
-const appended = (held: Held, more: Uint8Array, valueBytesMax: number): Applied => {
-  const length = (held.value?.length ?? 0) + more.length;
-  // Not simulated: the values of an engine's run stay far below this limit.
-  if (length > valueBytesMax) return failed(held, 'VALUE_TOO_LARGE');
-  return numbered(Buffer.concat([held.value ?? new Uint8Array(), more]), held.endsAtMs, length);
+  return numbered(withPiece(before, at, piece, writer), held.endsAtMs, length);
 };
 
 const allows = (when: When, { value }: Held): boolean =>
@@ -104,7 +99,7 @@ const expiring = (held: Held, { ttlMs, when }: Extract<Command, { tag: 'expire' 
 
 const nothing: Held = { value: undefined, endsAtMs: Infinity };
 
-const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bounds): Applied => {
+const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bounds, writer?: object): Applied => {
   const { value, endsAtMs } = held;
   switch (command.tag) {
     case 'get':
@@ -131,11 +126,13 @@ const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bound
     case 'increment':
       return incremented(held, command.by);
     case 'append':
-      return appended(held, command.value, valueBytesMax);
+      return written(held, value?.length ?? 0, command.value, valueBytesMax, writer);
     case 'add':
       return added(held, command, valueBytesMax);
     case 'overwrite':
-      return written(held, command.at, command.value, valueBytesMax);
+      if (command.value.length === 0)
+        return { value, endsAtMs, outcome: { tag: 'number', number: value?.length ?? 0 } };
+      return written(held, command.at, command.value, valueBytesMax, writer);
     case 'expire':
       return expiring(held, command, timeMs);
     default:
@@ -147,7 +144,22 @@ const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bound
 export const isOver = ({ endsAtMs }: Pick<Held, 'endsAtMs'>, timeMs: number): boolean => endsAtMs <= timeMs;
 
 /** Executes `command` on its key's entry. An entry that is expired, before or after the command, becomes absent. */
-export const applied = (held: Held, command: Command, bounds: Bounds): Applied => {
-  const made = executed(isOver(held, bounds.timeMs) ? nothing : held, command, bounds);
+export const applied = (held: Held, command: Command, bounds: Bounds, writer?: object): Applied => {
+  const made = executed(isOver(held, bounds.timeMs) ? nothing : held, command, bounds, writer);
   return isOver(made, bounds.timeMs) ? { ...nothing, outcome: made.outcome } : made;
 };
+
+/**
+ * Charges `command` to `budget`, and executes it unless that exceeds the budget. `key` is its key as text. The result's
+ * value may be changed by the next command on that key, until the budget's run on the key ends.
+ */
+export const appliedWithin = (
+  budget: Budget,
+  key: string,
+  held: Held,
+  command: Command,
+  bounds: Bounds,
+): Applied | undefined =>
+  budget.charge(command, key, isOver(held, bounds.timeMs) ? undefined : held.value, bounds.valueBytesMax)
+    ? applied(held, command, bounds, budget.writerOf(key))
+    : undefined;

@@ -3,6 +3,7 @@
  * the result of that execution. This spec is trusted, so review it. It follows IronFleet (SOSP 2015, section 5.1.1),
  * which does not require exactly-once execution.
  */
+import { Budget, requestBudgetBytes } from '../key-value/budget.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
 import { equalBytes } from '../spec/bytes.js';
 import { holds, violated } from '../spec/check.js';
@@ -11,6 +12,7 @@ import { O } from '../spec/prelude.js';
 import type { SentSet, Service } from '../spec/service.js';
 import { versionSource } from '../spec/version-source.js';
 import type { ServiceCommand } from './shared/application.js';
+import { budgetVersion } from './shared/budgets.js';
 import {
   type Configuration,
   firstLimits,
@@ -59,6 +61,8 @@ export interface RsmSpec {
   readonly time: number;
   /** How far the application's time is behind `time`. Absent while it is 0. */
   readonly pausedMs?: number;
+  /** What all requests have spent since they have budgets. Absent before `budgetVersion`. */
+  readonly spentBytes?: number;
   /** The session limits. */
   readonly limits: Limits;
   readonly app: unknown;
@@ -124,6 +128,8 @@ export type RsmStep =
       readonly seqno: number;
       readonly until: number;
       readonly value: Uint8Array;
+      /** If given, the step is enabled only for a request that spends at most this much. */
+      readonly allowanceBytes?: number;
     }
   /** A client starts a read. The answer must come from the current version or a later one. */
   | { readonly tag: 'ask'; readonly client: EndPoint; readonly reader: number; readonly number: number }
@@ -239,23 +245,26 @@ export const timeOfApplication = ({ time, pausedMs = 0 }: Pick<RsmSpec, 'time' |
   time - pausedMs;
 
 /**
- * Applies the operations of `value` in order. If their replies would not fit into a message, none takes effect and the
- * reply is empty.
+ * Applies the operations of `value` in order. If their replies would not fit into a message, or if several exceed
+ * `budget` together, none takes effect and the reply is empty. The application itself refuses a lone one.
  */
 const applied = (
   s: Pick<RsmSpec, 'app' | 'time' | 'pausedMs'>,
   value: Uint8Array,
   c: Configuration,
+  budget = new Budget(Infinity),
 ): { app: unknown; reply: Uint8Array } => {
   let { app } = s;
   let bytes = 0;
   const replies: Uint8Array[] = [];
-  for (const operation of operationsIn(value)) {
-    const { state, reply } = c.app.apply(app, operation, timeOfApplication(s));
+  const operations = operationsIn(value);
+  for (const operation of operations) {
+    const { state, reply } = c.app.apply(app, operation, timeOfApplication(s), budget);
     app = state;
     replies.push(reply);
     bytes += lengthBytes + reply.length;
-    if (bytes > wireMax.valueBytes) return { app: s.app, reply: new Uint8Array() };
+    if (bytes > wireMax.valueBytes || (budget.isExceeded && operations.length > 1))
+      return { app: s.app, reply: new Uint8Array() };
   }
   const reply = replyOf(replies);
   return { app: c.app.recorded?.(s.app, app, reply) ?? app, reply };
@@ -273,10 +282,13 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   // An ordered session may skip only seqnos that its client has abandoned.
   if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
   if (value.length > c.parameters.requestBytesMax) return undefined;
-  const { app, reply } = applied(s, value, c);
+  const budget = new Budget(s.spentBytes === undefined ? Infinity : (step.allowanceBytes ?? requestBudgetBytes));
+  const { app, reply } = applied(s, value, c, budget);
+  if (budget.isExceeded && step.allowanceBytes !== undefined) return undefined;
   const entry: Executed = { until, value, reply, gone: false };
   return {
     ...s,
+    ...(s.spentBytes !== undefined && { spentBytes: s.spentBytes + budget.spentBytes }),
     app,
     version: s.version + 1,
     apps: s.apps.set(s.version + 1, app),
@@ -325,7 +337,9 @@ const appAfter = (
 
 const upgraded = (s: RsmSpec, step: UpgradeRequest, c: Configuration): RsmSpec => {
   const app = appAfter(s, step, c) ?? s.app;
-  return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+  const hasBudgets = step.version >= budgetVersion && step.command === undefined && step.quotaBytes === undefined;
+  const after = { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+  return hasBudgets ? { ...after, spentBytes: s.spentBytes ?? 0 } : after;
 };
 
 /** The steps that take the log's time from `time` to the stamp of a batch, under a protocol version. */

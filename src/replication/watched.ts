@@ -1,4 +1,5 @@
 /** Gives watches access to a replica's application state. */
+import { Budget } from '../key-value/budget.js';
 import type { RespStoreParts } from '../system/real-node/serve.js';
 import type { Watched } from '../system/service/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
@@ -8,7 +9,7 @@ import { applicationTime } from './shared/messages.js';
 
 const watchedOf = (application: AnyApplication, state: unknown, timeMs: number): Watched => ({
   state,
-  read: (request) => application.apply(state, request, timeMs).reply,
+  read: (request) => application.apply(state, request, timeMs, new Budget()).reply,
 });
 
 /** The application in a protocol state. */

@@ -20,7 +20,8 @@ export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => {
   if (a === b) return true;
   if (a.length !== b.length) return false;
   if (a.length <= shortBytesMax) return equalFrom(a, b, 0);
-  if (a.length > copiedBytesMax) return Buffer.compare(a, b) === 0;
+  if (a.length > copiedBytesMax)
+    return (a.buffer === b.buffer && a.byteOffset === b.byteOffset) || Buffer.compare(a, b) === 0;
   copies.set(a);
   copies.set(b, copiedBytesMax);
   const count = a.length >> 2;

@@ -3,7 +3,10 @@
  * an execution. This file is trusted, so review it together with `src/key-value/applied.ts`. It follows IronFleet (SOSP
  * 2015, section 5.2), and adds exactly-once semantics and key expiry to the spec.
  */
-import { applied, type Held } from '../../src/key-value/applied.js';
+
+import { applied, appliedWithin, type Bounds, type Held } from '../../src/key-value/applied.js';
+import { Budget, overBudget, positionsByKey } from '../../src/key-value/budget.js';
+import { hasOwnBuffer } from '../../src/key-value/growing.js';
 import { entryBytes, outOfMemory } from '../../src/key-value/quota.js';
 import { isChange } from '../../src/key-value/versions.js';
 import { eqOf } from '../../src/network/codec/schema.js';
@@ -64,6 +67,8 @@ export interface ExecuteRequest {
   readonly apart?: boolean;
   /** The write fails on the owner's memory quota, and changes nothing. Ignored unless it would grow the table. */
   readonly full?: boolean;
+  /** The owner enforces the budget of a request. Ignored unless the transaction would exceed it. */
+  readonly isBudgeted?: boolean;
   /** For `keys`: the exclusive end of the scan, or null for the end of the key space. */
   readonly next?: string | null;
   /** For `version`: the version to issue if the key has none. */
@@ -117,37 +122,72 @@ export interface Executed {
   readonly outcome: Outcome;
 }
 
-/** Executes any command except `keys` and `version`. Its expired keys are removed, whatever the outcome. */
-export const executedOn = (
-  heldAt: (key: string) => Held,
-  command: Exclude<Command, { tag: 'keys' | 'version' }>,
-  bounds: { readonly timeMs: number; readonly valueBytesMax: number },
-  versionAt: (key: string) => number | undefined = () => undefined,
-): Executed => {
-  const held = new Map<string, Held>();
-  const changed = new Set<string>();
-  const on = (part: KeyCommand): Outcome => {
-    const key = textOfKey(part.key);
-    const { value, endsAtMs, outcome } = applied(held.get(key) ?? heldAt(key), part, bounds);
-    held.set(key, { value, endsAtMs });
-    if (isChange(part, outcome)) changed.add(key);
-    return outcome;
-  };
-  if (!isTogether(command)) {
-    const outcome = on(command);
-    return { held, changed, outcome };
+type OnKeys = Exclude<Command, { tag: 'keys' | 'version' }>;
+type HeldAt = (key: string) => Held;
+type VersionAt = (key: string) => number | undefined;
+
+const liveAt = (heldAt: HeldAt, key: Uint8Array, bounds: Bounds) =>
+  applied(heldAt(textOfKey(key)), { tag: 'get', key }, bounds);
+
+const conditionsHold = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): boolean =>
+  !isTogether(command) ||
+  (command.expected.every(({ key, value }) =>
+    sameOutcome.equals(liveAt(heldAt, key, bounds).outcome, { tag: 'value', value }),
+  ) &&
+    versionsIn(command).every(({ key, version }) => versionAt(textOfKey(key)) === version));
+
+/**
+ * Executes a command one key at a time, and yields each key's final entry. Its expired keys are removed, whatever the
+ * outcome. It ends early once `budget` is exceeded.
+ */
+function* entriesAfter(heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt, budget: Budget) {
+  const named = partsOf(command).map(({ key }): KeyCommand => ({ tag: 'length', key }));
+  const writes = isTogether(command) ? command.commands : [command];
+  const parts = conditionsHold(heldAt, command, bounds, versionAt) ? [...named, ...writes] : named;
+  for (const [key, positions] of positionsByKey(parts)) {
+    let held = heldAt(key);
+    let isChanged = false;
+    let outcome: Outcome | undefined;
+    for (const part of positions.map((i) => parts[i] as KeyCommand)) {
+      const made = appliedWithin(budget, key, held, part, bounds);
+      if (made === undefined) return;
+      held = { value: made.value, endsAtMs: made.endsAtMs };
+      outcome = made.outcome;
+      isChanged ||= isChange(part, outcome);
+    }
+    yield { key, held, isChanged, outcome };
   }
-  for (const { key } of partsOf(command)) on({ tag: 'get', key });
-  const isSo =
-    command.expected.every(({ key, value }) => sameOutcome.equals(on({ tag: 'get', key }), { tag: 'value', value })) &&
-    versionsIn(command).every(({ key, version }) => versionAt(textOfKey(key)) === version);
-  if (isSo) command.commands.forEach(on);
-  return { held, changed, outcome: { tag: 'done', done: isSo } };
+}
+
+/** Executes any command except `keys` and `version`, without a limit. */
+export const executedOn = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): Executed => {
+  const entries = [...entriesAfter(heldAt, command, bounds, versionAt, new Budget(Infinity))];
+  const done: Outcome = { tag: 'done', done: conditionsHold(heldAt, command, bounds, versionAt) };
+  return {
+    held: new Map(entries.map(({ key, held }) => [key, held])),
+    changed: new Set(entries.filter(({ isChanged }) => isChanged).map(({ key }) => key)),
+    outcome: isTogether(command) ? done : (entries[0]?.outcome as Outcome),
+  };
 };
 
-/** How many bytes an execution adds to the table, as the memory quota counts them. Negative if it frees some. */
-export const growthOf = ({ held }: Executed, valueAt: (key: string) => Uint8Array | undefined): number =>
-  [...held].reduce((sum, [key, { value }]) => sum + entryBytes(key, value) - entryBytes(key, valueAt(key)), 0);
+/** Whether a transaction would exceed the budget of a request. */
+export const exceedsBudget = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): boolean => {
+  const budget = new Budget();
+  if (isTogether(command)) Array.from(entriesAfter(heldAt, command, bounds, versionAt, budget), () => undefined);
+  return budget.isExceeded;
+};
+
+/** What a command's keys count toward the memory quota after it. */
+export const bytesAfter = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): number => {
+  let bytes = 0;
+  for (const { key, held } of entriesAfter(heldAt, command, bounds, versionAt, new Budget(Infinity)))
+    bytes += entryBytes(key, held.value);
+  return bytes;
+};
+
+/** What a command's keys count toward the memory quota before it. */
+export const bytesBefore = (command: OnKeys, valueAt: (key: string) => Uint8Array | undefined): number =>
+  [...positionsByKey(partsOf(command)).keys()].reduce((sum, key) => sum + entryBytes(key, valueAt(key)), 0);
 
 const withOutcome = (known: readonly Outcome[], outcome: Outcome): readonly Outcome[] =>
   known.some((o) => sameOutcome.equals(o, outcome)) ? known : [...known, outcome];
@@ -172,9 +212,11 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
     return number === undefined ? O.none : O.some({ held: new Map(), outcome: { tag: 'number', number } });
   }
   const heldAt = (key: string): Held => ({ value: state.table.get(key), endsAtMs: left.get(key) ?? Infinity });
-  const result = executedOn(heldAt, command, { timeMs: 0, valueBytesMax }, versionAt);
-  const isRefused = step.full === true && growthOf(result, (key) => state.table.get(key)) > 0;
-  return O.some(isRefused ? { held: new Map(), outcome: outOfMemory(command) } : result);
+  const execution = [heldAt, command, { timeMs: 0, valueBytesMax }, versionAt] as const;
+  if (step.isBudgeted === true && exceedsBudget(...execution)) return O.some({ held: new Map(), outcome: overBudget });
+  const isRefused =
+    step.full === true && bytesAfter(...execution) > bytesBefore(command, (key) => state.table.get(key));
+  return O.some(isRefused ? { held: new Map(), outcome: outOfMemory(command) } : executedOn(...execution));
 };
 
 /** Issues the step's version to the key of a `version` command, unless the key has one or the number is too low. */
@@ -212,7 +254,7 @@ const executed = (before: KvSpec, step: ExecuteRequest, p: Parameters): O.Option
   for (const [key, { value, endsAtMs }] of held) {
     // Copy the value, because a view would keep its whole packet alive.
     if (value === undefined) table = table.delete(key);
-    else if (value !== table.get(key)) table = table.set(key, new Uint8Array(value));
+    else if (value !== table.get(key)) table = table.set(key, hasOwnBuffer(value) ? value : new Uint8Array(value));
     mortal = endsAtMs === Infinity ? mortal.delete(key) : mortal.set(key, true);
   }
   return O.some({

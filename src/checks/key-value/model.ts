@@ -1,6 +1,8 @@
 /** The single-key commands of both stores at an exact time. It shares only their types with the stores. */
+
 import type { Command, CommandError, Expected, Outcome } from '../../key-value/commands.js';
 import { sumOfDecimals } from '../linearizability/models/decimals.js';
+import type { WorkBounds } from './costly.js';
 
 /** `endsAtMs` is `Infinity` without a TTL. */
 export interface Entry {
@@ -56,6 +58,21 @@ export class TableModel {
 
   holds({ key, value }: Expected): boolean {
     return this.entries.get(latin1(key))?.value === (value === null ? undefined : latin1(value));
+  }
+
+  /** Executes the commands of a transaction. */
+  executeAll(commands: readonly Command[]): WorkBounds & { readonly outcomes: readonly Outcome[] } {
+    let leastBytes = 0;
+    let mostBytes = 0;
+    const outcomes = commands.map((command) => {
+      const length = (): number => this.entries.get(latin1(command.key))?.value.length ?? 0;
+      const before = length();
+      const outcome = this.execute(command);
+      if (command.tag === 'append' || command.tag === 'overwrite') leastBytes += length() - before;
+      mostBytes += 2 * length();
+      return outcome;
+    });
+    return { outcomes, leastBytes, mostBytes };
   }
 
   execute(command: Command): Outcome {

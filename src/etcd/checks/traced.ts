@@ -35,10 +35,10 @@ const stepped = (step: (from: EtcdState) => EtcdState, origin: Omit<Origin, 'rep
 export const tracedEtcd: AnyApplication = {
   ...etcd,
   requests: [commandOf('barrier'), commandOf('clock'), commandOf('put', putRequest.encode({ key: 'd' }))],
-  apply: (before: EtcdState, command, logMs) => {
+  apply: (before: EtcdState, command, logMs, budget) => {
     const timeMs = logMs * speedUp;
     const repeat = (from: EtcdState) => etcd.apply(from, command, timeMs);
-    const applied = repeat(before);
+    const applied = etcd.apply(before, command, timeMs, budget);
     traced(applied.state, { before, repeat, executed: { command, reply: applied.reply }, timeMs });
     return applied;
   },

@@ -1,5 +1,6 @@
 /** `application: etcd`: etcd's data model as a deterministic state machine. */
 
+import type { Budget as RequestBudget } from '../../key-value/budget.js';
 import { packedChargesVersion } from '../../key-value/quota.js';
 import type { AnyApplication, Application, Applied } from '../../replication/shared/application.js';
 import { attempt, EtcdError, errors } from '../api/errors.js';
@@ -30,12 +31,18 @@ import { Budget, completed } from './work.js';
 const readKeysMax = 50_000;
 const replyBytesMax = 8 * 2 ** 20;
 
-const run = (draft: Draft, kind: CommandKind | undefined, request: Uint8Array, timeMs: number): Chunks => {
+const run = (
+  draft: Draft,
+  kind: CommandKind | undefined,
+  request: Uint8Array,
+  timeMs: number,
+  budget: Budget,
+): Chunks => {
   switch (kind) {
     case 'put':
     case 'deleteRange':
     case 'txn':
-      return chunksOf(completed(execute(draft, operationIn(kind, request), new Budget(readKeysMax, replyBytesMax))));
+      return chunksOf(completed(execute(draft, operationIn(kind, request), budget)));
     case 'compact':
       compact(draft, compactRequest.decode(request).revision, timeMs);
       return [];
@@ -48,7 +55,7 @@ const run = (draft: Draft, kind: CommandKind | undefined, request: Uint8Array, t
       return [leaseResponse.encode({ id, ttl: renew(draft, id, timeMs) })];
     }
     case 'revoke':
-      revoke(draft, leaseRequest.decode(request).id);
+      revoke(draft, leaseRequest.decode(request).id, budget);
       return [];
     case 'alarm': {
       const { action, ...alarm } = alarmRequest.decode(request);
@@ -76,12 +83,13 @@ const answer = (state: EtcdState, result: Chunks | EtcdError, timeless = false):
   return { state, reply: commandReply.encode(reply), timeless };
 };
 
-const apply = (state: EtcdState, command: Uint8Array, timeMs: number): Applied<EtcdState> => {
+const apply = (state: EtcdState, command: Uint8Array, timeMs: number, request?: RequestBudget): Applied<EtcdState> => {
   const kind = commandKinds[command[0] ?? -1];
   if (kind === 'barrier') return answer(state, [], true);
   if (kind === 'clock') return answer(state, [clockReading.encode({ timeMs })]);
   const draft = draftOf(state);
-  const result = attempt(() => run(draft, kind, command.subarray(1), timeMs));
+  const budget = new Budget(readKeysMax, replyBytesMax, request);
+  const result = attempt(() => run(draft, kind, command.subarray(1), timeMs, budget));
   if (!(result instanceof EtcdError)) return answer(draft, result);
   const raisesAlarm = result === errors.noSpace && state.alarm === alarms.none;
   return answer(raisesAlarm ? { ...draftOf(state), alarm: alarms.refusedWrite } : state, result);

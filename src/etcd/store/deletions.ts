@@ -3,10 +3,12 @@
  * revision at once, and the log's ticks remove its keys in bounded steps. No request sees a part of it. A call on
  * those keys gets `errors.deleting` and has no effect, and its gateway repeats it when they are gone.
  */
+
 import { errors } from '../api/errors.js';
 import { type KeyRange, type KeyValue, noLease } from '../api/messages.js';
 import { endOf, liveIn, Revision } from './history.js';
 import { attachment, type Deletion, type Draft, type EtcdState } from './state.js';
+import type { Budget } from './work.js';
 
 /** The first protocol version that defers deletions. The log's meaning depends on the numbers below. */
 export const deletionsVersion = 5;
@@ -101,8 +103,9 @@ const replace = (draft: Draft, deletion: Deletion, rest: readonly Deletion[]): v
 };
 
 /** Removes at most `countMax` keys of a pending deletion, and returns their number. */
-const advance = (draft: Draft, deletion: Deletion, countMax: number): number => {
-  const revision = new Revision(draft, deletion.revision, deletion.index);
+const advance = (draft: Draft, deletion: Deletion, countMax: number, budget?: Budget): number => {
+  budget?.remove(Math.min(countMax, countOf(draft, deletion)));
+  const revision = new Revision(draft, deletion.revision, deletion.index, budget);
   const rest: Deletion[] = [];
   for (const kv of versionsOf(draft, deletion)) {
     if (revision.changes - deletion.index === countMax) {
@@ -127,8 +130,13 @@ const around = (range: KeyRange, hole: KeyRange): KeyRange[] => [
   ...(endOf(hole) < endOf(range) ? [{ key: endOf(hole), rangeEnd: range.rangeEnd }] : []),
 ];
 
+/** Charges a search of the pending deletions. One transaction can add thousands, and search them for each operation. */
+export const chargeSearch = (state: EtcdState, budget: Budget | undefined): void =>
+  budget?.spend(Math.max(0, pendingIn(state).length - pendingMax) * 64);
+
 /** The revision's own deletions in a range. Throws if an earlier revision has any there. */
-const ownDeletionsIn = ({ draft, number }: Revision, range: KeyRange): readonly Deletion[] => {
+const ownDeletionsIn = ({ draft, number, budget }: Revision, range: KeyRange): readonly Deletion[] => {
+  chargeSearch(draft, budget);
   const found = pendingIn(draft).filter((deletion) => overlap(draft, deletion, ofRange(range)));
   if (found.some(({ revision }) => revision !== number)) throw errors.deleting;
   return found;
@@ -157,7 +165,7 @@ export const settleKey = (revision: Revision, key: string): void => {
   const only = { key, rangeEnd: '' };
   for (const deletion of ownDeletionsIn(revision, only)) {
     if (!bypassesDeletions(draft) || key.length > rangeBytesMax) {
-      advance(draft, deletion, Infinity);
+      advance(draft, deletion, Infinity, revision.budget);
       continue;
     }
     const indexAt = (from: string): number => deletion.index + draft.live.rank(from) - draft.live.rank(deletion.key);
@@ -181,7 +189,10 @@ const deleteAll = (revision: Revision, selection: Selection, asked: KeyRange = s
     if (pending.length >= pendingMax && pending[0]?.revision !== number) throw errors.deleting;
     draft.deletions = { pending: [...pending, { ...selection, revision: number, index: changes }] };
     revision.reserve(count);
-  } else for (const kv of [...versionsOf(draft, selection)]) revision.delete(kv);
+  } else {
+    revision.budget?.remove(count);
+    for (const kv of [...versionsOf(draft, selection)]) revision.delete(kv);
+  }
   return count;
 };
 
@@ -190,7 +201,7 @@ export const deleteKeys = (revision: Revision, range: KeyRange, parts: readonly 
   parts.reduce((count, part) => count + deleteAll(revision, ofRange(part), range), 0);
 
 /** Deletes the keys of a lease in one revision. */
-export const deleteAttached = (draft: Draft, lease: string): void => {
+export const deleteAttached = (draft: Draft, lease: string, budget?: Budget): void => {
   if (mustRevokeLater(draft, lease)) throw errors.deleting;
-  deleteAll(new Revision(draft), ofLease(lease));
+  deleteAll(new Revision(draft, draft.revision + 1, 0, budget), ofLease(lease));
 };

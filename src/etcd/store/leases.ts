@@ -1,10 +1,12 @@
 /** Leases on the application's clock, which counts only time that a leader has measured (docs/clocks.md). */
+
 import { errors } from '../api/errors.js';
 import { noLease } from '../api/messages.js';
 import { bypassesDeletions, deleteAttached, isDeletingOf, mustRevokeLater } from './deletions.js';
 import { checkSpace } from './operations.js';
 import { endWithGrace, expectTicks } from './outages.js';
 import { type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
+import type { Budget } from './work.js';
 
 /** etcd's bounds with its default election timeout, in seconds. A shorter TTL is raised. */
 const ttlMin = 2;
@@ -47,10 +49,10 @@ export const renew = (draft: Draft, id: string, timeMs: number): number => {
 };
 
 /** Ends a lease, and deletes its keys in one revision. */
-export const revoke = (draft: Draft, id: string): void => {
+export const revoke = (draft: Draft, id: string, budget?: Budget): void => {
   const lease = draft.leases.get(id);
   if (lease === undefined) throw errors.leaseNotFound;
-  deleteAttached(draft, id);
+  deleteAttached(draft, id, budget);
   draft.leases = draft.leases.delete(id);
   draft.deadlines = draft.deadlines.delete(deadlineOf(id, lease));
   draft.usedBytes -= leaseBytes;

@@ -20,7 +20,7 @@ import {
 } from '../api/messages.js';
 import { type Chunks, nested } from '../api/protobuf.js';
 import type { Part, Parts } from '../api/slices.js';
-import { deleteKeys, isDeletingIn, settleKey, settleRange } from './deletions.js';
+import { chargeSearch, deleteKeys, isDeletingIn, settleKey, settleRange } from './deletions.js';
 import { liveIn, liveInAll, Revision, stored } from './history.js';
 import { checkRevision, readRange } from './range.js';
 import { alarms, type Draft, type EtcdState } from './state.js';
@@ -75,6 +75,7 @@ const satisfies = (kv: KeyValue, compare: Compare): boolean => {
 
 function* allHold(state: EtcdState, compares: readonly Compare[], budget: Budget): Work<boolean> {
   for (const compare of compares) {
+    chargeSearch(state, budget);
     if (isDeletingIn(state, compare)) throw errors.deleting;
     let isEmpty = true;
     for (const kv of liveIn(state, compare)) {
@@ -129,7 +130,7 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
 
 /** Executes a valid operation as at most one revision. Returns its response without the header. */
 export function* execute(draft: Draft, operation: Operation, budget: Budget): Work<Parts> {
-  const revision = new Revision(draft);
+  const revision = new Revision(draft, draft.revision + 1, 0, budget);
   if (operation.put) return writePut(revision, operation.put, budget);
   if (operation.deleteRange) return writeDelete(revision, operation.deleteRange, budget);
   if (operation.range) {

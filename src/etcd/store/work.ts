@@ -1,4 +1,5 @@
 /** Long computations as generators. The gateway runs them in slices, and the log runs them at once within a budget. */
+import type { Budget as RequestBudget } from '../../key-value/budget.js';
 import { overLimit } from '../api/errors.js';
 import type { KeyValue } from '../api/messages.js';
 
@@ -18,15 +19,21 @@ const keysPerSlice = 512;
 /** Handling so many bytes costs about as much as visiting a key. */
 const bytesPerKey = 1024;
 
-/** Counts the work of one request. Its methods throw an `EtcdError` beyond a limit. */
+/** What a visit is charged to the request's budget. The most keys that a command may read fit into that budget. */
+const chargePerKey = 512;
+
+/** Counts the work of one command. Its methods throw an `EtcdError` beyond a limit. */
 export class Budget {
   readonly #keysMax: number;
   readonly #replyBytesMax: number;
+  readonly #request: RequestBudget | undefined;
   #keys = 0;
   #replyBytes = 0;
   #slice = 0;
 
-  constructor(keysMax = Infinity, replyBytesMax = Infinity) {
+  /** In the log, `request` is the budget that the command shares with the others of its request. */
+  constructor(keysMax = Infinity, replyBytesMax = Infinity, request?: RequestBudget) {
+    this.#request = request;
     this.#keysMax = keysMax;
     this.#replyBytesMax = replyBytesMax;
   }
@@ -36,12 +43,24 @@ export class Budget {
     return this.#replyBytes;
   }
 
+  /** Charges work that only the request's budget limits. */
+  spend(bytes: number): void {
+    if (this.#request?.spend(bytes) === false)
+      throw overLimit('the request would read or delete too much in one step; split it into smaller ones');
+  }
+
+  /** Charges the removal of `count` keys, which costs about two visits each. */
+  remove(count: number): void {
+    this.spend(2 * count * chargePerKey);
+  }
+
   /** Counts a key of which `bytes` were read. Returns whether it is time to yield. */
   visit(bytes = 0): boolean {
     const cost = 1 + Math.floor(bytes / bytesPerKey);
     this.#keys += cost;
     if (this.#keys > this.#keysMax)
       throw overLimit(`a request that writes may read at most ${this.#keysMax} keys; read them in a separate request`);
+    this.spend(cost * chargePerKey);
     this.#slice += cost;
     if (this.#slice < keysPerSlice) return false;
     this.#slice = 0;

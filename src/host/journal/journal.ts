@@ -37,7 +37,13 @@ export class StepWindow<T> {
   /** Adds `item`, whose step has `bytes` bytes, and evicts the oldest items if the window is full. */
   append(item: T, bytes: number): void {
     this.#items.push(item);
-    this.#bytesOfItems.push(bytes);
+    this.#bytesOfItems.push(0);
+    this.enlargeNewest(bytes);
+  }
+
+  /** Counts `bytes` more for the newest item, and evicts the oldest items if the window is full. */
+  enlargeNewest(bytes: number): void {
+    this.#bytesOfItems.push((this.#bytesOfItems.pop() ?? 0) + bytes);
     this.#bytes += bytes;
     while (this.#items.length > this.#stepsMax || (this.#bytes > this.#bytesMax && this.#items.length > 1)) {
       this.#items.shift();

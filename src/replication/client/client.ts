@@ -8,7 +8,7 @@ import { TimedClient } from '../../client/timed-client.js';
 import { E } from '../../spec/prelude.js';
 import { wireMax } from '../shared/messages.js';
 import { type ClientError, type Outcome, refusedAsTooLarge } from './outcome.js';
-import type { Asked } from './pending.js';
+import { type Asked, askedOf } from './pending.js';
 import { type ClientOptions, ClientPort } from './port.js';
 import type { Requester, RequestOptions } from './typed.js';
 
@@ -82,7 +82,7 @@ export class RsmClient implements Requester {
     const refused = refusedAsTooLarge(value, this.#requestBytesMax);
     if (refused !== undefined) return Promise.resolve(E.left(refused));
     return new Promise((resolve) => {
-      this.#client.ask(reads ? { reads: value } : value, timeoutMs, (outcome) =>
+      this.#client.ask(askedOf(value, reads, options.costBytes), timeoutMs, (outcome) =>
         // Copy the reply, so that it does not keep its whole datagram alive.
         resolve(outcome.tag === 'reply' ? E.right(new Uint8Array(outcome.value)) : E.left(outcome.error)),
       );

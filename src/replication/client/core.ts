@@ -26,6 +26,7 @@ import {
 } from './outcome.js';
 import {
   type Asked,
+  isCostly,
   type Pending,
   pendingOf,
   readsOnly,
@@ -286,8 +287,22 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     if (this.#window?.size === 1 && seqno + 1 === this.#window.next) this.#idleSinceMs = nowMs;
     if (value.length === 0) this.#fail(pending, replyTooLarge);
     else this.#onReplies(pending, value);
+    if (isCostly(pending)) this.#expectPostponed(pending, nowMs);
     this.#releaseReplies(value.length);
     this.advance(nowMs);
+  }
+
+  /**
+   * A batch executes only a few costly requests, and drops the rest. A pipeline of them takes a retry for each batch,
+   * and would time out if the retries backed off although each one makes progress.
+   */
+  #expectPostponed(answered: Pending, nowMs: number): void {
+    const waitMs = this.clock.firstWaitMs;
+    if (answered.waitMs <= waitMs) return;
+    for (const pending of this.#window?.all() ?? []) {
+      pending.waitMs = waitMs;
+      pending.retryAtMs = Math.min(pending.retryAtMs, this.clock.after(nowMs, waitMs));
+    }
   }
 
   /**

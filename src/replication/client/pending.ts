@@ -1,20 +1,46 @@
 /** A client's pending operations, and the requests that carry them. */
+
 import type { Ended, Request } from '../../client/request-core.js';
 import type { Retry } from '../../client/retry-clock.js';
 import type { SessionWindow } from '../../client/session-window.js';
 import type { WaitingQueue } from '../../client/waiting-queue.js';
+import { requestBudgetBytes } from '../../key-value/budget.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { joined, type Message, parted, partHeaderBytes } from '../shared/messages.js';
+import { joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
 import type { Outcome } from './outcome.js';
 
-/** An encoded operation. Wrap a read-only operation in `reads`, so that it can bypass the log. */
-export type Asked = Uint8Array | { readonly reads: Uint8Array };
+/**
+ * An encoded operation. Wrap a read-only operation in `reads`, so that it can bypass the log. One that may spend
+ * much of a request's budget states the most in `costBytes`, so that it cannot make the others in its request fail.
+ */
+export type Asked =
+  | Uint8Array
+  | { readonly reads: Uint8Array }
+  | { readonly writes: Uint8Array; readonly costBytes: number };
+
+/** Wraps an encoded operation as needed. */
+export const askedOf = (operation: Uint8Array, reads: boolean, costBytes = 0): Asked => {
+  if (reads) return { reads: operation };
+  return costBytes > 0 ? { writes: operation, costBytes } : operation;
+};
 
 /** A caller's operation that has no outcome yet. */
 export type Operation = Request<Asked>;
 
 /** Unwraps the encoded operation. */
-export const operationIn = (asked: Asked): Uint8Array => (asked instanceof Uint8Array ? asked : asked.reads);
+export const operationIn = (asked: Asked): Uint8Array => {
+  if (asked instanceof Uint8Array) return asked;
+  return 'reads' in asked ? asked.reads : asked.writes;
+};
+
+const costOf = ({ asked }: Operation): number =>
+  asked instanceof Uint8Array || 'reads' in asked ? 0 : asked.costBytes;
+
+/** Whether a request has an operation that may be costly. */
+export const isCostly = ({ operations }: Pending): boolean => operations.some((operation) => costOf(operation) > 0);
+
+/** The rest of the budget is for the values that a request reads, which must fit into its reply. */
+const sharedCostBytesMax = requestBudgetBytes - wireMax.valueBytes;
 
 /** A request without an outcome. */
 export interface Pending extends Retry {
@@ -129,7 +155,7 @@ export interface Sharing {
 }
 
 /** Selects read-only operations in `takeTogether`. */
-export const readsOnly = ({ asked }: Operation): boolean => !(asked instanceof Uint8Array);
+export const readsOnly = ({ asked }: Operation): boolean => !(asked instanceof Uint8Array) && 'reads' in asked;
 
 /** Dequeues the leading `wanted` operations that fit into one request. The first may have any size. */
 export const takeTogether = (
@@ -140,12 +166,14 @@ export const takeTogether = (
   const taken: Operation[] = [];
   const room = unchunkedBytesMax - requestHeaderBytes;
   let bytes = 0;
+  let costBytes = 0;
   while (taken.length < operationsMax) {
     const next = waiting.first;
     if (next === undefined || !wanted(next)) break;
     const isEnough = taken.length >= operationsEnough && bytes <= room;
     bytes += operationIn(next.asked).length + partHeaderBytes;
-    if (taken.length > 0 && (bytes > bytesMax || (isEnough && bytes > room))) break;
+    costBytes += costOf(next);
+    if (taken.length > 0 && (bytes > bytesMax || costBytes > sharedCostBytesMax || (isEnough && bytes > room))) break;
     taken.push(next);
     waiting.shift();
   }

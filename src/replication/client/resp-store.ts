@@ -2,6 +2,7 @@
 
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
+import { isOverBudget, overBudgetError } from '../../key-value/budget.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
 import { versionWeight } from '../../key-value/versions.js';
 import { eventLoop } from '../../network/event-loop.js';
@@ -21,6 +22,7 @@ import type { RespStoreParts } from '../../system/real-node/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import {
+  editBytesMax,
   isReading,
   type KvOperation,
   type KvOperationReply,
@@ -34,7 +36,7 @@ import {
 } from '../shared/applications/kv.js';
 import { openRsmGateway } from './gateway.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
-import type { Asked } from './pending.js';
+import { type Asked, askedOf } from './pending.js';
 import { batchFor, logFence } from './resp-batches.js';
 
 /** The first protocol version with `weighted`. An older build would refuse it, and diverge from the other replicas. */
@@ -91,10 +93,11 @@ const rsmSession = (
       else {
         const reply = operationReplyCodec.decode(ended.value);
         if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));
+        else if (isOverBudget(command, reply.right)) settled(E.left(failed(overBudgetError.message)));
         else settled(isOutOfMemory(command, reply.right) ? E.left(storeIsFull) : reply);
       }
     };
-    const asked = isReading(command) ? { reads: operation } : operation;
+    const asked = askedOf(operation, isReading(command), editBytesMax(command));
     session.request(asked, onEnd, batchFor(command, operation.length, sizeOf));
   };
   const answerTo = <T extends KvOperationReply['tag']>(command: KvOperation, tag: T) =>

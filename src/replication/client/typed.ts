@@ -1,5 +1,7 @@
 /** Typed clients for the key-value and counter applications. */
+
 import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
+import { isOverBudget, overBudgetError } from '../../key-value/budget.js';
 import { textOfKey, ttlMsMax } from '../../key-value/commands.js';
 import { isOutOfMemory, outOfMemoryError } from '../../key-value/quota.js';
 import { asBytes, type BytesOrText, notBytesOrText, type WithText, withBytes } from '../../key-value/text-arguments.js';
@@ -9,6 +11,7 @@ import { decodeCount } from '../shared/applications/counter.js';
 import {
   allCommandsMax,
   decodeReply,
+  editBytesMax,
   encodeCommand,
   isReading,
   type KvCommand,
@@ -36,6 +39,8 @@ export interface RequestOptions {
    * through the log. Typed clients set this themselves.
    */
   readonly reads?: boolean;
+  /** The most that the operation can spend of a request's budget. Typed clients set this themselves. */
+  readonly costBytes?: number;
 }
 
 /** The application refused the command and changed nothing, or its reply could not be read (`UNREADABLE_REPLY`). */
@@ -45,6 +50,8 @@ export interface ApplicationError {
   readonly error: KvError | 'UNREADABLE_REPLY';
   /** Set if the store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
   readonly outOfMemory?: true;
+  /** Set if a transaction exceeded the budget of a request. `error` is then `OUT_OF_RANGE`. */
+  readonly overBudget?: true;
 }
 
 /** Why a command of an application has no result. */
@@ -237,12 +244,14 @@ export class KvClient {
     const answer = await this.#client.request(encodeCommand(command), {
       timeoutMs: options?.timeoutMs,
       reads: isReading(command),
+      costBytes: editBytesMax(command),
     });
     if (E.isLeft(answer)) return answer;
     const decoded = decodeReply(answer.right);
     if (E.isLeft(decoded)) return refused('UNREADABLE_REPLY');
     const reply = decoded.right;
     if (isOutOfMemory(command, reply)) return E.left({ tag: 'Application', ...outOfMemoryError });
+    if (isOverBudget(command, reply)) return E.left({ tag: 'Application', ...overBudgetError });
     if (reply.tag === 'failed' || reply.tag === 'refused') return refused(reply.error);
     if (reply.tag !== tag) return refused('UNREADABLE_REPLY');
     return E.right(result(reply as Extract<KvReply, { tag: T }>));

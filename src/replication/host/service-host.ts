@@ -1,10 +1,13 @@
 /** The host code that every engine shares: its roles, and the messages that need no consensus. */
 
 import type { ActionRecord } from '../../host/action-record.js';
+import type { Budget } from '../../key-value/budget.js';
 import { quotaVersion } from '../../key-value/quota.js';
+import { stepWorkBytesMax } from '../../platform/work.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { AnyApplication, Applied } from '../shared/application.js';
+import { budgetAfter } from '../shared/budgets.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import {
   type AdmittedMessage,
@@ -27,8 +30,6 @@ import { Executor } from './executor.js';
 import { Members } from './members.js';
 import { StepScope } from './step-scope.js';
 import { Transfer } from './transfer.js';
-
-const answeredBytesMax = 4 * 2 ** 20;
 
 /** A queued read. */
 export interface WaitingRead {
@@ -146,23 +147,25 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
    * everything that it sends.
    */
   get hasAnsweredEnough(): boolean {
-    return this.scope.answeredBytes >= answeredBytesMax;
+    return this.scope.answeredBytes >= stepWorkBytesMax;
   }
 
   /**
-   * Answers a read from the executed state, and returns the answer's length. `isSettled` means that no crash of this
+   * Answers a read from the executed state, and returns its cost in bytes. `isSettled` means that no crash of this
    * node can undo that state. Throws `ApplicationFailure`.
    */
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>, isSettled = false): number {
-    const value = this.#read(client, asked);
+    const budget = budgetAfter(0, this.members.version);
+    const value = this.#read(client, asked, budget);
+    const workBytes = Math.max(budget.spentBytes, value?.length ?? 0);
     // A null answer sends the client to the log, where the read is counted when it executes.
     if (value !== null) this.executor.readsAnswered++;
-    this.scope.answeredBytes += value?.length ?? 0;
+    this.scope.answeredBytes += workBytes;
     const answer = { tag: 'answer', reader, number, value } as const;
     if (isSettled && this.scope.durability !== undefined && client !== this.cluster.me)
       this.scope.answer(client, answer, true);
     else this.scope.send(client, answer);
-    return value === null ? 0 : value.length;
+    return workBytes;
   }
 
   // Not simulated: only IronRSM calls this.
@@ -198,16 +201,16 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return this.executor.sessions.live.get(session)?.token !== token ? undefined : { tag: 'close', client, session };
   }
 
-  // Returns null if the read needs the log: it changes the state, depends on the time, or has too large a reply.
-  #read(client: EndPoint, value: Uint8Array): Uint8Array | null {
+  // Returns null if the read needs the log: it changes the state, depends on the time, or exceeds a limit.
+  #read(client: EndPoint, value: Uint8Array, budget: Budget): Uint8Array | null {
     const { app } = this.executor;
     const operations = parted(value);
     const replies: Uint8Array[] = [];
     let bytes = 0;
     for (let i = 0; i < operations.length; i++) {
-      const read = this.#applied(client, operations[i] as Uint8Array);
+      const read = this.#applied(client, operations[i] as Uint8Array, budget);
       bytes += read.reply.length + partHeaderBytes;
-      if (read.state !== app || bytes > wireMax.valueBytes) return null;
+      if (read.state !== app || bytes > wireMax.valueBytes || budget.isExceeded) return null;
       // If the application takes the time, only replies marked `timeless` may bypass the log.
       // Not simulated: the key-value application marks all its replies, and the counter has no reads.
       if (read.timeless === false || (read.timeless === undefined && this.#application.takesTime === true)) return null;
@@ -216,10 +219,10 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     return joined(replies);
   }
 
-  #applied(client: EndPoint, operation: Uint8Array): Applied<unknown> {
+  #applied(client: EndPoint, operation: Uint8Array, budget: Budget): Applied<unknown> {
     const { app, applicationTime: time } = this.executor;
     try {
-      return this.#application.apply(app, operation, time);
+      return this.#application.apply(app, operation, time, budget);
     } catch (cause) {
       throw new ApplicationFailure(this.#application.name, { client }, cause);
     }

@@ -1,12 +1,22 @@
 /** The answers that a replica computes from its executed state, without the log. */
-import { applicationTime, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
+import { countWork } from '../../platform/work.js';
+import { budgetAfter } from '../shared/budgets.js';
+import {
+  applicationTime,
+  joined,
+  type Message,
+  parted,
+  partHeaderBytes,
+  versionOf,
+  wireMax,
+} from '../shared/messages.js';
 import { reportReading } from './execution-report.js';
 import { isMember } from './members.js';
 import type { Read, ServiceReplica } from './state.js';
 
 /**
  * Evaluates read-only operations. Returns null if one changes the state, if one depends on the time (which only the log
- * advances), or if the replies would not fit into a message.
+ * advances), or if they exceed their budget or the size of a message.
  */
 const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
   const { app: application } = s.constants.configuration;
@@ -14,11 +24,14 @@ const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
   const time = applicationTime(s.executor.machine);
   const replies: Uint8Array[] = [];
   let room: number = wireMax.valueBytes;
+  const budget = budgetAfter(0, versionOf(s.executor.machine.membership));
   for (const operation of parted(value)) {
-    const { state, reply, timeless } = application.apply(app, operation, time);
+    const { spentBytes } = budget;
+    const { state, reply, timeless } = application.apply(app, operation, time, budget);
+    countWork(Math.max(budget.spentBytes - spentBytes, reply.length));
     room -= reply.length + partHeaderBytes;
     const isOfNow = !(timeless ?? application.takesTime !== true);
-    if (state !== app || isOfNow || room < 0) return null;
+    if (state !== app || isOfNow || room < 0 || budget.isExceeded) return null;
     replies.push(reply);
   }
   return joined(replies);

@@ -2,6 +2,7 @@
  * Checks one replica's execution of a batch against the spec, which has its own instance of the application. If host
  * and protocol disagree, this shows whether the protocol or the application is at fault.
  */
+import { requestBudgetBytes } from '../../key-value/budget.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { SentPackets } from '../../protocol/sent-packets.js';
 import type { ServiceCheck } from '../../refinement/host/host-refinement.js';
@@ -12,6 +13,7 @@ import { type Check, holds, violated } from '../../spec/check.js';
 import { E, O } from '../../spec/prelude.js';
 import type { ServiceReplica } from '../protocol/state.js';
 import type { AnyApplication } from '../shared/application.js';
+import { budgetVersion, limitAfter } from '../shared/budgets.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
   applicationTime,
@@ -70,7 +72,8 @@ const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: B
   });
   const { time, app, membership } = machine;
   const { limits, pausedMs = 0 } = membership;
-  return { ...init, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
+  const spent = versionOf(membership) >= budgetVersion && { spentBytes: 0 };
+  return { ...init, ...spent, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
 };
 
 /** Runs the batch on the spec, skipping disabled steps. Returns the state, the executions and the replies. */
@@ -94,7 +97,9 @@ const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, batch: 
       next({ tag: 'raise', client: r.client, session: r.session, token, floor: r.floor });
       const { app } = s;
       const time = timeOfApplication(s);
-      if (next({ ...r, token })) executions.push({ request: r, app, time });
+      const limitBytes = limitAfter(s.spentBytes ?? 0, budgetVersion);
+      const allowance = limitBytes < requestBudgetBytes && { allowanceBytes: limitBytes };
+      if (next({ ...r, token, ...allowance })) executions.push({ request: r, app, time });
       // Save the reply now: a later request in the batch may raise the floor and drop it.
       const entry = s.sessions.get(r.session)?.done.get(r.seqno);
       if (entry !== undefined) replies.set(requestName(r.session, r.seqno), entry.reply);

@@ -1,5 +1,6 @@
 /** The deterministic state machine that an engine replicates (IronFleet, SOSP 2015, section 5.1). */
 
+import type { Budget } from '../../key-value/budget.js';
 import type { Quota } from '../../key-value/quota.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 import type { E } from '../../spec/prelude.js';
@@ -131,6 +132,9 @@ export interface StoredCopies extends CopiedRecord {
 
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
+  /** Built-in applications charge their work to `budget`, which the operations of a request share. */
+  apply(state: unknown, request: Uint8Array, timeMs: number, budget?: Budget): Applied<unknown>;
+  applyMany?(state: unknown, requests: readonly Uint8Array[], timeMs: number, budget?: Budget): AppliedMany<unknown>;
   /** Marks a built-in application whose name a user's module may also have. Nodes do not check it for code changes. */
   readonly isBuiltIn?: boolean;
   /**

@@ -1,5 +1,9 @@
 /** Executes single-key commands on the table (README.md, "Commands"). */
+
+import type { Budget } from '../../../src/key-value/budget.js';
+import { withPiece } from '../../../src/key-value/growing.js';
 import { decimalSum, integerSum } from '../../../src/key-value/numbers.js';
+import { commandWorkBytes } from '../../../src/platform/work.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { unreachable } from '../../../src/spec/prelude.js';
@@ -32,6 +36,8 @@ const noTtl: ReadOutcome = { tag: 'ttl', present: false, endsInMs: null };
 
 /** A longer value is not a valid number. */
 const numberBytesMax = 128;
+
+const noBytes = new Uint8Array();
 
 const minus = 0x2d;
 const zero = 0x30;
@@ -66,6 +72,8 @@ export interface Contents {
 
 /** Executes commands on one table. */
 export class Executor {
+  /** The bytes that all commands so far have copied or read. Only the length of a step depends on it. */
+  workBytes = 0;
   readonly #table: OrderedTable;
   readonly #ttls: Ttls;
   readonly #versions: KeyVersions;
@@ -88,6 +96,7 @@ export class Executor {
     const value = this.#table.get(key);
     switch (command.tag) {
       case 'get':
+        this.workBytes += value?.length ?? 0;
         return value === undefined ? absent : { tag: 'value', value };
       case 'length':
         return value === undefined ? noLength : { tag: 'length', length: value.length };
@@ -96,13 +105,25 @@ export class Executor {
     }
   }
 
-  /** Executes a write. `key` is treated as in `read`. */
-  write(command: KeyWrite, key: string): WriteOutcome {
+  /** Executes a write. `key` is treated as in `read`, and `writer` is as in `withPiece`. */
+  write(command: KeyWrite, key: string, writer?: object): WriteOutcome {
     this.#ttls.settle(key);
-    const outcome = this.#written(command, key);
+    this.workBytes += commandWorkBytes;
+    const outcome = this.#written(command, key, writer);
     // A key that was given a TTL of 0 expires immediately.
     this.#ttls.settle(key);
     return outcome;
+  }
+
+  /** Executes writes in order, until one exceeds `budget`. Returns whether it executed all. */
+  writeAll(commands: readonly KeyWrite[], budget: Budget): boolean {
+    for (const command of commands) {
+      const key = textOfKey(command.key);
+      this.#ttls.settle(key);
+      if (!budget.charge(command, key, this.#table.get(key), this.#valueBytesMax)) return false;
+      this.write(command, key, budget.writerOf(key));
+    }
+    return true;
   }
 
   /** Whether the key has this value, or is absent if `value` is null. The caller must remove an expired key first. */
@@ -111,7 +132,7 @@ export class Executor {
     return value === null ? current === undefined : current !== undefined && equalBytes(current, value);
   }
 
-  #written(command: KeyWrite, key: string): WriteOutcome {
+  #written(command: KeyWrite, key: string, writer: object | undefined): WriteOutcome {
     switch (command.tag) {
       case 'set':
         return this.#allows(command.when, key) ? this.#replace(key, command.value) : tookNot;
@@ -135,11 +156,11 @@ export class Executor {
       case 'add':
         return this.#add(key, textOfKey(command.by), command.kind);
       case 'append':
-        return this.#overwrite(key, this.#table.get(key)?.length ?? 0, command.value);
+        return this.#overwrite(key, this.#table.get(key)?.length ?? 0, command.value, writer);
       case 'overwrite':
         // An empty overwrite neither creates the key nor pads it.
         if (command.value.length === 0) return { tag: 'number', number: this.#table.get(key)?.length ?? 0 };
-        return this.#overwrite(key, command.at, command.value);
+        return this.#overwrite(key, command.at, command.value, writer);
       case 'expire':
         if (!this.#table.has(key) || !this.#mayGive(key, command.ttlMs, command.when)) return tookNot;
         this.#ttls.give(key, command.ttlMs);
@@ -179,6 +200,7 @@ export class Executor {
 
   #increment(key: string, by: number): WriteOutcome {
     const current = this.#table.get(key);
+    this.workBytes += current?.length ?? 0;
     const before = current === undefined ? 0 : integerOf(current);
     if (typeof before === 'string') return failure(before);
     const number = before + by;
@@ -198,14 +220,13 @@ export class Executor {
     return { tag: 'sum', sum };
   }
 
-  #overwrite(key: string, at: number, value: Uint8Array): WriteOutcome {
+  #overwrite(key: string, at: number, value: Uint8Array, writer: object | undefined): WriteOutcome {
     const current = this.#table.get(key);
     const number = Math.max(current?.length ?? 0, at + value.length);
     if (number > this.#valueBytesMax) return failure('VALUE_TOO_LARGE');
-    const joined = new Uint8Array(number);
-    if (current !== undefined) joined.set(current);
-    joined.set(value, at);
-    this.#set(key, joined);
+    const edited = withPiece(current ?? noBytes, at, value, writer);
+    this.workBytes += edited.buffer === current?.buffer ? value.length : number;
+    this.#set(key, edited);
     return { tag: 'number', number };
   }
 }

@@ -268,6 +268,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       cluster: this.#cluster,
       scope: this.#scope,
       table: this.#table,
+      requests: this.#requests,
       loads: this.#loads,
       ttls: this.#ttls,
       versions: this.#versions,
@@ -425,7 +426,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
         this.#reply(client, request, this.#requests.read(command, key));
         this.#sessions.executed(name, entry, { session, floor, next, record: undefined });
       } else {
-        const outcome = this.#requests.write(command, key);
+        const outcome = this.#requests.write(command, key, this.#protocolVersion);
         this.#reply(client, request, outcome);
         this.#sessions.executed(name, entry, { session, floor, next, record: { seqno, outcome } });
       }

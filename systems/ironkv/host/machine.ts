@@ -1,4 +1,5 @@
 /** IronKV's host code as the state machine of a replicated group (ironkv-replicated/README.md, "The machine"). */
+
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import {
@@ -9,9 +10,10 @@ import {
   type MachineIo,
   type Plan,
 } from '../../raft/public/shared.js';
-import { textOfKey } from '../shared/commands.js';
+import { isRead, textOfKey } from '../shared/commands.js';
 import { type Configuration, tickPeriodMs } from '../shared/configuration.js';
 import type { KvMessage } from '../shared/messages.js';
+import { WorkEstimate } from '../shared/work-estimate.js';
 import { ExpirySweep } from './expiry-sweep.js';
 import { KvHost } from './host.js';
 import { imageOf, pastStateIn, pieceOfImage } from './image.js';
@@ -37,8 +39,11 @@ const replicationMs = 500;
  */
 const ofRequests: Plan = { before: ticking, after: [...expiring, ...ticking] };
 
-/** Reads count toward the size of a batch only once the table has held a value longer than this. */
+/** A value up to this length does not count toward the size of an entry. */
 const shortValueBytesMax = 4096;
+
+/** A write that is not applied after this much of the log's time was dropped with its leader's queue. */
+const abandonedMs = 5000;
 
 const droppedVersionsMax = 256;
 
@@ -85,6 +90,11 @@ export class KvMachine implements HostMachine<KvMessage> {
   #expectsPeerWork = false;
   /** When `#furtherPieces` last had a move to plan for. */
   #piecesPlannedMs = 0;
+  /** Covers the queued writes since `#estimateSinceMs`. `#earlierWrites` of the `#awaitedWrites` came before that. */
+  #estimate: WorkEstimate;
+  #estimateSinceMs = 0;
+  #awaitedWrites = 0;
+  #earlierWrites = 0;
 
   constructor(configuration: Configuration, me: EndPoint, { send, touch, sendingMs }: MachineIo<KvMessage>) {
     this.#resendsFromMs = (peer) => (sendingMs?.(peer) ?? -Infinity) + replicationMs;
@@ -99,6 +109,11 @@ export class KvMachine implements HostMachine<KvMessage> {
     this.host = new KvHost(configuration, me);
     this.#parts = this.host.parts();
     this.#sweep = new ExpirySweep(this.host.ends, this.#parts.cluster.sizes.lookedAtMax);
+    this.#estimate = new WorkEstimate(this.host.table, shortValueBytesMax);
+  }
+
+  get workBytes(): number {
+    return this.#parts.requests.workBytes;
   }
 
   get hasLeft(): boolean {
@@ -113,11 +128,16 @@ export class KvMachine implements HostMachine<KvMessage> {
     this.#parts.scope.begin(this.#io, timeMs);
     if (timeMs > this.#latestMs) this.#latestMs = timeMs;
     this.#parts.loads.begin(this.#latestMs);
+    this.#renewEstimate();
   }
 
   take(source: EndPoint, message: KvMessage): void {
     const { tag } = message;
     if (tag !== 'request') this.#mayOwePeers = true;
+    else if (this.#awaitedWrites > 0 && !isRead(message.command)) {
+      this.#awaitedWrites--;
+      this.#earlierWrites = Math.max(0, this.#earlierWrites - 1);
+    }
     const usesTtls = tag === 'request' || tag === 'takeBack' || tag === 'deliver';
     if (!usesTtls || !this.#hasLeaped) this.#parts.consume(source, message);
   }
@@ -147,9 +167,18 @@ export class KvMachine implements HostMachine<KvMessage> {
       this.#expectsPeerWork ||= message.tag !== 'statusRequest';
       return 0;
     }
-    const { table } = this.host;
-    if (table.longest <= shortValueBytesMax || message.command.tag !== 'get') return 0;
-    return table.get(textOfKey(message.command.key))?.length ?? 0;
+    if (!isRead(message.command)) this.#awaitedWrites++;
+    return this.#estimate.add(message);
+  }
+
+  /** Lets the estimate forget the writes that are applied, whose values are now in the table. */
+  #renewEstimate(): void {
+    if (this.#earlierWrites > 0 && this.#latestMs < this.#estimateSinceMs + abandonedMs) return;
+    this.#awaitedWrites -= this.#earlierWrites;
+    this.#earlierWrites = this.#awaitedWrites;
+    this.#estimateSinceMs = this.#latestMs;
+    const earlier = this.#awaitedWrites > 0 ? this.#estimate : undefined;
+    this.#estimate = new WorkEstimate(this.host.table, shortValueBytesMax, earlier);
   }
 
   plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined {

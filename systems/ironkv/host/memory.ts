@@ -1,7 +1,9 @@
-/** Decides whether writes and arriving pieces fit into the host's memory quota (README.md, "Memory quota"). */
+/** Decides whether writes fit into their budget, and writes and pieces into the memory quota (README.md, "Memory quota"). */
+import { Budget, positionsByKey, requestBudgetBytes } from '../../../src/key-value/budget.js';
 import { numberBytesMax } from '../../../src/key-value/commands.js';
+import { roomFor } from '../../../src/key-value/growing.js';
 import { entryBytes, type Quota } from '../../../src/key-value/quota.js';
-import { type KeyWrite, textOfKey } from '../shared/commands.js';
+import type { KeyWrite } from '../shared/commands.js';
 import type { Delegate } from '../shared/delegate.js';
 import type { Cluster } from './cluster.js';
 import { type Contents, Executor } from './executor.js';
@@ -21,12 +23,22 @@ const growthBytesMax = (write: KeyWrite): number => {
   return entryBytes(write.key, write.value) + (write.tag === 'overwrite' ? write.at : 0);
 };
 
+const isEdit = ({ tag }: KeyWrite): boolean => tag === 'append' || tag === 'overwrite' || tag === 'increment';
+
+/** The result of trying writes. `growthBytes` is incomplete if they exceeded their limit. */
+interface Trial {
+  readonly spentBytes: number;
+  readonly growthBytes: number;
+}
+
 /** The memory quota of one host. */
 export class Memory {
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #contents: Contents;
   #limitBytes = Infinity;
+  /** The bytes that all trials so far have spent. */
+  triedBytes = 0;
 
   constructor(cluster: Cluster, scope: StepScope, contents: Contents) {
     this.#cluster = cluster;
@@ -48,7 +60,17 @@ export class Memory {
   allows(writes: readonly KeyWrite[]): boolean {
     let bound = 0;
     for (const write of writes) bound += growthBytesMax(write);
-    return this.#fits(bound) || this.#fits(this.#growthOf(writes));
+    return this.#fits(bound) || this.#fits(this.#try(writes, Infinity).growthBytes);
+  }
+
+  /** Whether `writes` would exceed the budget of a request. It has the side effect of `allows`. */
+  exceedBudget(writes: readonly KeyWrite[]): boolean {
+    const edits = writes.filter(isEdit).length;
+    if (edits === 0) return false;
+    let longest = this.#contents.table.longest;
+    for (const write of writes) longest += growthBytesMax(write);
+    if (edits * roomFor(longest) <= requestBudgetBytes) return false;
+    return this.#try(writes, requestBudgetBytes).spentBytes > requestBudgetBytes;
   }
 
   /** Whether the host could take in all of `pieces`. */
@@ -62,25 +84,39 @@ export class Memory {
     return growthBytes <= 0 || this.#contents.table.usedBytes + growthBytes <= this.#limitBytes;
   }
 
-  /** The exact growth that the writes cause. They are tried on a scratch table, because a write cannot be undone. */
-  #growthOf(writes: readonly KeyWrite[]): number {
+  /**
+   * Tries the writes on a scratch table, because a write cannot be undone. It holds one key at a time, and stops once
+   * they have spent more than `limitBytes`.
+   */
+  #try(writes: readonly KeyWrite[], limitBytes: number): Trial {
     const { sizes, parameters } = this.#cluster;
     const scope = new StepScope();
     scope.begin(unobserved, 0);
     const table = new OrderedTable(sizes);
     const versions = new KeyVersions(this.#cluster, scope);
     const ttls = new Ttls(table, versions, scope, sizes);
-    for (const write of writes) {
-      const key = textOfKey(write.key);
+    const executor = new Executor({ table, ttls, versions }, new ValueStore(sizes), parameters.valueBytesMax, scope);
+    const budget = new Budget(limitBytes);
+    let growthBytes = 0;
+    for (const [key, positions] of positionsByKey(writes)) {
       this.#contents.ttls.settle(key);
       const value = this.#contents.table.get(key);
-      if (value === undefined) continue;
-      table.set(key, value);
-      ttls.give(key, this.#contents.ttls.leftMs(key));
+      if (value !== undefined) {
+        table.set(key, value);
+        ttls.give(key, this.#contents.ttls.leftMs(key));
+      }
+      const before = table.usedBytes;
+      if (
+        !executor.writeAll(
+          positions.map((i) => writes[i] as KeyWrite),
+          budget,
+        )
+      )
+        break;
+      growthBytes += table.usedBytes - before;
+      ttls.remove(key);
     }
-    const before = table.usedBytes;
-    const executor = new Executor({ table, ttls, versions }, new ValueStore(sizes), parameters.valueBytesMax, scope);
-    for (const write of writes) executor.write(write, textOfKey(write.key));
-    return table.usedBytes - before;
+    this.triedBytes += executor.workBytes;
+    return { spentBytes: budget.spentBytes, growthBytes };
   }
 }

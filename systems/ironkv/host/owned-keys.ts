@@ -1,7 +1,9 @@
 /** Executes single-key commands, transactions and scans on the keys that a host owns. */
 
+import { Budget, overBudget, positionsByKey } from '../../../src/key-value/budget.js';
 import { outOfMemory } from '../../../src/key-value/quota.js';
 import {
+  budgetVersion,
   bytesOfKey,
   isTogether,
   type KeyWrite,
@@ -32,6 +34,7 @@ export class OwnedKeys {
   readonly #cluster: Cluster;
   readonly #keys: Keys;
   readonly #executor: Executor;
+  #listedBytes = 0;
 
   constructor(cluster: Cluster, keys: Keys, executor: Executor) {
     this.#cluster = cluster;
@@ -48,9 +51,14 @@ export class OwnedKeys {
     return command.tag === 'keys' ? this.#from(key, command.count) : this.#executor.read(command, key);
   }
 
-  /** Executes a write. `key` is as in `read`. */
-  write(command: Write, key: string): WriteOutcome {
-    if (isTogether(command)) return this.#together(command);
+  /** The bytes that all commands so far have copied or read. */
+  get workBytes(): number {
+    return this.#executor.workBytes + this.#keys.memory.triedBytes + this.#listedBytes;
+  }
+
+  /** Executes a write under a protocol version. `key` is as in `read`. */
+  write(command: Write, key: string, version: number): WriteOutcome {
+    if (isTogether(command)) return this.#together(command, version);
     return this.#keys.memory.allows([command]) ? this.#executor.write(command, key) : outOfMemory(command);
   }
 
@@ -70,14 +78,15 @@ export class OwnedKeys {
         break;
       }
     }
+    for (const { length } of keys) this.#listedBytes += length;
     for (const key of over) ttls.remove(key);
     return { tag: 'keys', keys, next: next === null ? null : bytesOfKey(next) };
   }
 
-  /** Executes all commands, or none if a key is not owned, a condition fails, or the quota would be exceeded. */
-  #together(command: Together): WriteOutcome {
+  /** Executes all commands, or none if a key is not owned, a condition fails, or a limit would be exceeded. */
+  #together(command: Together, version: number): WriteOutcome {
     const { expected, commands } = command;
-    const { ttls, versions, map, loads } = this.#keys;
+    const { ttls, versions, map, loads, memory } = this.#keys;
     const keys = [...commands, ...expected, ...versionsIn(command)].map(({ key }) => textOfKey(key));
     if (keys.some((key) => map.hostAt(map.positionOf(key)) !== this.#cluster.myIndex))
       return { tag: 'failed', error: 'KEYS_APART' };
@@ -85,12 +94,17 @@ export class OwnedKeys {
     const done =
       expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value)) &&
       versionsIn(command).every(({ key, version }) => versions.entries.get(textOfKey(key)) === version);
-    if (done && !this.#keys.memory.allows(commands)) return outOfMemory(command);
-    for (let i = 0; done && i < keys.length; i++) {
-      if (i < commands.length) this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
-      // The request itself was already counted once.
-      if (i > 0) loads.count(keys[i] as string);
-    }
+    if (!done) return { tag: 'done', done };
+    const isCostly = memory.exceedBudget(commands);
+    if (isCostly && version >= budgetVersion) return overBudget;
+    if (!memory.allows(commands)) return outOfMemory(command);
+    // Without a budget, a transaction could build many times the quota before it deletes those values again.
+    const ordered = isCostly
+      ? [...positionsByKey(commands).values()].flat().map((i) => commands[i] as KeyWrite)
+      : commands;
+    this.#executor.writeAll(ordered, new Budget(Infinity));
+    // The request itself was already counted once.
+    for (let i = 1; i < keys.length; i++) loads.count(keys[i] as string);
     return { tag: 'done', done };
   }
 }

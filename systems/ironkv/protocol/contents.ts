@@ -1,11 +1,16 @@
 /** Executes commands on a host's stored keys (README.md, "Commands"). */
-import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
+
+import { appliedWithin, type Bounds, isOver } from '../../../src/key-value/applied.js';
+import { Budget, overBudget, positionsByKey } from '../../../src/key-value/budget.js';
 import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
+import { hasOwnBuffer } from '../../../src/key-value/growing.js';
 import { charged, exceeds, outOfMemory, type Quota } from '../../../src/key-value/quota.js';
 import { isChange } from '../../../src/key-value/versions.js';
+import { commandWorkBytes, countWork } from '../../../src/platform/work.js';
 import type { OrderedDraft } from '../../../src/protocol/maps/ordered-map.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import {
+  budgetVersion,
   bytesOfKey,
   type Command,
   type KeyCommand,
@@ -16,7 +21,7 @@ import {
   versionsIn,
 } from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
-import { type HostState, ttlTime } from './state.js';
+import { type HostState, ttlTime, versionOf } from './state.js';
 import { ownCopy } from './values.js';
 import { watchedIn, withoutVersions, withVersion } from './versions.js';
 
@@ -57,7 +62,7 @@ export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly str
 // the old value, which is unlikely to be in the CPU cache.
 const kept = (made: Uint8Array | undefined, before: Uint8Array | undefined): Uint8Array | undefined =>
   // A value from a message is a view, which would keep the whole message alive.
-  made === undefined || Object.is(made, before) ? made : ownCopy(made);
+  made === undefined || Object.is(made, before) || hasOwnBuffer(made) ? made : ownCopy(made);
 
 /** A mutable table: the draft that `withMutations` provides, or an adapter with the same `update`. */
 type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
@@ -70,8 +75,10 @@ class Moment {
   readonly changed: string[] | undefined;
   readonly #table: Table;
   readonly #bounds: Bounds;
+  readonly #budget: Budget;
 
-  constructor({ ends, quota, constants, watched }: HostState, table: Table, timeMs: number) {
+  constructor({ ends, quota, constants, watched }: HostState, table: Table, timeMs: number, budget: Budget) {
+    this.#budget = budget;
     this.ends = ends;
     this.quota = quota;
     this.changed = watched === undefined || watched.versions.size === 0 ? undefined : [];
@@ -79,12 +86,13 @@ class Moment {
     this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
   }
 
-  /** Looks up and replaces the value in one traversal. `key` is the command's key as text. */
+  /** Looks up and replaces the value in one traversal. `key` is the command's key as text. Beyond the budget, nothing changes. */
   execute(command: KeyCommand, key: string): Outcome {
     const endsBefore = endOf(this, key);
-    let outcome: KeyOutcome | undefined;
+    let outcome: KeyOutcome = overBudget;
     this.#table.update(key, (value) => {
-      const made = applied({ value, endsAtMs: endsBefore }, command, this.#bounds);
+      const made = appliedWithin(this.#budget, key, { value, endsAtMs: endsBefore }, command, this.#bounds);
+      if (made === undefined) return value;
       outcome = made.outcome;
       if (made.endsAtMs !== endsBefore) this.ends = withEnd(this, key, made.endsAtMs);
       this.quota = charged(this.quota, key, value, made.value);
@@ -106,8 +114,11 @@ const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   const update: Table['update'] = (key, change) => {
     table = table.update(key, change);
   };
-  const moment = new Moment(s, { update }, timeMs);
+  // No single command can exceed the budget of a request.
+  const budget = new Budget(Infinity);
+  const moment = new Moment(s, { update }, timeMs, budget);
   const outcome = moment.execute(command, textOfKey(command.key));
+  countWork(budget.spentBytes);
   return { state: afterChanges(s, moment.changed), contents: contentsOf(table, moment.ends, moment.quota), outcome };
 };
 
@@ -119,6 +130,41 @@ const versionAt = (s: HostState, key: Uint8Array, timeMs: number): Result => {
   const read = onKey(s, { tag: 'length', key }, timeMs);
   const { state, version } = withVersion(read.state, textOfKey(key));
   return { state, contents: read.contents, outcome: { tag: 'number', number: version } };
+};
+
+/** Executes commands in order, until they exceed `budget`. */
+const onKeys = (s: HostState, commands: readonly KeyCommand[], timeMs: number, budget: Budget): Result => {
+  let { ends, quota } = s;
+  let changed: readonly string[] | undefined;
+  const table = s.table.withMutations((draft) => {
+    const moment = new Moment(s, draft, timeMs, budget);
+    for (const command of commands) if (!budget.isExceeded) moment.execute(command, textOfKey(command.key));
+    ({ ends, quota, changed } = moment);
+  });
+  countWork(budget.spentBytes + commands.length * commandWorkBytes);
+  const outcome: Outcome = { tag: 'done', done: true };
+  return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome };
+};
+
+/** The result of a command that changes nothing, except that its expired keys are removed. */
+const withoutEffect = (s: HostState, command: Command, timeMs: number, outcome: Outcome): Result => {
+  const named = new Set(partsOf(command).map(({ key }) => textOfKey(key)));
+  const expired = [...named].filter((key) => endOf(s, key) <= timeMs);
+  return { state: withoutVersions(s, expired), contents: withoutKeys(s, expired), outcome };
+};
+
+/**
+ * Executes a costly transaction from before `budgetVersion`, with the result that it had then. A trial that keeps one
+ * value at a time finds out whether the quota refuses it, because building all values could take many times the quota.
+ */
+const keyByKey = (s: HostState, command: Together, removals: readonly KeyCommand[], timeMs: number): Result => {
+  const commands = [...removals, ...command.commands];
+  const groups = [...positionsByKey(commands).values()].map((group) => group.map((i) => commands[i] as KeyCommand));
+  let { quota } = s;
+  for (const group of groups)
+    if (quota !== undefined) quota = onKeys({ ...s, quota }, group, timeMs, new Budget(Infinity)).contents.quota;
+  const refused = withoutEffect(s, command, timeMs, outOfMemory(command));
+  return exceeds(refused.contents.quota, quota) ? refused : onKeys(s, groups.flat(), timeMs, new Budget(Infinity));
 };
 
 /** Executes all commands or none. If this host owns all the keys, the expired ones are removed either way. */
@@ -140,18 +186,13 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
   const done =
     expected.every(({ value }, i) => holds(read[i] as string, value)) &&
     versions.every(({ key, version }) => isCurrent(textOfKey(key), version));
-  let { ends, quota } = s;
-  let changed: readonly string[] | undefined;
-  const table = s.table.withMutations((draft) => {
-    const moment = new Moment(s, draft, timeMs);
-    for (const key of read.filter(hasEnded)) moment.execute({ tag: 'get', key: bytesOfKey(key) }, key);
-    for (let i = 0; i < commands.length; i++) {
-      const write = commands[i] as KeyCommand;
-      moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
-    }
-    ({ ends, quota, changed } = moment);
-  });
-  return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome: { tag: 'done', done } };
+  if (!done) return withoutEffect(s, command, timeMs, { tag: 'done', done });
+  const removals = read.filter(hasEnded).map((key): KeyCommand => ({ tag: 'length', key: bytesOfKey(key) }));
+  const budget = new Budget();
+  const result = onKeys(s, [...removals, ...commands], timeMs, budget);
+  if (!budget.isExceeded) return result;
+  if (versionOf(s) < budgetVersion) return keyByKey(s, command, removals, timeMs);
+  return withoutEffect(s, command, timeMs, overBudget);
 };
 
 /** Lists the first `count` keys of a range, and removes the expired keys that it passes. */
@@ -168,6 +209,7 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
       break;
     }
   }
+  for (const { length } of keys) countWork(length);
   const outcome: Outcome = { tag: 'keys', keys: keys.map(bytesOfKey), next: next === null ? null : bytesOfKey(next) };
   return { state: withoutVersions(s, over), contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
 };
@@ -179,11 +221,8 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
 const withinQuota = (s: HostState, command: Command, timeMs: number, result: Result): Result => {
   const { quota } = result.contents;
   if (quota === undefined || quota.usedBytes <= quota.limitBytes || result.outcome.tag === 'failed') return result;
-  const named = new Set(partsOf(command).map(({ key }) => textOfKey(key)));
-  const expired = [...named].filter((key) => endOf(s, key) <= timeMs);
-  const contents = withoutKeys(s, expired);
-  if (!exceeds(contents.quota, quota)) return result;
-  return { state: withoutVersions(s, expired), contents, outcome: outOfMemory(command) };
+  const refused = withoutEffect(s, command, timeMs, outOfMemory(command));
+  return exceeds(refused.contents.quota, quota) ? refused : result;
 };
 
 /** Executes a command whose key is in the owned `range`, when the host's clock reads `nowMs`. */

@@ -75,6 +75,9 @@ export const versionsIn = (command: Together): readonly ExpectedVersion[] =>
 /** The first protocol version that has the command. */
 export const protocolVersionOf = ({ tag }: Command): number => (tag === 'version' || tag === 'togetherIf' ? 2 : 1);
 
+/** The first protocol version in which a transaction has a budget (`src/key-value/budget.ts`). */
+export const budgetVersion = 5;
+
 /** One operation. */
 export type Command = Read | Write;
 

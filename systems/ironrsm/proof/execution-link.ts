@@ -3,8 +3,10 @@
  * lookup table of the results from the first replica to execute each slot. The link therefore checks which requests
  * run, but not whether the application's results are correct.
  */
+import type { Budget } from '../../../src/key-value/budget.js';
 import type { Transition } from '../../../src/refinement/host/transition.js';
 import { batchIn, ran } from '../../../src/replication/protocol/machine.js';
+import { isPostponed } from '../../../src/replication/shared/budgets.js';
 import type { LinkedRun, ModuleRun } from '../../../src/tla/index.js';
 import type { Replica } from '../protocol/protocol.js';
 import type { RsmTypes } from '../refinement/types.js';
@@ -62,14 +64,16 @@ const requestsProposedEarlyIn = ({ before, after, sends }: Step): readonly Modul
 const itemsOf = ({ constants: { configuration }, executor }: Replica, bytes: Uint8Array): Item[] => {
   const batch = batchIn(bytes);
   const prefixes = Array.from({ length: batch.requests.length + 1 }, (_, length) => {
-    let calls = 0;
+    const budgets: (Budget | undefined)[] = [];
     const apply: typeof configuration.app.apply = (...args) => {
-      calls++;
+      budgets.push(args[3]);
       return configuration.app.apply(...args);
     };
     const counting = { ...configuration, app: { ...configuration.app, apply } };
     const prefix = { ...batch, requests: batch.requests.slice(0, length) };
     const { machine, answers } = ran(counting, executor.machine, executor.opsComplete, prefix);
+    // The attempt of a postponed request is undone.
+    const calls = budgets.filter((budget) => budget === undefined || !isPostponed(budget)).length;
     return { calls, uses: machine.sessions.uses, answers };
   });
   return prefixes.map(({ calls, uses, answers }, i): Item => {

@@ -1,8 +1,10 @@
 /**
- * Compares each step of the key-value application with a model that shares only its codecs and its out-of-memory reply.
+ * Compares each step of the key-value application with a model that shares only its codecs and its replies for a refusal.
  */
+import { isBeyondBudget } from '../../../checks/key-value/costly.js';
 import { type Entry, entriesOf, latin1, liveIn, TableModel } from '../../../checks/key-value/model.js';
 import type { ReplyCheck } from '../../../checks/key-value/reply-check.js';
+import { isOverBudget, overBudget } from '../../../key-value/budget.js';
 import { isOutOfMemory, outOfMemory } from '../../../key-value/quota.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import type { Violation } from '../../../spec/check.js';
@@ -49,9 +51,11 @@ class KvModel {
   readonly versions: Map<string, number>;
   readonly #before: KvState;
   readonly #expired: readonly (readonly [string, Entry])[];
+  readonly #hasBudget: boolean;
   #issued: number;
 
-  constructor(before: KvState, timeMs: number) {
+  constructor(before: KvState, timeMs: number, hasBudget: boolean) {
+    this.#hasBudget = hasBudget;
     const stored = storedIn(before);
     this.table = new TableModel(stored, timeMs, valueBytesMax);
     this.versions = versionsIn(before, timeMs);
@@ -66,6 +70,10 @@ class KvModel {
     const earlier = new Map(table.entries);
     table.changed.clear();
     const reply = this.#reply(operation, found);
+    if (reply === overBudget) {
+      table.entries = earlier;
+      return reply;
+    }
     const { limitBytes = Infinity } = this.#before.quota ?? {};
     const [used, margin] = [bytesOf(this.#before, table.entries), bytesOf(this.#before, this.#expired)];
     const growth = dataBytesOf(this.#before, table.entries) - dataBytesOf(this.#before, earlier);
@@ -88,7 +96,10 @@ class KvModel {
         const watched = operation.tag === 'allIf' ? operation.versions : [];
         const isCurrent = watched.every(({ key, version }) => versions.get(latin1(key)) === version);
         const commits = isCurrent && operation.expected.every((one) => table.holds(one));
-        return { tag: 'all', replies: commits ? operation.commands.map((command) => table.execute(command)) : null };
+        if (!commits) return { tag: 'all', replies: null };
+        const work = table.executeAll(operation.commands);
+        const isRefused = this.#hasBudget && isBeyondBudget(work, isOverBudget(operation, found));
+        return isRefused ? overBudget : { tag: 'all', replies: work.outcomes };
       }
       case 'versions':
         return { tag: 'versions', versions: operation.keys.map((key) => this.#versionOf(key, operation.weighted)) };
@@ -134,8 +145,8 @@ export class KvModelCheck implements ReplyCheck {
     },
   };
 
-  observe({ before, after, operations, replies, timeMs }: ApplicationStep): void {
-    const [model, state] = [new KvModel(before as KvState, timeMs), after as KvState];
+  observe({ before, after, operations, replies, timeMs, hasBudget = false }: ApplicationStep): void {
+    const [model, state] = [new KvModel(before as KvState, timeMs, hasBudget), after as KvState];
     const commands = operations.map((bytes) => valueOrError(operationCodec.decode(bytes)));
     for (const [i, reply] of replies.entries()) {
       const [command, found] = [commands[i], valueOrError(operationReplyCodec.decode(reply))];

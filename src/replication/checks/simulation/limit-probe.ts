@@ -1,5 +1,5 @@
 /**
- * Exceeds each limit of the session table once, at the end of a run. Random clients rarely get that far on an engine
+ * Exceeds each limit of the session table and of a request's work once, at the end of a run. Random clients rarely get that far on an engine
  * that needs many steps per request, so a short campaign would leave the refusals and evictions untested.
  */
 import type { Progress } from '../../../checks/simulator/checkers/progress.js';
@@ -45,7 +45,20 @@ const asking = (what: string, message: Message<'request'>, ...expected: readonly
   },
 });
 
-function* script({ history, requestBytesMax }: MachineParts, operation: Uint8Array, io: ClientIo<never>): Script {
+/** Sends requests at once that each use up the budget of a batch. If they share a batch, all but one need a retry. */
+function* costlyRequests(
+  { history }: MachineParts,
+  value: Uint8Array,
+  sessions: readonly Message<'request'>[],
+  io: ClientIo<never>,
+): Script {
+  for (const _ of sessions) history.mayAsk(io.me, value, io.nowMs());
+  const requests = sessions.map((first) => ({ ...first, seqno: 2, floor: 2, value }));
+  if (requests.length > 0) yield requests.map((request) => asking('a costly request', request, 'reply', 'REPLY_GONE'));
+}
+
+function* script(parts: MachineParts, operation: Uint8Array, io: ClientIo<never>, costly?: Uint8Array): Script {
+  const { history, requestBytesMax } = parts;
   const value = joined(Array.from({ length: operationsPerRequest }, () => operation));
   const requests = (yield [opening(0), opening(1)]).flatMap((m): Message<'request'>[] =>
     m.tag === 'opened' && value.length <= requestBytesMax
@@ -63,6 +76,8 @@ function* script({ history, requestBytesMax }: MachineParts, operation: Uint8Arr
       asking('another request with a used seqno', { ...first, value: joined([operation]) }, 'SEQNO_REUSED'),
       asking('an oversized request', { ...first, value: new Uint8Array(requestBytesMax + 1) }, 'REQUEST_TOO_LARGE'),
     ];
+  const costlyValue = costly && joined([costly]);
+  if (costlyValue && costlyValue.length <= requestBytesMax) yield* costlyRequests(parts, costlyValue, requests, io);
   // Four sessions of one key exceed `sessionShare`, and those of other keys then exceed a small `sessionsMax`.
   yield [opening(2), opening(3)];
   yield [4, 5, 6, 7, 8, 9].map((index) => opening(index, `limit probe ${index}`));
@@ -96,9 +111,9 @@ export class LimitProbe implements ClientProgram<ServiceMessage> {
     if (this.#unanswered.length === 0) this.#askNext();
   }
 
-  /** Starts the probe, whose requests repeat `operation`. The goal is that each gets its specified answer. */
-  probe(operation: Uint8Array): Progress {
-    this.#script = this.#io && script(this.#parts, operation, this.#io);
+  /** Starts the probe, whose requests repeat `operation` or hold `costly`. Each must get its specified answer. */
+  probe(operation: Uint8Array, costly?: Uint8Array): Progress {
+    this.#script = this.#io && script(this.#parts, operation, this.#io, costly);
     this.#askNext();
     return answersTo([], {
       reached: () => this.#unanswered.length === 0,

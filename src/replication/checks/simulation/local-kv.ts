@@ -3,10 +3,17 @@
  * send no malformed command, rarely watch an expiring key, and seldom hold enough key versions for a state transfer in
  * several pieces.
  */
+import { costlyCommands } from '../../../checks/key-value/costly.js';
 import type { Random } from '../../../platform/random.js';
 import { E } from '../../../spec/prelude.js';
 import { type KvState, kv, stateKey } from '../../shared/applications/kv.js';
-import { type KvOperation, operationCodec } from '../../shared/applications/kv-commands.js';
+import {
+  type KvKeyCommand,
+  type KvOperation,
+  operationCodec,
+  valueBytesMax,
+} from '../../shared/applications/kv-commands.js';
+import { budgetAfter, budgetVersion } from '../../shared/budgets.js';
 import { anyOperation } from './draw.js';
 import type { KvModelCheck } from './kv-model.js';
 
@@ -75,5 +82,30 @@ export const commitOnExpiringKeys = (model: KvModelCheck, application: typeof kv
       run(watched, { tag: 'allIf', versions, expected: [], commands: sets.slice(1, 2) }, timeMs);
       run(watched, { tag: 'all', expected: [{ key, value: key }], commands: sets.slice(1, 2) }, timeMs);
     }
+  }
+};
+
+/** Edits a long value in place, undoes such edits, and exceeds the budget of a request. A cluster's values are short. */
+export const editLongValues = (model: KvModelCheck, application: typeof kv = kv): void => {
+  const key = Uint8Array.of(0);
+  const overwrite = (at: number, text: string) => ({ tag: 'overwrite', key, at, value: Buffer.from(text) }) as const;
+  const append = (text: string) => ({ tag: 'append', key, value: Buffer.from(text) }) as const;
+  const all = (...commands: KvKeyCommand[]): KvOperation => ({ tag: 'all', expected: [], commands });
+  const requests: readonly (readonly KvOperation[])[] = [
+    [overwrite(2000, 'a'), append('b'), all(overwrite(5, 'c'), { tag: 'get', key }, overwrite(5, 'd'), append('e'))],
+    [all(append('f'), overwrite(6, 'g'), ...costlyCommands(valueBytesMax))],
+    [append('h'), overwrite(7, 'i'), all(overwrite(8, 'j'), overwrite(9000, 'beyond the quota')), overwrite(2005, 'k')],
+  ];
+  let state = application.quota.set(application.upgraded(application.initial, budgetVersion), 4000);
+  for (const request of requests) {
+    const before = state;
+    const budget = budgetAfter(0, budgetVersion);
+    const operations = request.map((operation) => operationCodec.encode(operation));
+    const replies = operations.map((operation) => {
+      const applied = application.apply(state, operation, 0, budget);
+      state = applied.state;
+      return applied.reply;
+    });
+    model.observe({ before, after: state, operations, replies, timeMs: 0, hasBudget: true });
   }
 };

@@ -2,12 +2,14 @@
  * Derives the order of operations from the log. A read that bypasses the log is placed at its leader's position. The
  * linearizability checker uses this order only as a hint, and verifies it.
  */
+
 import type { EffectGuesses, ExecutedAt } from '../../../checks/linearizability/index.js';
 import type { Change } from '../../../refinement/cluster/cluster.js';
 import { equalBytes } from '../../../spec/bytes.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';
+import { budgetVersion } from '../../shared/budgets.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import { applicationTime } from '../../shared/requests.js';
@@ -43,6 +45,8 @@ export interface ApplicationStep {
   /** Empty if the request was not executed. */
   readonly replies: readonly Uint8Array[];
   readonly timeMs: number;
+  /** Whether the active protocol version limits the work of a request. */
+  readonly hasBudget?: boolean;
 }
 
 export class LogOrder {
@@ -141,10 +145,12 @@ export class LogOrder {
 
   #report(taken: readonly Taken[], timeMs: number): void {
     let before = this.#fold.app;
+    let hasBudget = (this.#fold.membership.version ?? 1) >= budgetVersion;
     for (const { step, reply, app: after } of taken) {
+      if (step.tag === 'upgrade' && step.quotaBytes === undefined) hasBudget ||= step.version >= budgetVersion;
       if (step.tag === 'execute' && reply !== undefined) {
         const [operations, replies] = [operationsIn(step.value), operationsIn(reply)];
-        this.onStep?.({ client: step.client, before, after, operations, replies, timeMs });
+        this.onStep?.({ client: step.client, before, after, operations, replies, timeMs, hasBudget });
       } else if (after !== before) this.onStep?.({ before, after, operations: [], replies: [], timeMs });
       before = after;
     }

@@ -1,4 +1,5 @@
 /** Translates each application's requests and replies for its linearizability model. */
+import { areCostly } from '../../../checks/key-value/costly.js';
 import {
   type Call,
   type HistoryRecorder,
@@ -10,6 +11,7 @@ import {
   spoil,
   tableModelOf,
 } from '../../../checks/linearizability/index.js';
+import { isOverBudget } from '../../../key-value/budget.js';
 import { isOutOfMemory } from '../../../key-value/quota.js';
 import { callOf, resultOf } from '../../../key-value/recorded.js';
 import { E } from '../../../spec/prelude.js';
@@ -44,6 +46,7 @@ export interface Recording {
  */
 const kvCalls = (command: KvOperation): readonly Call[] => {
   if (!('commands' in command)) return 'key' in command ? [callOf(command)] : [];
+  if (areCostly(command.commands)) return [];
   return [...command.expected.map(({ key }) => callOf({ tag: 'get', key })), ...command.commands.map(callOf)];
 };
 
@@ -73,7 +76,7 @@ const kvResults = (command: KvOperation, bytes: Uint8Array): readonly Result[] |
   const decoded = decodeReply(bytes);
   if (E.isLeft(decoded)) return kvCalls(command).map(() => ({ error: 'UNREADABLE_REPLY' }));
   const reply = decoded.right;
-  if (isOutOfMemory(command, reply)) return undefined;
+  if (isOutOfMemory(command, reply) || isOverBudget(command, reply)) return undefined;
   if (!('commands' in command)) return 'key' in command ? [keyResult(command, reply)] : [];
   // `allIf` is refused before the switch to protocol version 2.
   if (command.tag === 'allIf' && reply.tag === 'refused') return undefined;

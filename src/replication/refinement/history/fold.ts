@@ -2,10 +2,12 @@
  * Folds the chosen operations into the replicated state (README.md, "Executing a batch"), and records the spec steps of
  * each. Only the checks use it, and it shares no execution code with the host or the protocol.
  */
+import type { Budget } from '../../../key-value/budget.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
 import type { ServiceCommand } from '../../shared/application.js';
+import { budgetAfter, isPostponed } from '../../shared/budgets.js';
 import { type Configuration, firstLimits, type ServiceParameters } from '../../shared/configuration.js';
 import {
   type Batch,
@@ -55,6 +57,8 @@ export interface Fold {
   readonly done: PersistentMap<number, DoneRecord>;
   readonly replyBytes: number;
   readonly membership: Membership;
+  /** Ghost: what the executed requests have spent since they have budgets. */
+  readonly spentBytes?: number;
 }
 
 /** A spec step of an operation, with its reply (for an execution) and the application's state after it. */
@@ -123,6 +127,7 @@ class Operation {
   /** The cluster's parameters, with the session limits that were in effect before the batch. */
   readonly #parameters: ServiceParameters;
   #fold: Fold;
+  #spentBytes = 0;
 
   constructor(c: Configuration, fold: Fold) {
     this.#c = c;
@@ -241,8 +246,7 @@ class Operation {
       (s.ordered && r.seqno !== Math.max(s.high + 1, s.floor))
     )
       return;
-    this.#apply(r, s, key);
-    this.#makeRoom(key);
+    if (this.#apply(r, s, key)) this.#makeRoom(key);
   }
 
   #took(step: RsmStep, reply?: Uint8Array): void {
@@ -257,9 +261,13 @@ class Operation {
     this.#took({ tag: 'raise', client, session, token: s.token, floor });
   }
 
-  #apply({ client, session, seqno, until, value }: ExecuteRequest, s: FoldedSession, key: number): void {
+  /** Returns false if the request is postponed. */
+  #apply({ client, session, seqno, until, value }: ExecuteRequest, s: FoldedSession, key: number): boolean {
     const f = this.#fold;
-    const { app, reply } = this.#answered(value);
+    const budget = budgetAfter(this.#spentBytes, f.membership.version ?? 1);
+    const { app, reply } = this.#answered(value, budget);
+    if (budget.limitBytes < Infinity) this.#spentBytes += budget.spentBytes;
+    if (isPostponed(budget)) return false;
     const [use, high] = [f.uses + 1, seqno > s.high ? seqno : s.high];
     this.#fold = {
       ...f,
@@ -268,20 +276,24 @@ class Operation {
       sessions: f.sessions.set(session, { ...s, high, use, usedAt: f.time }),
       done: f.done.set(key, { session, seqno, digest: requestDigest(value), reply }),
       replyBytes: f.replyBytes + reply.length,
+      ...(budget.limitBytes < Infinity && { spentBytes: (f.spentBytes ?? 0) + budget.spentBytes }),
     };
     this.#took({ tag: 'execute', client, session, token: s.token, seqno, until, value }, reply);
+    return true;
   }
 
-  /** Applies a request's operations, or none if their replies would not fit into a message. */
-  #answered(value: Uint8Array): { readonly app: unknown; readonly reply: Uint8Array } {
+  /** Applies a request's operations, or none if together they exceed `budget` or the size of a message. */
+  #answered(value: Uint8Array, budget: Budget): { readonly app: unknown; readonly reply: Uint8Array } {
     let { app } = this.#fold;
     const time = this.#applicationTime;
     let length = 0;
     const replies: Uint8Array[] = [];
-    for (const operation of operationsIn(value)) {
-      const next = this.#c.app.apply(app, operation, time);
+    const operations = operationsIn(value);
+    for (const operation of operations) {
+      const next = this.#c.app.apply(app, operation, time, budget);
       length += 4 + next.reply.length;
-      if (length > wireMax.valueBytes) return { app: this.#fold.app, reply: replyOf([]) };
+      if (length > wireMax.valueBytes || (operations.length > 1 && budget.isExceeded))
+        return { app: this.#fold.app, reply: replyOf([]) };
       app = next.state;
       replies.push(next.reply);
     }

@@ -2,10 +2,12 @@
  * The ghost history that every engine keeps for the checks: the committed log, and the service's state after each
  * prefix of that log. Such a state is called a fold.
  */
+
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Change, Cluster, Tagged } from '../../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { ServiceReplica } from '../../protocol/state.js';
+import { budgetVersion } from '../../shared/budgets.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { Membership, Message, ServiceMessage } from '../../shared/messages.js';
 import { type Executed, type RsmSpec, readName, requestName, type SpecSession } from '../../spec.js';
@@ -142,7 +144,17 @@ const ghostsOf = (
 
 /** The spec's state after the operations that a history knows to be chosen without a gap. */
 export const specOf = (history: ServiceHistory): RsmSpec => {
-  const { time, app, nextSession, sessions, tokens, done, replyBytes, membership } = history.folds.at(-1) as Fold;
+  const {
+    time,
+    app,
+    nextSession,
+    sessions,
+    tokens,
+    done,
+    replyBytes,
+    membership,
+    spentBytes = 0,
+  } = history.folds.at(-1) as Fold;
   const ghosts = ghostsOf(history);
   const live = new Map<number, [number, Executed][]>([...sessions.keys()].map((id) => [id, []]));
   for (const { session, seqno } of done.values()) {
@@ -152,6 +164,7 @@ export const specOf = (history: ServiceHistory): RsmSpec => {
   return {
     time,
     ...(membership.pausedMs !== undefined && { pausedMs: membership.pausedMs }),
+    ...((membership.version ?? 1) >= budgetVersion && { spentBytes }),
     limits: membership.limits,
     app,
     nextSession,

@@ -15,6 +15,7 @@ import {
   outcomeSchemaOf,
   outcomeSchemas,
 } from '../../../key-value/commands.js';
+import { roomFor } from '../../../key-value/growing.js';
 import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../key-value/versions.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type IronSchemable, type Schema, schema, withOptional } from '../../../network/codec/schema.js';
@@ -66,6 +67,12 @@ export const isReading = (command: KvOperation): boolean => {
     default:
       return isRead(command);
   }
+};
+
+/** The most that an operation's edits can spend of a request's budget, whatever the keys hold. */
+export const editBytesMax = (operation: KvOperation): number => {
+  if ('commands' in operation) return operation.commands.reduce((sum, command) => sum + editBytesMax(command), 0);
+  return operation.tag === 'append' || operation.tag === 'overwrite' ? roomFor(valueBytesMax) : 0;
 };
 
 /** The request could not be decoded, or the values that an `all` reads exceed `allValuesBytesMax`. */

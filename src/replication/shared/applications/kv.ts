@@ -1,9 +1,10 @@
 /** The key-value application: binary keys and values, with TTLs and atomic transactions. */
 
-import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
+import { type Applied as AppliedToKey, appliedWithin, isOver } from '../../../key-value/applied.js';
+import { Budget, overBudget, positionsByKey, requestBudgetBytes } from '../../../key-value/budget.js';
 import { textOfKey } from '../../../key-value/commands.js';
 import { outOfMemory, packedChargesVersion, type Quota, withLimit } from '../../../key-value/quota.js';
-import { isChange, versionWeight } from '../../../key-value/versions.js';
+import { isChange, versionsKept, versionWeight } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type Schema, schema } from '../../../network/codec/schema.js';
@@ -136,15 +137,19 @@ const rewritten = (state: KvState, key: string): KvState => {
   return watched === state.watched ? state : stateOf(state.values, state.ends, state.swept, watched, state.quota);
 };
 
+const beyondBudget = (state: KvState) => ({ state, reply: overBudget, timeless: false });
+
 const applyToKey = (
   state: KvState,
   command: KvKeyCommand,
   timeMs: number,
+  budget: Budget,
 ): Executed & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
   const value = isBlind(command) ? undefined : BytesMap.borrowed(state.values).get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
-  const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
+  const made = appliedWithin(budget, key, { value, endsAtMs }, command, { timeMs, valueBytesMax });
+  if (made === undefined) return beyondBudget(state);
   // `===` would dereference the old value, which is probably not in the CPU cache.
   const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
   let after = state;
@@ -190,7 +195,12 @@ const applyVersions = (
 };
 
 /** Runs a transaction if its key versions are current. An expired key counts as changed, even if it is still stored. */
-const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf' }>, timeMs: number): Executed => {
+const applyAllIf = (
+  before: KvState,
+  command: Extract<KvOperation, { tag: 'allIf' }>,
+  timeMs: number,
+  budget: Budget,
+): Executed => {
   const { watched = nothingWatched, ends } = before;
   let timeless = true;
   for (const { key: bytes, version } of command.versions) {
@@ -200,7 +210,7 @@ const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf
     if (watched.versions.get(key) !== version || isOver({ endsAtMs }, timeMs))
       return { state: before, reply: { tag: 'all', replies: null }, timeless };
   }
-  const told = applyAll(before, command, timeMs);
+  const told = applyAll(before, command, timeMs, budget);
   return { ...told, timeless: timeless && told.timeless };
 };
 
@@ -214,41 +224,104 @@ const cleared = ({ values, watched, quota }: KvState): KvState => {
   return { ...initial, watched: { ...watched, versions }, ...(quota && { quota: emptied(quota) }) };
 };
 
-/** Applies the commands in order. Has no effect if an expected value differs or the reply would be too large. */
-const applyAll = (
-  before: KvState,
-  { expected, commands }: Extract<KvOperation, { tag: 'all' | 'allIf' }>,
-  timeMs: number,
-): Executed => {
-  let timeless = true;
-  for (const { key, value } of expected) {
-    const told = applyToKey(before, { tag: 'get', key }, timeMs);
-    timeless &&= told.timeless;
-    // Not simulated: a get always has a reply of this kind.
-    const now = told.reply.tag === 'value' ? told.reply.value : null;
-    const isSo = value === null || now === null ? value === now : equalBytes(value, now);
-    if (!isSo) return { state: before, reply: { tag: 'all', replies: null }, timeless };
-  }
+type Transaction = Extract<KvOperation, { tag: 'all' | 'allIf' }>;
+
+/** The result of some commands of a transaction. */
+interface Part {
+  readonly state: KvState;
+  readonly replies: KvKeyReply[];
+  /** The size of the values in `replies`. */
+  readonly valuesBytes: number;
+  readonly timeless: boolean;
+}
+
+/** Applies the commands in order, until they exceed `budget` or their values exceed a reply. */
+const applyEach = (before: KvState, commands: readonly KvKeyCommand[], timeMs: number, budget: Budget): Part => {
   const replies: KvKeyReply[] = [];
   let state = before;
   let valuesBytes = 0;
+  let timeless = true;
   for (const command of commands) {
-    const one = applyToKey(state, command, timeMs);
+    const one = applyToKey(state, command, timeMs, budget);
     if (one.reply.tag === 'value') valuesBytes += one.reply.value?.length ?? 0;
-    // Not simulated: a run is too small to reach this limit.
-    if (valuesBytes > allValuesBytesMax)
-      return { state: before, reply: { tag: 'refused', error: 'REPLY_TOO_LARGE' }, timeless };
+    if (budget.isExceeded || valuesBytes > allValuesBytesMax) break;
     state = one.state;
     timeless &&= one.timeless;
     replies.push(one.reply);
   }
-  return { state, reply: { tag: 'all', replies }, timeless };
+  return { state, replies, valuesBytes, timeless };
 };
 
-const keysAt = (state: KvState, from: number, count: number, timeMs: number): Executed => {
+const tooLarge = (state: KvState, timeless: boolean): Executed => ({
+  state,
+  reply: { tag: 'refused', error: 'REPLY_TOO_LARGE' },
+  timeless,
+});
+
+/**
+ * Executes a costly transaction from before `budgetVersion`, with the result that it had then. A trial that keeps one
+ * value at a time finds out whether it is refused, because building all values could take many times the quota.
+ */
+const applyKeyByKey = (before: KvState, command: Transaction, timeMs: number): Executed => {
+  const groups = [...positionsByKey(command.commands).values()];
+  const applyGroup = (state: KvState, positions: readonly number[]): Part =>
+    applyEach(
+      state,
+      positions.map((i) => command.commands[i] as KvKeyCommand),
+      timeMs,
+      new Budget(Infinity),
+    );
+  let { quota } = before;
+  let valuesBytes = 0;
+  for (const positions of groups) {
+    const tried = applyGroup(stateOf(before.values, before.ends, before.swept, before.watched, quota), positions);
+    quota = tried.state.quota;
+    valuesBytes += tried.valuesBytes;
+    if (valuesBytes > allValuesBytesMax) return tooLarge(before, false);
+  }
+  if (exceeds(before.quota, quota)) return { state: before, reply: outOfMemory(command), timeless: false };
+  const replies = new Array<KvKeyReply>(command.commands.length);
+  let state = before;
+  for (const positions of groups) {
+    const part = applyGroup(state, positions);
+    state = part.state;
+    for (const [i, position] of positions.entries()) replies[position] = part.replies[i] as KvKeyReply;
+  }
+  return { state, reply: { tag: 'all', replies }, timeless: false };
+};
+
+/** Applies the commands in order. Has no effect if an expected value differs, or if they exceed a limit. */
+const applyAll = (before: KvState, command: Transaction, timeMs: number, budget: Budget): Executed => {
+  let timeless = true;
+  for (const { key: bytes, value } of command.expected) {
+    const key = stateKey(bytes);
+    const endsAtMs = before.ends.get(key) ?? Infinity;
+    timeless &&= endsAtMs === Infinity;
+    const now = isOver({ endsAtMs }, timeMs) ? undefined : BytesMap.borrowed(before.values).get(key);
+    const isSo = now === undefined ? value === null : value !== null && equalBytes(value, now);
+    if (!isSo) return { state: before, reply: { tag: 'all', replies: null }, timeless };
+  }
+  // A budget of its own lets the transaction overwrite only values that it has built, so that it can be undone.
+  const own = new Budget(Math.min(requestBudgetBytes, budget.limitBytes - budget.spentBytes));
+  const part = applyEach(before, command.commands, timeMs, own);
+  budget.endRuns();
+  if (!budget.spend(own.spentBytes)) return beyondBudget(before);
+  if (own.isExceeded) return applyKeyByKey(before, command, timeMs);
+  timeless &&= part.timeless;
+  if (part.valuesBytes > allValuesBytesMax) return tooLarge(before, timeless);
+  return { state: part.state, reply: { tag: 'all', replies: part.replies }, timeless };
+};
+
+const keysAt = (
+  state: KvState,
+  { from, count }: KvOperation & { tag: 'keys' },
+  timeMs: number,
+  budget: Budget,
+): Executed => {
   const { entries, next } = BytesMap.borrowed(state.values).partFrom(from, count);
   const keys: Uint8Array[] = [];
   for (const [key] of entries) {
+    if (!budget.spend(key.length)) return beyondBudget(state);
     if (!isOver({ endsAtMs: state.ends.get(key) ?? Infinity }, timeMs)) keys.push(keyBytesOf(key));
   }
   return { state, reply: { tag: 'keys', keys, next }, timeless: state.ends.size === 0 };
@@ -275,33 +348,58 @@ const swept = (state: KvState, timeMs: number): KvState => {
   return stateOf(values, ends, next ?? 0, watched, quota);
 };
 
-const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Executed => {
+/** What visiting one entry of a map is charged. */
+const visitBytes = 256;
+
+/** What each command, condition or key of a list is charged, so that long lists end a step too. */
+const partBytes = 64;
+
+const partsIn = (command: KvOperation): number => {
+  if (command.tag === 'versions') return command.keys.length;
+  if (command.tag === 'all') return command.commands.length + command.expected.length;
+  return command.tag === 'allIf' ? command.commands.length + command.expected.length + command.versions.length : 0;
+};
+
+const applyCommand = (state: KvState, command: KvOperation, timeMs: number, budget: Budget): Executed => {
+  const parts = partsIn(command);
+  if (parts > 0 && !budget.spend(parts * partBytes)) return beyondBudget(state);
   switch (command.tag) {
     case 'all':
-      return applyAll(state, command, timeMs);
+      return applyAll(state, command, timeMs, budget);
     case 'allIf':
-      return applyAllIf(state, command, timeMs);
+      return applyAllIf(state, command, timeMs, budget);
     case 'versions':
       return applyVersions(state, command, timeMs);
     case 'size':
       return { state, reply: { tag: 'number', number: state.values.size }, timeless: true };
     case 'keys':
-      return keysAt(state, command.from, command.count, timeMs);
+      return budget.spend(command.count * visitBytes) ? keysAt(state, command, timeMs, budget) : beyondBudget(state);
     case 'clear':
+      budget.endRuns();
+      // The table of versions is bounded, so a lone `clear` always executes.
+      if (!budget.spend(Math.min(state.watched?.versions.size ?? 0, versionsKept) * visitBytes))
+        return beyondBudget(state);
       return { state: cleared(state), reply: { tag: 'done', done: true }, timeless: true };
     default:
-      return applyToKey(state, command, timeMs);
+      return applyToKey(state, command, timeMs, budget);
   }
 };
 
 /** Refuses a command that would exceed the quota. For a transaction, only the net growth of all its commands counts. */
-const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number): Executed => {
-  const told = applyCommand(state, command, timeMs);
-  return exceeds(state.quota, told.state.quota) ? { state, reply: outOfMemory(command), timeless: false } : told;
+const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number, budget: Budget): Executed => {
+  const told = applyCommand(state, command, timeMs, budget);
+  if (!exceeds(state.quota, told.state.quota)) return told;
+  budget.endRuns();
+  return { state, reply: outOfMemory(command), timeless: false };
 };
 
-/** Applies single-key commands on one draft, as long as no key has a TTL and the replies are short. */
-const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
+/** Applies single-key commands on one draft, as long as no key has a TTL, the replies are short and no value is edited. */
+const applyMany = (
+  before: KvState,
+  requests: readonly Uint8Array[],
+  timeMs: number,
+  budget = new Budget(Infinity),
+): AppliedMany<KvState> => {
   const replies: Uint8Array[] = [];
   let state = before;
   // Try the `set` fast path first, because it also batches writes across calls. The draft below lasts for one call.
@@ -320,10 +418,12 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
     for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
       const command = operationCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
+      // `apply` repeats a command that the quota refuses here, and would charge an edit a second time.
+      if (command.right.tag === 'append' || command.right.tag === 'overwrite') return;
       const key = stateKey(command.right.key);
       const value = isBlind(command.right) && quota === undefined ? undefined : draft.get(key);
-      const made = applied({ value, endsAtMs: Infinity }, command.right, bounds);
-      if (made.endsAtMs !== Infinity) return;
+      const made = appliedWithin(budget, key, { value, endsAtMs: Infinity }, command.right, bounds);
+      if (made === undefined || made.endsAtMs !== Infinity) return;
       const after = charged(quota, key, value, made.value);
       if (exceeds(quota, after)) return;
       quota = after;
@@ -461,7 +561,7 @@ export const kv = {
   version: 2,
   initial,
   sizeOf: ({ values }) => ({ value: values.size, unit: 'keys' }),
-  apply: (state, request, timeMs = 0) => {
+  apply: (state: KvState, request: Uint8Array, timeMs = 0, budget: Budget = new Budget(Infinity)): Applied<KvState> => {
     const command = operationCodec.decode(request);
     if (E.isLeft(command)) return answer(malformed(state));
     const { right } = command;
@@ -470,8 +570,12 @@ export const kv = {
     if (state.watched === undefined && (right.tag === 'versions' || right.tag === 'allIf'))
       return answer(malformed(state));
     const after = afterPlainSet(state, right);
-    if (after !== undefined) return { state: after, reply: stored, timeless: true };
-    return answer(applyWithinQuota(isReading(right) ? state : swept(state, timeMs), right, timeMs));
+    if (after !== undefined) {
+      if (budget.spentBytes > 0 && right.tag === 'set') budget.endRun(stateKey(right.key));
+      return { state: after, reply: stored, timeless: true };
+    }
+    const told = applyWithinQuota(isReading(right) ? state : swept(state, timeMs), right, timeMs, budget);
+    return answer(budget.isExceeded ? beyondBudget(state) : told);
   },
   applyMany,
   piece,

@@ -38,8 +38,8 @@ const hostFaults: readonly Plant[] = [
     patches: [
       {
         file: hostFile,
-        find: 'const outcome = this.#requests.write(command, key);',
-        replace: "if ('value' in command) command.value.fill(0); const outcome = this.#requests.write(command, key);",
+        find: 'const outcome = this.#requests.write(',
+        replace: "if ('value' in command) command.value.fill(0); const outcome = this.#requests.write(",
       },
     ],
     hunt,

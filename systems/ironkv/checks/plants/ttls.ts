@@ -1,8 +1,7 @@
 /** Bugs in TTLs and transactions. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { defaults, host, hunt, protocol, specFile } from './places.js';
+import { defaults, host, hunt, type KvPlant, protocol, specFile } from './places.js';
 
-export const ttlPlants: readonly Plant[] = [
+export const ttlPlants: readonly KvPlant[] = [
   {
     id: 'KV1',
     title: 'a key loses its TTL when it moves, and never expires',
@@ -40,8 +39,8 @@ export const ttlPlants: readonly Plant[] = [
     patches: [
       {
         file: host('owned-keys'),
-        find: 'for (let i = 0; done &&',
-        replace: 'for (let i = 1; done &&',
+        find: 'writeAll(ordered,',
+        replace: 'writeAll(ordered.slice(1),',
       },
     ],
     hunt: defaults,
@@ -53,15 +52,68 @@ export const ttlPlants: readonly Plant[] = [
     planted: 'spec, protocol and host',
     checks: ['LIN'],
     patches: [
-      { file: specFile, find: 'if (isSo)', replace: '' },
-      { file: protocol('contents'), find: "done ? write : { tag: 'get', key: write.key }", replace: 'write' },
+      {
+        file: specFile,
+        find: '? [...named, ...writes] : named',
+        replace: '? [...named, ...writes] : [...named, ...writes]',
+      },
+      {
+        file: protocol('contents'),
+        find: "return withoutEffect(s, command, timeMs, { tag: 'done', done });",
+        replace: "return { ...onKeys(s, commands, timeMs, new Budget()), outcome: { tag: 'done', done } };",
+      },
       {
         file: host('owned-keys'),
-        find: "return { tag: 'done', done };",
-        replace: `if (!done) for (const [i, command] of commands.entries()) this.#executor.write(command, keys[i]);
-          return { tag: 'done', done };`,
+        find: 'if (!done)',
+        replace: 'if (!done) this.#executor.writeAll(commands, new Budget()); if (!done)',
       },
     ],
     hunt,
+  },
+  {
+    id: 'KV5',
+    title: "a move sends a key's TTL in seconds, which the recipient reads as milliseconds",
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['REF'],
+    patches: [
+      {
+        file: protocol('pieces'),
+        find: 'Math.max(0, endsAtMs - now)',
+        replace: 'Math.ceil(Math.max(0, endsAtMs - now) / 1000)',
+      },
+      { file: host('mover'), find: '[{ pair, leftMs }]', replace: '[{ pair, leftMs: Math.ceil(leftMs / 1000) }]' },
+    ],
+    hunt: { ...defaults, monitored: true },
+  },
+  {
+    id: 'KV6',
+    title: 'a transaction that is refused with KEYS_APART deletes its first key',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['REF'],
+    patches: [
+      {
+        file: protocol('contents'),
+        find: "return { state: s, contents: s, outcome: { tag: 'failed', error: 'KEYS_APART' } };",
+        replace:
+          "return { ...onKey(s, { tag: 'delete', key: command.key }, timeMs), outcome: { tag: 'failed', error: 'KEYS_APART' } };",
+      },
+      {
+        file: host('owned-keys'),
+        find: "return { tag: 'failed', error: 'KEYS_APART' };",
+        replace: "return ttls.remove(textOfKey(command.key)), { tag: 'failed', error: 'KEYS_APART' };",
+      },
+    ],
+    hunt: { ...defaults, monitored: true },
+  },
+  {
+    id: 'KV7',
+    title: 'a transaction is not charged for the values that it creates, so a short one can exhaust the memory',
+    seenIn: 'Ironkeel 0.7.0',
+    planted: 'the charges, which spec, protocol and host share',
+    checks: ['LIN'],
+    patches: [{ file: 'src/key-value/budget.js', find: 'return this.spend(run.roomBytes);', replace: 'return true;' }],
+    hunt: { ...hunt, systemOptions: { costly: true } },
   },
 ];

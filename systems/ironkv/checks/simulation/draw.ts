@@ -1,6 +1,7 @@
 /** Generates a simulated cluster from a seed: small limits, keys at range bounds, and a wide mix of commands. */
 
 import { drawKeyCommand } from '../../../../src/checks/key-value/commands.js';
+import { costlyCommands, costlyKey } from '../../../../src/checks/key-value/costly.js';
 import { drawNumbers, type ParameterChoices } from '../../../../src/checks/simulator/steering.js';
 import type { Random } from '../../../../src/platform/random.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
@@ -164,6 +165,14 @@ export const withAnyCommand =
     const key = bytesOfKey(random.pick(keys));
     return random.chance(0.15) ? { tag: 'keys', key, count: random.pick([1, 3, 1000]) } : drawKeyCommand(random, key);
   };
+
+/** Extends `next` with transactions that exceed the budget of a request. */
+export const withCostlyCommands =
+  (next: (random: Random) => Command, { valueBytesMax }: Parameters) =>
+  (random: Random): Command =>
+    random.chance(0.02)
+      ? { tag: 'together', key: costlyKey, expected: [], commands: costlyCommands(valueBytesMax) }
+      : next(random);
 
 /** A source of commands on the keys. */
 export const commandsOn = (

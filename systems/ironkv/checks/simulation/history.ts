@@ -1,4 +1,5 @@
 /** Records the calls and results of simulated clients for the `table` linearizability model. */
+import { areCostly } from '../../../../src/checks/key-value/costly.js';
 import {
   type Call,
   type CallId,
@@ -37,7 +38,7 @@ interface AskedWith {
  * left to the spec.
  */
 const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
-  if (command.tag === 'version') return [];
+  if (command.tag === 'version' || (isTogether(command) && areCostly(command.commands))) return [];
   return partsOf(command).slice(isTogether(command) ? versionsIn(command).length : 0);
 };
 

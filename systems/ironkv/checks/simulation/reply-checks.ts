@@ -1,8 +1,10 @@
 /** Adds the checks of whole replies and reported outcomes to a simulated cluster. */
+import { isBeyondBudget } from '../../../../src/checks/key-value/costly.js';
 import { entriesOf, latin1, liveIn, TableModel } from '../../../../src/checks/key-value/model.js';
 import { OutcomeLedger } from '../../../../src/checks/key-value/outcome-ledger.js';
 import { type ReplyCheck, withReplyCheck } from '../../../../src/checks/key-value/reply-check.js';
 import type { SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
+import { isOverBudget, overBudget } from '../../../../src/key-value/budget.js';
 import { isOutOfMemory } from '../../../../src/key-value/quota.js';
 import { codecOf } from '../../../../src/network/codec/message-codec.js';
 import { equalValues } from '../../../../src/refinement/values/index.js';
@@ -11,6 +13,7 @@ import type { HostState } from '../../protocol/protocol.js';
 import { executedIn, type KvChange, replyIn } from '../../refinement/history/history.js';
 import type { KvTypes } from '../../refinement/types.js';
 import {
+  budgetVersion,
   type Command,
   commandSchema,
   isRead,
@@ -28,7 +31,12 @@ const commandCodec = codecOf(commandSchema);
  * The outcome that the key-value model expects. Whatever depends on the host is taken from the actual outcome, `found`,
  * and left to the spec: quota failures, ownership, version numbers, and where a scan's page ends.
  */
-const expectedOf = (table: TableModel, command: Command, found: Outcome, { watched, ends }: HostState): Outcome => {
+const expectedOf = (
+  table: TableModel,
+  command: Command,
+  found: Outcome,
+  { watched, ends, protocolVersion = 1 }: HostState,
+): Outcome => {
   if (command.tag === 'version' || isOutOfMemory(command, found)) return found;
   if (command.tag === 'keys') {
     const next = found.tag === 'keys' ? found.next : null;
@@ -41,8 +49,12 @@ const expectedOf = (table: TableModel, command: Command, found: Outcome, { watch
     ends.has(key) && !table.entries.has(key) ? undefined : watched?.versions.get(key);
   const isCurrent = versionsIn(command).every(({ key, version }) => versionAt(latin1(key)) === version);
   const done = isCurrent && command.expected.every((one) => table.holds(one));
-  if (done) for (const part of command.commands) table.execute(part);
-  return { tag: 'done', done };
+  const earlier = new Map(table.entries);
+  const work = table.executeAll(done ? command.commands : []);
+  if (protocolVersion < budgetVersion || !isBeyondBudget(work, isOverBudget(command, found)))
+    return { tag: 'done', done };
+  table.entries = earlier;
+  return overBudget;
 };
 
 /**

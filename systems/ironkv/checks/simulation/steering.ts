@@ -22,6 +22,8 @@ export type KvSteering = {
   readonly keys?: readonly string[];
   /** Whether the keys have tags. By default they do in some runs without other options, from simulator version 5. */
   readonly tags?: boolean;
+  /** Whether clients send transactions that exceed the budget of a request. */
+  readonly costly?: boolean;
   /** `valid writes`: only writes, with keys and values within the limits. By default all commands are drawn. */
   readonly workload?: 'gets and sets' | 'valid writes';
   /** Administrators move ranges almost without a pause, and try each command up to 1,000 times. */

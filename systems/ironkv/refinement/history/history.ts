@@ -4,6 +4,7 @@
  * `src/key-value` with the protocol. The history holds immutable values, so a shallow copy is enough.
  */
 
+import { overBudget } from '../../../../src/key-value/budget.js';
 import { outOfMemory } from '../../../../src/key-value/quota.js';
 import { PersistentMap } from '../../../../src/protocol/maps/persistent-map.js';
 import type { Change, Cluster, Evidence } from '../../../../src/refinement/cluster/cluster.js';
@@ -11,10 +12,10 @@ import { equalValues } from '../../../../src/refinement/values/index.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { HostState } from '../../protocol/protocol.js';
-import { partsOf, textOfKey, type WriteOutcome } from '../../shared/commands.js';
+import { budgetVersion, partsOf, textOfKey, type WriteOutcome } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Body, type KvMessage, type Message, type Roster, textOfSession } from '../../shared/messages.js';
-import { executedOn, growthOf, isWrite } from '../../spec.js';
+import { bytesAfter, bytesBefore, exceedsBudget, executedOn, isWrite } from '../../spec.js';
 import { type Order, orderDefect, withExecuted } from './order.js';
 
 /** An executed write. `session` and `key` are in text form. */
@@ -160,12 +161,14 @@ const outcomeOf = (before: HostState, { command }: Message<'request'>, change: K
   const heldAt = (key: string) => ({ value: table.get(key), endsAtMs: ends.get(key) ?? Infinity });
   const timeMs = (replyIn(change)?.time ?? 0) - (before.pausedMs ?? 0);
   const versionAt = (key: string) => (heldAt(key).endsAtMs > timeMs ? before.watched?.versions.get(key) : undefined);
-  const result = executedOn(heldAt, command, { timeMs, valueBytesMax }, versionAt);
+  const execution = [heldAt, command, { timeMs, valueBytesMax }, versionAt] as const;
+  if ((before.protocolVersion ?? 1) >= budgetVersion && exceedsBudget(...execution)) return overBudget;
+  const after = bytesAfter(...execution);
   const isRefused =
     quota !== undefined &&
-    quota.usedBytes + growthOf(result, (key) => table.get(key)) > quota.limitBytes &&
-    growthOf(result, (key) => (heldAt(key).endsAtMs > timeMs ? table.get(key) : undefined)) > 0;
-  return isRefused ? outOfMemory(command) : (result.outcome as WriteOutcome);
+    quota.usedBytes + after - bytesBefore(command, (key) => table.get(key)) > quota.limitBytes &&
+    after > bytesBefore(command, (key) => (heldAt(key).endsAtMs > timeMs ? table.get(key) : undefined));
+  return isRefused ? outOfMemory(command) : (executedOn(...execution).outcome as WriteOutcome);
 };
 
 const rememberExecution = (h: KvHistory, change: KvChange, { message: m }: Packet<Message<'request'>>): void => {

@@ -14,7 +14,7 @@ export const ttlPlants: readonly RsmPlant[] = [
     planted: 'the key-value application, which host and judge share',
     checks: ['RC'],
     patches: [
-      { file: application, find: 'swept(state, timeMs), right, timeMs)', replace: 'state, right, performance.now())' },
+      { file: application, find: 'swept(state, timeMs), right, timeMs,', replace: 'state, right, performance.now(),' },
     ],
     hunt: keysAlone,
   },
@@ -26,6 +26,15 @@ export const ttlPlants: readonly RsmPlant[] = [
     planted: 'the key-value application, which host and judge share',
     checks: ['LIN'],
     patches: [{ file: application, find: 'state = one.state;', replace: 'if (replies.length < 1) state = one.state;' }],
+    hunt: keysAlone,
+  },
+  {
+    id: 'LV3',
+    title: 'a transaction is not charged for the values that it creates, so a short one can exhaust the memory',
+    seenIn: 'Ironkeel 0.7.0',
+    planted: 'the key-value application, which host and judge share',
+    checks: ['LIN'],
+    patches: [{ file: 'src/key-value/budget.js', find: 'return this.spend(run.roomBytes);', replace: 'return true;' }],
     hunt: keysAlone,
   },
 ];

@@ -1,0 +1,23 @@
+/** The budgets of the requests in a batch (README.md, "Budgets"). */
+import { Budget, requestBudgetBytes } from '../../key-value/budget.js';
+
+/** The first protocol version in which a request has a budget. */
+export const budgetVersion = 8;
+
+/** A batch executes in one step. Once its requests have spent this much, each further one gets only the allowance. */
+const batchBudgetBytes = 16 * 2 ** 20;
+
+/** Lets ordinary requests pass that share a batch with costly ones. */
+const allowanceBytes = 64 * 1024;
+
+/** The limit for the next request of a batch whose earlier requests have spent `spentBytes`. */
+export const limitAfter = (spentBytes: number, version: number): number => {
+  if (version < budgetVersion) return Infinity;
+  return spentBytes < batchBudgetBytes ? requestBudgetBytes : allowanceBytes;
+};
+
+/** A new budget with that limit. */
+export const budgetAfter = (spentBytes: number, version: number): Budget => new Budget(limitAfter(spentBytes, version));
+
+/** Whether the request exceeded a mere allowance. It then counts as lost, and its client's retry gets another batch. */
+export const isPostponed = (budget: Budget): boolean => budget.isExceeded && budget.limitBytes < requestBudgetBytes;
