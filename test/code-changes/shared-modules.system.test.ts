@@ -92,6 +92,11 @@ it.each([
     const slow = await loadedWith(500, rate);
     const own = slow.record([]);
     expect([slow.disagreement(peer, own), slow.changeFrom(peer, 1)?.words]).toEqual([words, words]);
+    // The slow node's own samples must show a later edit too.
+    const later = await loadedWith(0, 5);
+    expect(later.changeFrom(own, 1)?.words).toEqual(words);
+    const emptied = { initial: null, sets: own.fingerprints[1].sets.map(({ names }) => ({ names, sequences: [] })) };
+    expect(slow.changeFrom(later.record([{ ...own, fingerprints: { 1: emptied } }]), 1)?.words).toEqual(words);
   },
 );
 

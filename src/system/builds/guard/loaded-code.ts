@@ -99,7 +99,12 @@ export class LoadedCode<C> {
 
   #fingerprint(index: number, known: Fingerprint | undefined): Fingerprint {
     const take = (): Fingerprint =>
-      fingerprintOf(this.#subjects[index] as Subject, this.#sampled.copies[index] as Subject, known);
+      fingerprintOf(
+        this.#subjects[index] as Subject,
+        this.#sampled.copies[index] as Subject,
+        known,
+        this.#subjects.some(wasInterrupted),
+      );
     if (known !== undefined) return take();
     this.#fresh[index] ??= take();
     return this.#fresh[index];

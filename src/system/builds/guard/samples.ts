@@ -92,9 +92,15 @@ const reproduced = (subject: Subject, sequence: Sequence, isStrict: boolean): re
   return [count, failure];
 };
 
-/** Runs the requests `names` in order, up to the first that fails. */
-const newSequence = (subject: Subject, random: Random, names: readonly string[]): Sequence => {
-  const sequence: [string, number][] = [];
+/** The lines of one sequence that have ended, and the samples before the first that failed. */
+interface Attempt {
+  readonly lines: string[];
+  readonly sequence: [string, number][];
+}
+
+/** Runs the requests `names` in order. It stops at the first that fails, unless `isDamaged`. */
+const attempted = (subject: Subject, random: Random, names: readonly string[], isDamaged: boolean): Attempt => {
+  const attempt: Attempt = { lines: [], sequence: [] };
   let fill = (): void => undefined;
   // Copying a large initial state does not count against the requests' time.
   contained(
@@ -107,25 +113,43 @@ const newSequence = (subject: Subject, random: Random, names: readonly string[])
         let last: unknown;
         for (const name of names) {
           const line = lineFor(name, last);
-          const { reply, digest } = send(run, line);
-          if (heapBytes() > heapLimit) return;
-          sequence.push([line, digest]);
-          last = reply;
+          const sent = E.tryCatch(() => send(run, line), E.toError);
+          if (heapBytes() > heapLimit || (E.isLeft(sent) && !isDamaged)) return;
+          attempt.lines.push(line);
+          if (E.isLeft(sent)) continue;
+          attempt.sequence.push([line, sent.right.digest]);
+          last = sent.right.reply;
         }
       };
     },
     subject.around,
   );
   if (contained(sequenceMsMax, 0, fill, subject.around) === unending) interrupted.add(subject);
+  return attempt;
+};
+
+/** The samples of `lines` on `copy`, up to the first that fails. It has the time to load a library. */
+const measured = (copy: Subject, lines: readonly string[]): Sequence => {
+  const sequence: [string, number][] = [];
+  const work = (): void => {
+    const run = copy.start(false);
+    for (const line of lines) sequence.push([line, send(run, line).digest]);
+  };
+  if (contained(stepMsMaxDefault, 0, work, copy.around) === unending) interrupted.add(copy);
   return sequence;
 };
 
-/** Requests that fail or are not deterministic are left out, so that they can be repaired. */
-const newSet = (subject: Subject, copy: Subject): SampleSet => {
+/**
+ * Requests that fail or are not deterministic are left out, so that they can be repaired.
+ * After an abort, `subject` may have a half-loaded library and disagree with `copy` on everything, which would leave no
+ * sample. It then only finds requests that end, and `copy` gives their results.
+ */
+const newSet = (subject: Subject, copy: Subject, sharesDamage: boolean): SampleSet => {
   const { names } = subject;
   const random = new Random(1);
   const sequences: Sequence[] = [];
-  const endMs = cpuMs() + cpuMsMax;
+  let endMs = cpuMs() + cpuMsMax;
+  let isCopyWarm = false;
   let suspects: readonly string[] = [];
   for (let i = 0, count = 0; i < sequencesMax && count < samplesMax && (i < 4 || cpuMs() < endMs); i++) {
     const weighted = names
@@ -133,7 +157,13 @@ const newSet = (subject: Subject, copy: Subject): SampleSet => {
       .flatMap((name) => Array<string>(random.pick([1, 1, 4])).fill(name));
     if (weighted.length === 0) continue;
     const plan = Array.from({ length: i % 8 === 3 ? 120 : 20 }, () => random.pick(weighted));
-    const sequence = newSequence(subject, random.fork(), plan);
+    const isDamaged = sharesDamage || wasInterrupted(subject);
+    const attempt = attempted(subject, random.fork(), plan, isDamaged);
+    const sequence = isDamaged ? measured(copy, attempt.lines) : attempt.sequence;
+    if (wasInterrupted(copy)) break;
+    // The copy has now loaded its libraries, which must not use up the time for samples.
+    if (isDamaged && !isCopyWarm && sequence.length > 0) endMs = Math.max(endMs, cpuMs() + cpuMsMax / 2);
+    isCopyWarm ||= isDamaged && sequence.length > 0;
     const [length] = reproduced(copy, sequence, true);
     suspects = [...suspects.filter((name) => !weighted.includes(name)), ...plan.slice(length, length + 1)];
     if (length > 0) sequences.push(sequence.slice(0, length));
@@ -149,15 +179,24 @@ const newSet = (subject: Subject, copy: Subject): SampleSet => {
 const setsFor = ({ names }: Subject, { sets }: Fingerprint): readonly SampleSet[] =>
   sets.filter((set, i) => set.names.every((name) => names.includes(name) || (i === 0 && name !== migration)));
 
-/** The fingerprint of `subject`, which matches `known` if that is given. `copy` is a second copy of the same code. */
-export const fingerprintOf = (subject: Subject, copy: Subject, known?: Fingerprint): Fingerprint => {
+/**
+ * The fingerprint of `subject`, which matches `known` if that is given. `copy` is a second copy of the same code.
+ * `sharesDamage` says that a sample was aborted in another version with the same libraries.
+ */
+export const fingerprintOf = (
+  subject: Subject,
+  copy: Subject,
+  known?: Fingerprint,
+  sharesDamage = false,
+): Fingerprint => {
   if (known === undefined) {
     const initial = initialOf(subject);
-    return { initial: initial === initialOf(copy, 1) ? initial : null, sets: [newSet(subject, copy)] };
+    return { initial: initial === initialOf(copy, 1) ? initial : null, sets: [newSet(subject, copy, sharesDamage)] };
   }
-  const sets = setsFor(subject, known);
+  // An empty set, which an aborted sample could leave in release 0.7.0, covers nothing.
+  const sets = setsFor(subject, known).filter(({ sequences }) => sequences.length > 0);
   const isCovered = subject.names.every((name) => sets.some(({ names }) => names.includes(name)));
-  return { ...known, sets: isCovered ? sets : [...sets, newSet(subject, copy)] };
+  return { ...known, sets: isCovered ? sets : [...sets, newSet(subject, copy, sharesDamage)] };
 };
 
 const shown = (sequence: Sequence): string =>
