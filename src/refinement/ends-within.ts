@@ -4,6 +4,7 @@
  */
 import { createContext, Script } from 'node:vm';
 import { abandonProbe } from '../protocol/purity/ambient.js';
+import { abandonHiddenWrites } from '../protocol/purity/hidden-writes.js';
 import { backToOwnClock } from './host/other-clock.js';
 
 /**
@@ -34,6 +35,7 @@ export const endsWithin = (msMax: number, work: () => void): boolean => {
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
     abandonProbe();
+    abandonHiddenWrites();
     backToOwnClock();
     return false;
   }

@@ -1,6 +1,7 @@
 /** Gives a user's application over bytes a history of its results (README.md, "Confirmed results"). */
 import { differenceDigest } from '../protocol/maps/difference-digest.js';
 import { extendedHistory, firstHistory } from '../protocol/maps/history-digest.js';
+import { seekingHiddenWrites } from '../protocol/purity/hidden-writes.js';
 import { equalBytes } from '../spec/bytes.js';
 import { E } from '../spec/prelude.js';
 import { confirmedBytesVersion, type ResultHistory } from '../spec/result-history.js';
@@ -55,7 +56,8 @@ export const withResultHistory = (application: AnyApplication): AnyApplication =
   return {
     ...application,
     apply: (app, request, timeMs) => {
-      const applied = application.apply(ownIn(app), request, timeMs);
+      if (!isConfirmed(app)) return application.apply(app, request, timeMs);
+      const applied = seekingHiddenWrites(() => application.apply(app.state, request, timeMs));
       return { ...applied, state: withOwn(app, applied.state) };
     },
     ...(applyMany && {

@@ -20,6 +20,7 @@ import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
 import { definitionOf, languageOf } from '../system/service/definition.js';
 import { assertFields } from '../system/service/known-fields.js';
+import { keepingWrites } from './handlers/hidden-writes.js';
 import { handlerInstance } from './handlers/instance.js';
 import { inputGuard, limitParts, type TryInput } from './handlers/limits.js';
 import {
@@ -208,7 +209,8 @@ export const handlers = <
   // A system that describes its own simulation and clients also says whether it has a model.
   const isShort = api !== undefined || parts.simulation?.liveUnder === undefined;
   if (isShort) assertFields(name, parts, [...ownParts, ...handlerNames, ...passedOn]);
-  const own = isShort ? adapted(parts, api !== undefined) : parts;
+  const kept = keepingWrites(parts, api !== undefined);
+  const own = isShort ? adapted(kept, api !== undefined) : kept;
   const guard = api && inputGuard(definitionOf(api), parts.sendTo);
   const protocol = handlerProtocol(name, peerTags, own, guard);
   const inputOf = (line: string): unknown => (api ? languageOf(api).parse(line) : clients?.parse(wordsOf(line)));

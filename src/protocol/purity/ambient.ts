@@ -46,6 +46,18 @@ export class Probe {
     return this.secrets.draw(real, args, this.#ofSecrets?.random());
   }
 
+  /** Returns a function that makes the readings from here on repeat. */
+  mark(): () => void {
+    const ticks = this.#ticks;
+    const draws = this.#draws;
+    const rewindSecrets = this.#ofSecrets?.mark();
+    return () => {
+      this.#ticks = ticks;
+      this.#draws = draws;
+      rewindSecrets?.();
+    };
+  }
+
   /** Milliseconds since 1970, or since the process started. */
   nowMs(): number {
     return Math.floor(this.#level * (latestMs + 1_000_002 * this.#ticks)) + this.#ticks++;
@@ -159,6 +171,16 @@ export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (
     probe.secrets?.restore();
     active = outer;
     install(globals);
+  }
+};
+
+/** Runs `trial` before a step's real call. That call must still get the extreme readings, which come first. */
+export const withoutUsingReadings = <R>(trial: () => R): R => {
+  const rewind = active?.mark();
+  try {
+    return trial();
+  } finally {
+    rewind?.();
   }
 };
 

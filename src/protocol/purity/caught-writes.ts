@@ -21,11 +21,36 @@ export const keepsCaughtWrites = (): boolean => {
 export const caughtWritesAdvice =
   'Release 0.3.0 ran the catch block instead of such a write. If the cluster ran on it, set IRONKEEL_CAUGHT_WRITES=refuse on every node to keep that behavior';
 
-/** Runs `replay`. If it fails, but succeeds with the behavior of 0.3.0, that result counts. */
+let isIgnoringHidden = false;
+let hasSoughtHidden = false;
+
+/** Runs `work` as release 0.7.0 did, which overlooked hidden writes (hidden-writes.ts). */
+export const ignoringHiddenWrites = <A>(work: () => A): A => {
+  const outer = isIgnoringHidden;
+  isIgnoringHidden = true;
+  try {
+    return work();
+  } finally {
+    isIgnoringHidden = outer;
+  }
+};
+
+/** Whether hidden writes count in a step that has no protocol version. */
+export const acceptsHiddenWrite = (): boolean => {
+  hasSoughtHidden = true;
+  return !isIgnoringHidden;
+};
+
+/** Runs `replay`. If it fails, but succeeds with the behavior of 0.3.0 or 0.7.0, that result counts. */
 export const replayAsWritten = <L, A>(replay: () => E.Either<L, A>): E.Either<L, A> => {
   const attempt = (): E.Either<unknown, E.Either<L, A>> => E.tryCatch(replay, (thrown) => thrown);
   hasKept = false;
+  hasSoughtHidden = false;
   const first = attempt();
+  if (hasSoughtHidden && !isIgnoringHidden && (E.isLeft(first) || E.isLeft(first.right))) {
+    const earlier = E.tryCatch(() => ignoringHiddenWrites(() => replayAsWritten(replay)), String);
+    if (E.isRight(earlier) && E.isRight(earlier.right)) return earlier.right;
+  }
   if (hasKept && (E.isLeft(first) || E.isLeft(first.right))) {
     isRefusing = true;
     const second = attempt();

@@ -1,5 +1,6 @@
 /** The checks of a replicated state machine's `apply`. */
 import { equalBytes } from '../../spec/bytes.js';
+import { hiddenWriteOf, runKeeping, seeksHiddenWrites } from './hidden-writes.js';
 import { wrapping } from './in-place.js';
 import { assertStorable, deterministic, ImpureStep, type OnWrite, pureStep, type StepWords } from './pure.js';
 
@@ -26,9 +27,20 @@ export const pureApply = <S, R extends Applied<S>>(
   copy: (bytes: Uint8Array, of: 'request' | 'reply') => Uint8Array = (bytes) => new Uint8Array(bytes),
   onWrite: OnWrite = 'refuse',
 ): Apply<S, R> => {
+  // A service looks for hidden writes itself.
+  const isService = 'api' in machine;
+  const keepingWrites = (state: S, request: Uint8Array, timeMs: number): R => {
+    const write = hiddenWriteOf([state], (own) => machine.apply(own, new Uint8Array(request), timeMs));
+    if (onWrite === 'refuse' && write !== undefined && write !== 'ignored')
+      throw new ImpureStep(
+        'apply modified its state in place (it wrote to a Uint8Array). Return a changed copy instead',
+      );
+    return runKeeping(write, 'apply', [state], (own) => machine.apply(own, request, timeMs));
+  };
   const step = (state: S, request: Uint8Array, timeMs: number): R => {
     const own = copy(request, 'request');
-    const applied = machine.apply(state, own, timeMs);
+    const applied =
+      seeksHiddenWrites() && !isService ? keepingWrites(state, own, timeMs) : machine.apply(state, own, timeMs);
     if (applied instanceof Promise) throw new ImpureStep('apply must not be asynchronous');
     if (typeof applied !== 'object' || applied === null || !('reply' in applied && 'state' in applied))
       throw new ImpureStep('apply did not return an object with state and reply');

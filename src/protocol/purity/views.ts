@@ -3,6 +3,7 @@
  * and not on the size of the state.
  */
 
+import { equalBytes } from '../../spec/bytes.js';
 import { MapValue } from '../maps/map-value.js';
 import { isPlainObject } from '../values/kind.js';
 
@@ -133,24 +134,44 @@ export class Views {
   hasWrite = false;
   readonly #views = new Map<object, object>();
   readonly #reads = new Map<object, MapReads>();
+  readonly #originals = new Map<unknown, object>();
+  /** The originals of the copies that stand for bytes. Absent if bytes are passed on as they are. */
+  readonly #bytes: Map<Uint8Array, Uint8Array> | undefined;
   readonly #areFrozen: boolean;
 
   /**
    * If `areFrozen`, the views are as frozen as their originals, so that a library can freeze a result that has some.
+   * If `copiesBytes`, the code gets a copy of the bytes that it reaches.
    */
-  constructor(areFrozen: boolean) {
+  constructor(areFrozen: boolean, copiesBytes = false) {
     this.#areFrozen = areFrozen;
+    this.#bytes = copiesBytes ? new Map() : undefined;
+  }
+
+  get hasChangedBytes(): boolean {
+    return [...(this.#bytes ?? [])].some(([copy, original]) => !equalBytes(copy, original));
+  }
+
+  get hasReachedMap(): boolean {
+    return this.#reads.size > 0;
+  }
+
+  /** `value` itself, unless it is a view. */
+  originalOf(value: unknown): unknown {
+    return this.#originals.get(value) ?? value;
   }
 
   /** `reads` is that of the map from which `value` is derived. */
   of(value: unknown, reads?: MapReads): unknown {
-    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+    if (typeof value !== 'object' || value === null) return value;
     const known = this.#views.get(value);
     if (known !== undefined) return known;
+    if (value instanceof Uint8Array) return this.#ofBytes(value);
     const hasFields = Array.isArray(value) || isPlainObject(value);
     if (hasFields && !Object.isFrozen(value)) return value;
     const view = hasFields ? this.#ofFrozen(value) : this.#ofContainer(value, reads);
     this.#views.set(value, view).set(view, view);
+    this.#originals.set(view, value);
     return view;
   }
 
@@ -168,6 +189,15 @@ export class Views {
 
   readsOf(map: object): MapReads | undefined {
     return this.#reads.get(map);
+  }
+
+  #ofBytes(bytes: Uint8Array): Uint8Array {
+    if (this.#bytes === undefined) return bytes;
+    // A Buffer's own `slice` would share the memory.
+    const copy = Uint8Array.prototype.slice.call(bytes);
+    this.#bytes.set(copy, bytes);
+    this.#views.set(bytes, copy).set(copy, copy);
+    return copy;
   }
 
   #ofFrozen(value: object): object {

@@ -7,6 +7,9 @@ import type { ActiveCode } from '../../system/builds/deployment.js';
 import { managedVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';
 
+/** The first protocol version in which a request fails if it writes to any bytes of its state in place. */
+const bytesVersion = 8;
+
 const marker = 'ironkeel.service';
 
 /**
@@ -18,6 +21,8 @@ export interface ManagedState extends Omit<ActiveCode, 'isExact'> {
   readonly [marker]: 1;
   /** Absent before `recordingVersion`, so that those states keep the form that earlier releases have. */
   readonly isExact?: true;
+  /** From `bytesVersion` on. */
+  readonly checksBytes?: true;
   /** The editions of the code that have run this version since `recordingVersion`, with the active one last. */
   readonly editions?: readonly number[];
   /** Present while the cluster confirms results. */
@@ -54,7 +59,8 @@ export const managed = (app: unknown, version: number): ManagedState =>
 /** `app` after the switch to `protocolVersion`. A bare state belongs to the oldest version, `version`. */
 export const upgraded = (app: unknown, version: number, protocolVersion: number): unknown => {
   if (protocolVersion < managedVersion) return app;
-  return protocolVersion < recordingVersion ? managed(app, version) : { ...managed(app, version), isExact: true };
+  if (protocolVersion < recordingVersion) return managed(app, version);
+  return { ...managed(app, version), isExact: true, ...(protocolVersion >= bytesVersion && { checksBytes: true }) };
 };
 
 /** What `app` says about its code. */

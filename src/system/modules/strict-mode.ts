@@ -6,21 +6,28 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isModuleNamespaceObject } from 'node:util/types';
+import { noteLoadedCommonJs } from '../../protocol/purity/ignored-writes.js';
 import { stopFreezing } from '../../protocol/purity/storable.js';
 import { codeUrl } from '../../spec/bundled.js';
 
 const { cache } = createRequire(codeUrl);
 
-const isSloppy = (file: string): boolean =>
+const lacksStrictMode = (file: string): boolean =>
   /\.c?js$/.test(file) &&
-  !file.includes('node_modules') &&
   !isModuleNamespaceObject(cache[file]?.exports) &&
   !/^['"]use strict['"]/m.test(readFileSync(file, 'utf8'));
+
+const isSloppy = (file: string): boolean => !file.includes('node_modules') && lacksStrictMode(file);
+
+/** A user's module may be the first to load Ironkeel's codec, which never gets a state. */
+const ownLibraries = /node_modules.(msgpackr-extract|node-gyp-build-optional-packages)\b/;
 
 /** Runs `load`. If it loads a user's file that is not in strict mode, states are compared instead of frozen. */
 export const noticingSloppyFiles = async <A>(load: () => Promise<A>): Promise<A> => {
   const known = new Set(Object.keys(cache));
   const loaded = await load();
-  if (Object.keys(cache).some((file) => !known.has(file) && isSloppy(file))) stopFreezing();
+  const added = Object.keys(cache).filter((file) => !known.has(file));
+  if (added.some(isSloppy)) stopFreezing();
+  else if (added.some((file) => !ownLibraries.test(file) && lacksStrictMode(file))) noteLoadedCommonJs();
   return loaded;
 };

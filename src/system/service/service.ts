@@ -11,6 +11,7 @@ import {
   type ValuesOf,
 } from '../../network/codec/fields.js';
 import type { Schema, TypeOf } from '../../network/codec/schema.js';
+import { asRequest } from '../../protocol/purity/hidden-writes.js';
 import { storageMistake } from '../../protocol/purity/storable.js';
 import { ModuleFault } from '../modules/modules.js';
 import {
@@ -277,14 +278,15 @@ export const service = <
     init,
     request: messagesOf(Object.fromEntries(declared.map(([tag, { args = {} }]) => [tag, args]))),
     messages: clientMessages(declared),
-    apply: (before: unknown, request: Request, context?: Partial<ServiceContext>) => {
-      const executed = execute(definition, before, request, { nowMs: context?.nowMs ?? 0 });
-      reportFailure(name, request.tag, executed);
-      for (const { key, timer } of executed.timerChanges ?? [])
-        if (timer === undefined) context?.cancel?.(key);
-        else context?.schedule?.(key, timer.afterMs, timer.request);
-      return [executed.state, executed.reply];
-    },
+    apply: (before: unknown, request: Request, context?: Partial<ServiceContext>) =>
+      asRequest<[unknown, Request]>([before, request], (state, own) => {
+        const executed = execute(definition, state, own, { nowMs: context?.nowMs ?? 0 });
+        reportFailure(name, request.tag, executed);
+        for (const { key, timer } of executed.timerChanges ?? [])
+          if (timer === undefined) context?.cancel?.(key);
+          else context?.schedule?.(key, timer.afterMs, timer.request);
+        return [executed.state, executed.reply];
+      }),
     [definitionKey]: definition,
     [declaredKey]: Object.fromEntries(declared),
   } as never;

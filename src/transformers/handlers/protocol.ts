@@ -8,6 +8,7 @@ import {
 } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
+import { acceptsHiddenWrite } from '../../protocol/purity/caught-writes.js';
 import { pureInit } from '../../protocol/purity/initial-state.js';
 import type { StepWords } from '../../protocol/purity/pure.js';
 import { growthOf } from '../../protocol/values/footprint.js';
@@ -17,7 +18,7 @@ import type { Members, ParameterTable } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { type Usage, underVersion } from '../service-limits.js';
+import { confirmingVersion, type Usage, underVersion } from '../service-limits.js';
 
 /** Identifies a client's request. Keep it in the state to reply later. */
 export interface RequestId {
@@ -98,6 +99,26 @@ export interface InputGuard {
 const usageAfter = (usage: Usage, before: unknown, after: unknown): Usage =>
   usage.usedBytes === undefined ? usage : { ...usage, usedBytes: usage.usedBytes + growthOf(before, after).bytes };
 
+/**
+ * Handlers without a service, or inside a transformer, never switch versions. Their nodes compute alone, so they can
+ * use the latest rules at once.
+ */
+const underRules = <A>(usage: Usage | undefined, run: () => A): A =>
+  underVersion(usage === undefined && acceptsHiddenWrite() ? { version: confirmingVersion } : usage, run);
+
+/** The key of a context's hidden field that returns its present seed. */
+const seedKey = Symbol('seed');
+
+/** A `random` that draws the same numbers as that of `context` will, without using them up. */
+export const trialRandom = (context: object): HandlerContext<never, never>['random'] => {
+  let seed = (context as { readonly [seedKey]?: () => number })[seedKey]?.() ?? 0;
+  return (min, max) => {
+    const drawn = drawInt(seed, min, max);
+    seed = drawn.seed;
+    return drawn.value;
+  };
+};
+
 /** Runs one handler on `before`. */
 const handle = <S, M, In, Out, P extends ParameterTable>(
   before: HandlerNode<S, Out, P>,
@@ -110,7 +131,8 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
   const send = (target: EndPoint, message: HandledMessage<M, In, Out>): void => {
     sends.push({ source: place.me, target, message });
   };
-  const context: HandlerContext<M, Out, P> = {
+  const context: HandlerContext<M, Out, P> & { readonly [seedKey]: () => number } = {
+    [seedKey]: () => seed,
     nowMs,
     send,
     broadcast: (message) => {
@@ -141,7 +163,7 @@ const handle = <S, M, In, Out, P extends ParameterTable>(
     // V8 adds fields after a spread several times as slowly.
     ...place,
   };
-  const state = underVersion(before.usage, () => handler(context));
+  const state = underRules(before.usage, () => handler(context));
   if (state === undefined) return undefined;
   const usage = before.usage && usageAfter(before.usage, before.state, state);
   return { state: { place, state, timeoutAtMs, seed, requests, ...(usage && { usage }) }, sends };
@@ -200,7 +222,7 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
     return next;
   };
   const start = onBoot((s, { nowMs, seed }) => {
-    const state = reboot === undefined ? s.state : reboot(s.state);
+    const state = reboot === undefined ? s.state : underRules(s.usage, () => reboot(s.state));
     const next = run({ ...s, seed }, nowMs, (context) => (onStart === undefined ? state : onStart(state, context)));
     return returning('reboot or onStart', next);
   });

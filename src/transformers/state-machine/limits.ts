@@ -1,6 +1,7 @@
 /** How the transformers of a state machine keep a service within its limits, and confirm results. */
 
 import { isStackOverflow } from '../../protocol/purity/call-stack.js';
+import { seekingHiddenWrites } from '../../protocol/purity/hidden-writes.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -162,7 +163,7 @@ const plainConfirmingVersion = 2;
 /** The same parts for a plain state machine. */
 export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
   ...confirming<A>(comparingBytes, (usage, before, request, timeMs) => {
-    const { state, reply } = machine.apply(before, request, timeMs);
+    const { state, reply } = seekingHiddenWrites(() => machine.apply(before, request, timeMs));
     return { state, reply, usage };
   }),
   configured: (usage, state, input) => {

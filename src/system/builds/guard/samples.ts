@@ -6,6 +6,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { Random } from '../../../platform/random.js';
 import { Probe, underProbe } from '../../../protocol/purity/ambient.js';
+import { ignoringHiddenWrites } from '../../../protocol/purity/caught-writes.js';
 import { endsWithin, stepMsMaxDefault } from '../../../refinement/ends-within.js';
 import { E } from '../../../spec/prelude.js';
 import { changeDigest } from '../../../storage/change-digest.js';
@@ -46,7 +47,9 @@ export const contained = (
 ): string | undefined => {
   takeOutsideUse();
   try {
-    const hasEnded = underProbe(new Probe(level), around<boolean>, [() => endsWithin(msMax, work)]);
+    // Stored samples must keep their results.
+    const run = (): boolean => ignoringHiddenWrites(() => endsWithin(msMax, work));
+    const hasEnded = underProbe(new Probe(level), around<boolean>, [run]);
     return hasEnded ? undefined : unending;
   } catch (error) {
     return error instanceof Error ? error.message : 'it threw';
