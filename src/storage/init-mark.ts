@@ -1,6 +1,6 @@
 /**
  * The mark that `ironkeel init` leaves in the first node's data directory: the operator's consent to found one cluster.
- * An empty directory cannot show whether it is new or lost. The mark is an empty file, and its name holds the cluster's,
+ * An empty directory cannot show whether it is new or lost. The mark is an empty file, named after the cluster,
  * so the node needs no permission to read a mark that another user has made.
  */
 import { join } from 'node:path';

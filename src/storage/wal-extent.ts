@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { isAhead } from '../bootstrap/rollback-witness.js';
 import { readMarks } from './mark-file.js';
-import { highWaterFile } from './set-aside.js';
+import { highWaterFile, rolledBackFile } from './set-aside.js';
 import { firstPlace, journalAt, type RecordsParts, type Recovered, strayAfter } from './wal-recovery.js';
 
 /**
@@ -14,13 +14,15 @@ export const noteWalExtent = (
   life: number,
 ): ((replayed: Pick<Recovered<unknown>, 'position' | 'wal'>) => string | undefined) => {
   const { disk, directory } = parts;
-  const mark = readMarks(disk, join(directory, highWaterFile)).find((one) => one.life === life);
+  // In an older copy of the directory, only a peer's evidence shows how far the WAL once reached.
+  const marks = [rolledBackFile, highWaterFile].flatMap((name) => readMarks(disk, join(directory, name)));
   const paths = disk.names(directory).map((name) => join(directory, name));
   return ({ position, wal }) => {
     const stray = strayAfter(parts, wal?.last ?? firstPlace);
     if (stray !== undefined && paths.includes(journalAt(parts, stray)))
       return `a file before ${journalAt(parts, stray)} is missing`;
-    if (mark === undefined || !isAhead(mark, position)) return undefined;
+    const mark = marks.find((one) => one.life === life && isAhead(one, position));
+    if (mark === undefined) return undefined;
     return `the WAL in ${directory} ends at step ${position.step} of start ${position.start}, but was durable up to step ${mark.step} of start ${mark.start}`;
   };
 };

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, truncateSync } from
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isCampaign } from '../campaign-size.js';
-import { Bench } from '../cli/command-line.js';
+import { Bench, lastJson } from '../cli/command-line.js';
 import { DurableClusters, end, ironkv } from './durable-clusters.js';
 import { StoreNode, takeLock } from './store-node.js';
 
@@ -50,6 +50,12 @@ it("backs up groups with an administrator's key only, and says what a minority m
   const partial = await backUp('old', 'minority', ...asAdministrator, '--timeout', '2000');
   expect(partial).toMatchObject({ code: 4, stdout: expect.stringContaining('keys from "" on: may be stale') });
   await first.kill();
+  const checked = await bench.run('snapshot', 'check', at('backup'), at('minority'), '--json');
+  expect([checked.code, lastJson(checked.stdout).incomplete]).toMatchObject([4, [{ paths: [at('minority')] }]]);
+  await clusters.add('partial', 1, ironkv);
+  const restore = (...flags: string[]) => clusters.restore('partial', 'a', [at('minority'), ...flags]);
+  expect(await restore()).toMatchObject({ code: 2, stderr: expect.stringContaining('pass --accept-loss') });
+  expect(await restore('--accept-loss')).toMatchObject({ code: 0, stdout: expect.stringContaining('may be stale') });
 
   const node = await restored('new', ironkv, 'backup');
   await expectLock(node);
@@ -71,6 +77,10 @@ it.each(isCampaign ? ['raft', 'ironrsm', 'wormpaxos', 'ironkv'] : ['raft'])(
       await node.kill();
       node = await restored(to, system, from);
     }
+    expect(await clusters.restore('first', 'a', [at('second')])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('was also named "first"'),
+    });
     await expectLock(node);
     expect(await node.ask('SENTINEL', 'get-master-addr-by-name', 'other')).toBe('*-1');
     expect(await node.ask('SENTINEL', 'get-master-addr-by-name', 'first')).toBe('*2');

@@ -146,7 +146,7 @@ for (const [name, settings, group] of systems) {
       for (const i of all) {
         rmSync(at(`data-${i}`), { recursive: true, force: true });
         const node = ['--config', config, '--node', `ironkeel-${i}`, '--data-dir', at(`data-${i}`)];
-        expect((await bench.run('snapshot', 'restore', ...node, at('saved'))).code).toBe(0);
+        expect((await bench.run('snapshot', 'restore', ...node, '--accept-loss', at('saved'))).code).toBe(0);
         start(i);
       }
       await serves();

@@ -1,5 +1,5 @@
 /** Backups with one copy of the data, the clusters that begin from them, and snapshots of an incomplete WAL. */
-import { readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
@@ -90,12 +90,13 @@ it.runIf(isCampaign)('a later group forms from an empty node and a restored one'
   expect(await cluster.run('client', 'get', 'count')).toMatchObject({ stdout: '41\n' });
 });
 
-it('save warns of a WAL that was cut short, and restore repeats it', async () => {
+it('a WAL that was cut short is saved and restored only with --accept-loss, and fails the check', async () => {
   const old = await new OperatedCluster(bench, 'old', 'raft').list('a');
   const node = await old.start('a').serving();
   expect(await node.ask('SET', 'key', secret)).toBe('+OK');
   await node.kill();
-  const save = (name: string) => bench.run('snapshot', 'save', '--data-dir', old.pathOf('a'), join(bench.folder, name));
+  const save = (name: string, ...flags: string[]) =>
+    bench.run('snapshot', 'save', '--data-dir', old.pathOf('a'), join(bench.folder, name), ...flags);
   expect(await save('whole')).toMatchObject({ code: 0, stderr: '' });
   const wal = old.pathOf(
     'a',
@@ -104,19 +105,16 @@ it('save warns of a WAL that was cut short, and restore repeats it', async () =>
       .findLast((name) => name.endsWith('.journal')),
   );
   truncateSync(wal, readFileSync(wal).indexOf(secret));
-  expect(await save('short')).toMatchObject({
-    code: 0,
-    stderr: expect.stringMatching(/warning: .* was durable up to/),
-  });
+  const short = join(bench.folder, 'short');
+  expect(await save('short')).toMatchObject({ code: 2, stderr: expect.stringMatching(/durable up to.*--accept-loss/) });
+  expect(existsSync(short)).toBe(false);
+  expect(await save('short', '--accept-loss')).toMatchObject({ code: 0 });
+  const lacks = expect.stringContaining('may be missing the writes in the lost part of the WAL of a');
+  expect(await bench.run('snapshot', 'check', short)).toMatchObject({ code: 4, stdout: lacks });
   const cluster = await new OperatedCluster(bench, 'new', 'raft').list('a');
-  const restored = await cluster.run(
-    'snapshot',
-    'restore',
-    '--node',
-    'a',
-    '--data-dir',
-    cluster.pathOf('a'),
-    join(bench.folder, 'short'),
-  );
-  expect(restored.stdout).toContain('may be missing the writes in the lost part of the WAL of a');
+  const restore = (...flags: string[]) =>
+    cluster.run('snapshot', 'restore', '--node', 'a', '--data-dir', cluster.pathOf('a'), short, ...flags);
+  expect(await restore()).toMatchObject({ code: 2, stderr: lacks });
+  expect(existsSync(cluster.pathOf('a'))).toBe(false);
+  expect(await restore('--accept-loss')).toMatchObject({ code: 0, stdout: lacks });
 });

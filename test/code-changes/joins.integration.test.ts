@@ -68,7 +68,9 @@ it.each([
     expect(await bench.run('snapshot', 'save', '--data-dir', cluster.data('b'), backup)).toMatchObject({ code: 0 });
     cluster = await clusterOf('restored');
     for (const id of 'abc')
-      expect(await bench.run('snapshot', 'restore', ...cluster.place(id, old), backup)).toMatchObject({ code: 0 });
+      expect(await bench.run('snapshot', 'restore', ...cluster.place(id, old), '--accept-loss', backup)).toMatchObject({
+        code: 0,
+      });
     stopAll = await startAll();
   }
   expect(await add()).toBe(1);

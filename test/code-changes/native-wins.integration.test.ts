@@ -104,7 +104,9 @@ it.each([
   expect(await bench.run('snapshot', 'save', '--data-dir', cluster.data('c'), snapshot)).toMatchObject({ code: 0 });
   await cluster.stop('c');
   const fresh = await serviceCluster(bench, engine, 'fresh', 'a');
-  expect(await bench.run('snapshot', 'restore', ...fresh.place('a', cluster.next), snapshot)).toMatchObject({
+  expect(
+    await bench.run('snapshot', 'restore', ...fresh.place('a', cluster.next), '--accept-loss', snapshot),
+  ).toMatchObject({
     code: 0,
   });
   await fresh.serve('a', cluster.next);

@@ -120,7 +120,9 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     const snapshot = join(bench.folder, 'b.snapshot');
     expect(await bench.run('snapshot', 'save', '--data-dir', cluster.data('b'), snapshot)).toMatchObject({ code: 0 });
     const fresh = await tills(engine, 'fresh', 'a');
-    expect(await bench.run('snapshot', 'restore', ...fresh.place('a', fresh.usual), snapshot)).toMatchObject({
+    expect(
+      await bench.run('snapshot', 'restore', ...fresh.place('a', fresh.usual), '--accept-loss', snapshot),
+    ).toMatchObject({
       code: 0,
     });
     await fresh.serve('a', fresh.usual);

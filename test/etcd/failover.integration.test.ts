@@ -184,6 +184,7 @@ test('history and leases survive a reboot and a restore into the other engine', 
         node.id,
         '--data-dir',
         node.dataDir ?? '',
+        '--bump-revision=0',
         snapshot,
       ),
   });

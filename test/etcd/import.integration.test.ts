@@ -55,11 +55,11 @@ test.skipIf(!isInstalled('etcd') || !isInstalled('etcdctl')).each(sized(['ironrs
     const file = join(bench.folder, 'etcd.db');
     await etcdctl(port, `snapshot save ${file}`).ended;
     const config = await bench.cluster(2, `system: ${system}\napplication: etcd\n`);
-    expect((await restore(bench, config, 'a', file)).stdout).toContain(
+    expect((await restore(bench, config, 'a', file, '--bump-revision=0')).stdout).toContain(
       'Left out: 1 member, 0 users, 1 role, 0 alarms.',
     );
     const { oldestRevision, revision } = JSON.parse(
-      (await restore(bench, config, 'b', file, '--json')).stdout,
+      (await restore(bench, config, 'b', file, '--bump-revision=0', '--json')).stdout,
     ).imported;
     expect(oldestRevision).toBeGreaterThan(2);
     const ports = await tcpPorts(2);
@@ -149,4 +149,18 @@ test('a refused import exits with 2, says why, and creates no directory', async 
     stdout: expect.stringContaining('intact'),
   });
   expect((await bench.run('snapshot', 'check', cut)).code).toBe(2);
+});
+
+test.each([
+  ['authentication', { auth: [[Buffer.from('authEnabled'), Buffer.of(1)]] }, '--drop-auth'],
+  ['a CORRUPT alarm', { alarm: [[Buffer.of(8, 1, 16, 2), Buffer.of()]] }, '--accept-loss'],
+] as const)('an etcd with %s is imported only with the flag that accepts it', async (_, buckets, flag) => {
+  const bench = newBench();
+  const file = join(bench.folder, 'etcd.db');
+  writeFileSync(file, withHash(databaseOf({ key: [], meta: [], ...buckets })));
+  const config = await bench.cluster(1, 'system: raft\napplication: etcd\n');
+  expect(await restore(bench, config, 'a', file)).toMatchObject({ code: 2, stderr: expect.stringContaining(flag) });
+  expect(existsSync(join(bench.folder, 'a'))).toBe(false);
+  const imported = { code: 0, stdout: expect.stringContaining('Raised the revision by 1000000000') };
+  expect(await restore(bench, config, 'a', file, flag)).toMatchObject(imported);
 });

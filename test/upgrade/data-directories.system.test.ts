@@ -1,16 +1,21 @@
 /** The data directories and snapshots of earlier releases open with everything that was in them. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type AnySystem, recoveredState, type StoredCluster } from '../../bench/fixtures/expected.js';
 import { versionedSystem } from '../../bench/fixtures/versioned-system.js';
 import { readCounterexample } from '../../src/checks/counterexamples/counterexample.js';
 import type { ActionRecord } from '../../src/host/action-record.js';
+import { systemDisk } from '../../src/host/disk.js';
 import * as ironkeel from '../../src/index.js';
 import { loadCluster } from '../../src/registry/cluster-config.js';
 import { systemNamed } from '../../src/registry/systems.js';
 import { contextOf, toolsOf } from '../../src/registry/tool-context.js';
+import { originFile } from '../../src/storage/origin.js';
+import { readSnapshot } from '../../src/storage/state-file.js';
+import { firstPlace, stateFile } from '../../src/storage/wal-recovery.js';
 import { readSnapshotsAt } from '../../src/system/backup/backup-directory.js';
 import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
 import { readSnapshotFile } from '../../src/system/backup/snapshots.js';
@@ -29,6 +34,7 @@ const served = sized(
   started.filter(({ release, name }) => !/^0\.[2-5]\./.test(release) || name.endsWith('killed')),
   started,
 );
+const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null };
 const patient = { timeoutMs: 100_000 };
 
 /**
@@ -169,6 +175,11 @@ describe('the snapshots of an earlier release', () => {
     const restoring = await loaded.system.snapshots?.();
     if (restoring === undefined || node === undefined) throw new Error(`${system} has no snapshots`);
     must(await restoring.restore(loaded.config, { node, directory, snapshots, lost: [] }));
+    // The origin is never rewritten, so it would keep whatever the cluster deletes later.
+    const holdsData = (name: string): boolean =>
+      inspect(must(readSnapshot(systemDisk, join(directory, name))).state, unabridged).includes('lasting');
+    if (existsSync(join(directory, originFile)) && row.values?.lasting !== undefined)
+      expect([stateFile(firstPlace), originFile].map(holdsData)).toEqual([true, false]);
     await RecoveredCluster.run(file, [['n', directory]], (cluster) => servesAll(cluster, row));
   };
 

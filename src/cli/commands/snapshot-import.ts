@@ -11,6 +11,8 @@ interface ImportFlags {
   readonly maxMemory?: number;
   readonly bumpRevision?: number;
   readonly skipHashCheck?: boolean;
+  readonly dropAuth?: boolean;
+  readonly acceptLoss?: boolean;
 }
 
 const etcdSnapshotsAmong = async (paths: readonly string[]): Promise<readonly string[]> =>
@@ -45,7 +47,9 @@ export const readImport = async (
   // A bump compacts the history anyway, so the history need not fit the quota.
   return readEtcdSnapshot(path, {
     limitBytes: restoreLimit(flags.maxMemory, 0, 'etcd'),
-    keepsHistory: !flags.bumpRevision,
+    keepsHistory: flags.bumpRevision === 0,
+    dropsAuth: flags.dropAuth,
+    acceptsLoss: flags.acceptLoss,
     allowsUnhashed: flags.skipHashCheck === true,
   });
 };

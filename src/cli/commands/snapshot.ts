@@ -12,6 +12,7 @@ import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/
 import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { maxMemoryOption } from './serve/max-memory.js';
+import { incompleteBackups } from './snapshot-completeness.js';
 import { checkEtcdSnapshots, printImport, readImport } from './snapshot-import.js';
 
 interface Flags {
@@ -24,6 +25,7 @@ interface SaveFlags extends Flags {
   readonly key?: string;
   readonly timeout: number;
   readonly acceptSkew?: boolean;
+  readonly acceptLoss?: boolean;
   readonly lose: readonly string[];
   readonly system?: string;
 }
@@ -35,6 +37,8 @@ interface RestoreFlags extends Flags {
   readonly placement?: Placement | 'keep-tags' | 'spread-tags';
   readonly bumpRevision?: number;
   readonly skipHashCheck?: boolean;
+  readonly dropAuth?: boolean;
+  readonly acceptLoss?: boolean;
   readonly dataDir?: string;
   readonly lose: readonly string[];
   readonly system?: string;
@@ -116,7 +120,8 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
 const saveNode = async (path: string, directory: string, flags: SaveFlags): Promise<void> => {
   const name = orNot('saved', (await door()).systemAt(directory));
   const system = await systemOf(name, flags.system, `${directory} is`);
-  const { facts, bytes, warning } = orNot('saved', await (await snapshotsOf(system)).save(directory, path));
+  const saved = await (await snapshotsOf(system)).save(directory, path, { acceptsLoss: flags.acceptLoss });
+  const { facts, bytes, warning } = orNot('saved', saved);
   const json = flags.json === true;
   if (!json) process.stdout.write(`${path}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes.\n`);
   if (warning !== undefined) process.stderr.write(`ironkeel: warning: ${warning}.\n`);
@@ -148,14 +153,18 @@ const exitingOnSignals = (work: () => Promise<void>): Promise<void> => {
   return work().finally(() => process.off('SIGTERM', exit).off('SIGHUP', exit));
 };
 
-const check = async (paths: readonly string[], flags: Flags & Pick<RestoreFlags, 'skipHashCheck'>): Promise<void> => {
+const check = async (
+  paths: readonly string[],
+  flags: Flags & Pick<RestoreFlags, 'skipHashCheck' | 'system'>,
+): Promise<void> => {
   const { readSnapshotsAt, withDataFiles } = await door();
   const json = flags.json === true;
   const ofEtcd = await checkEtcdSnapshots(paths, flags.skipHashCheck === true);
   const etcdFiles = [...ofEtcd].flatMap(([file, holds]) => (E.isRight(holds) ? [{ file, holds: holds.right }] : []));
   if (!json)
     for (const { file, holds } of etcdFiles) process.stdout.write(`${file} is intact: a snapshot of etcd, ${holds}.\n`);
-  const read = paths.filter((path) => !ofEtcd.has(path)).map(readSnapshotsAt);
+  const own = paths.filter((path) => !ofEtcd.has(path));
+  const read = own.map(readSnapshotsAt);
   const whole = read.flatMap((file) => (E.isRight(file) ? file.right : []));
   if (!json)
     for (const { path, facts } of whole)
@@ -167,11 +176,13 @@ const check = async (paths: readonly string[], flags: Flags & Pick<RestoreFlags,
   const files = whole.map(({ path, facts: { system, cluster, node, holds, savedAt } }) => ({
     ...{ file: path, system, cluster, node, holds, savedAt },
   }));
+  const incomplete = await incompleteBackups(own, whole, flags.system);
+  if (!json) for (const { paths, why } of incomplete) process.stdout.write(`${paths.join(', ')}: ${why}.\n`);
   conclude({
     command: 'snapshot check',
-    exitCode: exitCodes.ok,
+    exitCode: incomplete.length === 0 ? exitCodes.ok : exitCodes.inconclusive,
     json,
-    fields: { files, ...(etcdFiles.length > 0 && { etcdFiles }) },
+    fields: { files, ...(etcdFiles.length > 0 && { etcdFiles }), ...(incomplete.length > 0 && { incomplete }) },
   });
 };
 
@@ -192,19 +203,13 @@ const otherSource = async (
 /** Leaves room for thousands of restores below 2^53. */
 const bumpMax = 10 ** 12;
 
-const bumpWarning =
-  "the revision goes back to the snapshot's, so watchers that resume can miss events, and fencing tokens repeat. Restore every node with --bump-revision 1000000000, or restart all etcd clients";
-
-const importWarning =
-  'if etcd took writes after this snapshot, their revisions will be used again. In that case, restore every node with --bump-revision 1000000000';
-
 const bootstrapWarning =
   'the restored cluster cannot start while its configuration says "bootstrap: false". Remove that setting until all nodes are ready';
 
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
-  const { readSnapshotsAt } = await door();
+  const { bumpDefault, readSnapshotsAt } = await door();
   const imported = orNot('restored', await readImport(paths, config, flags));
   const snapshots = imported?.snapshots ?? paths.flatMap((path) => orNot('restored', readSnapshotsAt(path)));
   const directory = dataDirOf(flags, config.cluster);
@@ -221,6 +226,7 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
       placement: flags.placement?.replace('-tags', '') as Placement | undefined,
       wholeTags: flags.placement?.endsWith('-tags'),
       bumpRevision: flags.bumpRevision,
+      acceptsLoss: flags.acceptLoss,
     }),
   );
   const json = flags.json === true;
@@ -236,8 +242,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
     process.stdout.write(
       `The ranges were divided by size (--placement ${placement}), so keys that shared a host may now be apart.\n`,
     );
-  if (config.application === 'etcd' && flags.bumpRevision === undefined)
-    process.stderr.write(`ironkeel: warning: ${imported ? importWarning : bumpWarning}.\n`);
+  if (!json && config.application === 'etcd' && flags.bumpRevision === undefined)
+    process.stdout.write(`Raised the revision by ${bumpDefault} and compacted the history (--bump-revision).\n`);
   if (config.bootstrap === false) process.stderr.write(`ironkeel: warning: ${bootstrapWarning}.\n`);
   const fields = {
     cluster: config.cluster,
@@ -256,9 +262,7 @@ const skipHashFlag = ['--skip-hash-check', "accept a copy of etcd's member/snap/
 
 const jsonHelp = 'print one JSON object as the last line';
 
-/** Adds `snapshot` to the command line. */
-export const registerSnapshot = (program: Command): void => {
-  const snapshot = program.command('snapshot').description('Back up nodes, and restore backups into a new cluster.');
+const registerSaveAndCheck = (snapshot: Command): void => {
   snapshot
     .command('save')
     .description(
@@ -271,16 +275,23 @@ export const registerSnapshot = (program: Command): void => {
     .option('--lose <ids>', 'comma-separated IronKV hosts, or groups, that the backup may lack', listOf, [])
     .option('--accept-skew', "do not pause IronKV's nodes; the backup may have a later write without an earlier one")
     .option('--data-dir <dir>', 'data directory of the node')
+    .option('--accept-loss', 'with --data-dir: save the earlier writes of a WAL that is incomplete')
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action((path: string, flags: SaveFlags, command: Command) => exitingOnSignals(() => save(path, flags, command)));
   snapshot
     .command('check')
-    .description('Verify snapshot files, and describe their contents. Exits with 2 if one is damaged.')
+    .description(
+      'Verify snapshot files, and describe their contents. Exits with 2 if one is damaged, and with 4 if a backup may lack acknowledged writes.',
+    )
     .argument('<file...>', 'backup directories or snapshot files')
     .option(...skipHashFlag)
+    .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action(check);
+};
+
+const registerRestore = (snapshot: Command): void => {
   snapshot
     .command('restore')
     .description(
@@ -304,9 +315,11 @@ export const registerSnapshot = (program: Command): void => {
     )
     .option(
       '--bump-revision <count>',
-      "raise etcd's revision by this much and compact the history, so that watchers resynchronize",
+      "raise etcd's revision by this much and compact the history, so that no fencing token repeats and watchers resynchronize; 0 keeps the history (default: 1000000000)",
       wholeFlag('--bump-revision', 0, bumpMax),
     )
+    .option('--accept-loss', 'restore snapshots that may lack acknowledged writes')
+    .option('--drop-auth', 'import the snapshot of an etcd that required authentication, without its users and roles')
     .option(...skipHashFlag)
     .addOption(maxMemoryOption())
     .addOption(
@@ -318,4 +331,11 @@ export const registerSnapshot = (program: Command): void => {
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action(restore);
+};
+
+/** Adds `snapshot` to the command line. */
+export const registerSnapshot = (program: Command): void => {
+  const snapshot = program.command('snapshot').description('Back up nodes, and restore backups into a new cluster.');
+  registerSaveAndCheck(snapshot);
+  registerRestore(snapshot);
 };

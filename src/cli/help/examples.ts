@@ -3,7 +3,7 @@
 const replicas = '--config examples/three-replicas.yaml';
 const running = '# With the cluster from "ironkeel serve --help" running';
 const saveCounterexample = 'ironkeel simulate lockserv --faults duplicate --seed 1 --out two-holders.json';
-const saveSnapshot = 'ironkeel snapshot save backup.snapshot --data-dir ironkeel-data/example-a';
+const saveSnapshot = `ironkeel snapshot save backup ${replicas}`;
 const onNats = '# With "nats-server -js" running, and its address in NATS_URL';
 const submitSeeds = 'ironkeel campaign submit simulate lock --runs 10000 --name nightly';
 const groups = '--config examples/replicated-store.yaml';
@@ -68,12 +68,12 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel parameter set': [running, `ironkeel parameter set sessionsMax 20000 ${replicas}`],
   'ironkeel snapshot save': [running, saveSnapshot],
   'ironkeel snapshot check': [
-    '# With the file from "ironkeel snapshot save --help"',
-    'ironkeel snapshot check backup.snapshot',
+    '# With the directory from "ironkeel snapshot save --help"',
+    'ironkeel snapshot check backup',
   ],
   'ironkeel snapshot restore': [
-    '# With the file from "ironkeel snapshot save --help"; repeat for nodes b and c',
-    'ironkeel snapshot restore backup.snapshot --config examples/restored.yaml --node a',
+    '# With the directory from "ironkeel snapshot save --help"; repeat for nodes b and c',
+    'ironkeel snapshot restore backup --config examples/restored.yaml --node a',
   ],
   'ironkeel check': ['ironkeel check lock --seconds 2'],
   'ironkeel simulate': [

@@ -3,10 +3,9 @@ import type { Carried } from '../../replication/refinement/snapshots.js';
 import { E } from '../../spec/prelude.js';
 import type { NewNode } from '../../system/backup/new-node.js';
 import type { SnapshotFacts } from '../../system/backup/snapshot-file.js';
-import { firstEntryTerm } from '../../system/backup/snapshot-marks.js';
 import { BoltFile } from './bolt.js';
 import { withFile } from './file.js';
-import { type ImportReport, reportOf } from './report.js';
+import { type AcceptedRisks, assertRisksAccepted, type ImportReport, reportOf } from './report.js';
 import { changesOf, checkSchema, leasesOf, revisionsOf } from './schema.js';
 import { type ImportOptions, importStore } from './store.js';
 
@@ -18,7 +17,7 @@ const facts: SnapshotFacts = {
   application: 'etcd',
   nodes: [],
   parameters: {},
-  terms: [firstEntryTerm],
+  terms: [],
   birth: 0,
   holds: '',
   savedAt: '',
@@ -45,9 +44,10 @@ const unhashedWarning =
  */
 export const readEtcdSnapshot = (
   path: string,
-  options: ImportOptions & { readonly allowsUnhashed: boolean },
+  options: ImportOptions & AcceptedRisks & { readonly allowsUnhashed: boolean },
 ): E.Either<string, EtcdImport> =>
   withSnapshot(path, options.allowsUnhashed, (file) => {
+    assertRisksAccepted(file, options);
     const app = importStore(file, options);
     const state: Carried = { app, time: 0 };
     const report = reportOf(file, app);

@@ -26,12 +26,13 @@ export const readFormerNames = (directory: string): readonly string[] => {
 export const formerNameSettings = (names: readonly string[]): SnapshotFacts['terms'] =>
   names.map((value) => ({ name: termName, value }));
 
+/** The names of the clusters from which the snapshot's own descends. */
+export const formerNamesIn = ({ terms }: SnapshotFacts): readonly string[] =>
+  terms.flatMap(({ name, value }) => (name === termName ? [value] : []));
+
 /** Records the names of the snapshots' cluster in a new data directory. Throws the system's error. */
 export const writeFormerNames = (directory: string, snapshots: readonly SnapshotFacts[]): void => {
-  const names = snapshots.flatMap(({ cluster, terms }) => [
-    cluster,
-    ...terms.flatMap(({ name, value }) => (name === termName ? [value] : [])),
-  ]);
+  const names = snapshots.flatMap((facts) => [facts.cluster, ...formerNamesIn(facts)]);
   storeFormerNames(directory, names);
 };
 

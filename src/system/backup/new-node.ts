@@ -6,6 +6,7 @@ import { systemDisk } from '../../host/disk.js';
 import { BytePool } from '../../network/codec/byte-pool.js';
 import { isInLaterGroup } from '../../node/rejoin-rules.js';
 import {
+  type ClusterDescription,
   clusterIn,
   letsForgottenIn,
   nodesOfAll,
@@ -37,7 +38,7 @@ import {
 } from '../../storage/snapshot-parts.js';
 import { clusterSettingsOf } from '../admin/cluster-settings.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
-import { writeFormerNames } from './former-names.js';
+import { formerNamesIn, writeFormerNames } from './former-names.js';
 import { loadOneCopy, type ReplicaPaths } from './one-copy.js';
 import { defaultPlacements, isOfEarlierRelease, namedPlacement } from './placements.js';
 import { checkFit, restoreLimit } from './restore-memory.js';
@@ -61,9 +62,14 @@ export interface NewNode {
   readonly placement?: Placement | undefined;
   /** Gives each `{tag}` one owner, even if the data then does not fit. */
   readonly wholeTags?: boolean | undefined;
-  /** For the application etcd: the number of revisions to skip. It must be the same on every node. */
+  /** For the application etcd: the revisions to skip, `bumpDefault` by default. It must be the same on every node. */
   readonly bumpRevision?: number | undefined;
+  /** Restores the snapshots although they may lack acknowledged writes. */
+  readonly acceptsLoss?: boolean | undefined;
 }
+
+/** More than the old cluster can be expected to have written since its backup, so that no fencing token repeats. */
+export const bumpDefault = 1_000_000_000;
 
 /** Reads a system's snapshots for another system of the same service. */
 export interface SnapshotSource {
@@ -141,6 +147,8 @@ const misfit = (
   // An old client could retry a request that the snapshot includes, and the new cluster would execute it again.
   if (was.cluster === cluster)
     return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
+  if (formerNamesIn(was).includes(cluster))
+    return `"${was.cluster}" descends from a cluster that was also named "${cluster}", whose clients and nodes could mistake the new one for theirs. Give it another name`;
   const savedWith = (name: string): string | undefined =>
     source?.agreed?.[name] ?? was.terms.find((term) => term.name === name)?.value;
   const differs = Object.keys(agreed).find((name) => {
@@ -225,24 +233,36 @@ const readWith = <T extends HostTypes, A>(
   return E.isLeft(made) ? made : made.right;
 };
 
-/** A dry run of restoring these snapshots into a cluster like `config`. It writes nothing. */
+const withShortWals = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {
+  const nodes = snapshots.filter((file) => hasMark(file, shortWalTerm)).map(({ facts }) => facts.node);
+  if (nodes.length === 0) return report;
+  const lacks = `the writes in the lost part of the WAL of ${nodes.join(' and ')}`;
+  return { ...report, lacks: report.lacks === undefined ? lacks : `${lacks}, and ${report.lacks}` };
+};
+
+/** Whether `--lose` has already accepted all that is missing: the keys of the listed hosts, and no recent writes. */
+const isGivenUp = ({ staleRanges = [] }: RestoreReport, { lost, snapshots }: NewNode): boolean =>
+  lost.length > 0 && staleRanges.every(({ missing }) => missing) && !snapshots.some((s) => hasMark(s, shortWalTerm));
+
+/** A dry run of restoring these snapshots into a cluster like `config`, by default their own. It writes nothing. */
 export const tryRestore = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   { restored, replicas }: SnapshotParts<T['state']>,
-  config: ClusterConfig,
+  config: ClusterConfig | undefined,
   from: Pick<NewNode, 'snapshots' | 'lost'>,
 ): Promise<E.Either<string, RestoreReport>> => {
   const wrong = mismatch(from.snapshots) ?? notLost(from.lost, from.snapshots);
   if (wrong !== undefined) return E.left(wrong);
   // A client's keys and name resolution have callbacks, which cannot be copied for the judge.
-  const { keys: _keys, names: _names, ...described } = config;
+  const own: Partial<ClusterConfig> & ClusterDescription = config ?? clusterIn(clusterOf(from.snapshots));
+  const { keys: _keys, names: _names, ...described } = own;
   const constants = await definition.constantsFor(described, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
-  const initial = definition.refinement.protocol.init(constants.right, config.nodes[0]?.address as EndPoint);
+  const initial = definition.refinement.protocol.init(constants.right, own.nodes[0]?.address as EndPoint);
   const beginning = readWith(definition, constants.right, initial, from, restored, replicas);
   if (E.isLeft(beginning)) return beginning;
   const { lacks, staleRanges } = beginning.right;
-  return E.right({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) });
+  return E.right(withShortWals({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) }, from.snapshots));
 };
 
 /** How other systems of the same service read the snapshots of this one. */
@@ -325,13 +345,6 @@ const beginningOf = async <T extends HostTypes>(
   });
 };
 
-const withShortWals = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {
-  const nodes = snapshots.filter((file) => hasMark(file, shortWalTerm)).map(({ facts }) => facts.node);
-  if (nodes.length === 0) return report;
-  const lacks = `the writes in the lost part of the WAL of ${nodes.join(' and ')}`;
-  return { ...report, lacks: report.lacks === undefined ? lacks : `${lacks}, and ${report.lacks}` };
-};
-
 /**
  * Creates the node's data directory, which must be empty or absent, and reports any data that may be missing. `Left` is
  * an error message.
@@ -343,7 +356,7 @@ export const makeNode = async <T extends HostTypes>(
   config: ClusterConfig,
   node: NewNode,
 ): Promise<E.Either<string, RestoreReport>> => {
-  const { directory, snapshots, lost, source, bumpRevision = 0 } = node;
+  const { directory, snapshots, lost, source } = node;
   const { id } = node.node;
   const [first] = snapshots as readonly [SnapshotFile];
   if (first.facts.system !== config.system && (source === undefined || source.service !== parts.portable?.service))
@@ -359,11 +372,16 @@ export const makeNode = async <T extends HostTypes>(
   const beginning = await beginningOf(definition, parts, constants.right, config, node);
   if (E.isLeft(beginning)) return beginning;
   const { state: restored, revised, fingerprint, ...told } = beginning.right;
-  const state = bumpRevision === 0 ? restored : parts.bumpRevision?.(restored, bumpRevision);
-  if (state === undefined) return E.left('only the application etcd has revisions, so remove --bump-revision');
+  const report = withShortWals(told, snapshots);
+  if (report.lacks !== undefined && node.acceptsLoss !== true && !isGivenUp(report, node))
+    return E.left(`the snapshots may be missing ${report.lacks}. To restore them all the same, pass --accept-loss`);
+  const bump = node.bumpRevision ?? bumpDefault;
+  const bumped = bump === 0 ? undefined : parts.bumpRevision?.(restored, bump);
+  if (bumped === undefined && node.bumpRevision)
+    return E.left('only the application etcd has revisions, so remove --bump-revision');
+  const state = bumped ?? restored;
   const rejoins = letsForgottenIn(definition);
-  const isFirstEntry = rejoins && snapshots.every((file) => hasMark(file, firstEntryTerm));
-  const advanced = isFirstEntry ? parts.replicas?.afterFirstEntry?.(state) : undefined;
+  const advanced = rejoins ? parts.replicas?.afterFirstEntry?.(state) : undefined;
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
@@ -371,7 +389,7 @@ export const makeNode = async <T extends HostTypes>(
       config,
       shape,
       agreed,
-      digestOf(snapshots, revised, fingerprint, bumpRevision, advanced !== undefined),
+      digestOf(snapshots, revised, fingerprint, bumped === undefined ? 0 : bump, advanced !== undefined),
     ),
   };
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
@@ -395,5 +413,5 @@ export const makeNode = async <T extends HostTypes>(
       ),
   );
   if (E.isRight(folder)) restrictToOwner(directory);
-  return E.map(() => withShortWals(told, snapshots))(folder);
+  return E.map(() => report)(folder);
 };

@@ -43,6 +43,13 @@ export interface CopiedFrom {
   readonly onStored: (state: unknown) => void;
 }
 
+/** How a data directory is saved. */
+export interface SaveOptions {
+  readonly copied?: CopiedFrom;
+  /** Saves a directory although it has lost a part of its WAL. */
+  readonly acceptsLoss?: boolean | undefined;
+}
+
 /** The state and metadata recovered from a data directory. */
 interface Found<S> extends DirectoryFacts {
   readonly constants: unknown;
@@ -155,7 +162,7 @@ export const saveNode = async <T extends HostTypes>(
   parts: SnapshotParts<T['state']>,
   directory: string,
   path: string,
-  copied?: CopiedFrom,
+  { copied, acceptsLoss = false }: SaveOptions = {},
 ): Promise<E.Either<string, Saved>> => {
   if (disk.exists(path)) return E.left(`${path} already exists. Choose a new file name`);
   if (isWithin(directory, path))
@@ -167,6 +174,9 @@ export const saveNode = async <T extends HostTypes>(
     },
   );
   if (E.isLeft(read)) return read;
+  const { gap } = read.right;
+  if (gap !== undefined && !acceptsLoss)
+    return E.left(`${gap}. Save the other nodes, if there are any, or pass --accept-loss to save the earlier writes`);
   const state = parts.rebased?.(read.right.state, read.right.clock) ?? read.right.state;
   const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);
   const facts = { ...factsOf(read.right, parts, state), ...versionField(version) };
@@ -177,7 +187,6 @@ export const saveNode = async <T extends HostTypes>(
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));
     copied?.onStored(stored);
-    const { gap } = read.right;
     const warning = gap && `${gap}, so the snapshot lacks the later writes. Save the other nodes too, if there are any`;
     return E.right({ facts, bytes, ...(warning && { warning }) });
   } catch (error) {

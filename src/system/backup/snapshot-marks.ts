@@ -3,10 +3,7 @@ import type { SnapshotFacts, SnapshotFile } from './snapshot-file.js';
 
 type Term = SnapshotFacts['terms'][number];
 
-/**
- * Marks the snapshots that are saved since release 0.6.0, whose data becomes the first entry of the new log. Older ones
- * must give the same first state as before, or a node could not join the cluster that was restored from them.
- */
+/** Tells releases 0.6.0 and 0.7.0 to make the data the first entry of the new log, as later ones always do. */
 export const firstEntryTerm: Term = { name: 'restored as', value: 'first entry' };
 
 /** Marks a snapshot of a data directory that had lost a part of its WAL. */

@@ -12,10 +12,11 @@ import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
 import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
 import type { CopyFailure } from './node-copy.js';
 import { withDataFiles } from './one-copy.js';
-import { type Saved, saveNode } from './saved-node.js';
+import { type Saved, type SaveOptions, saveNode } from './saved-node.js';
+import type { SnapshotFile } from './snapshot-file.js';
 
 export { readSnapshotsAt } from './backup-directory.js';
-export type { NewNode, RestoreReport } from './new-node.js';
+export { bumpDefault, type NewNode, type RestoreReport } from './new-node.js';
 export { withDataFiles } from './one-copy.js';
 export type { Saved } from './saved-node.js';
 export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
@@ -23,9 +24,11 @@ export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 /** A system's snapshot operations. `Left` describes a failure. */
 export interface Snapshots {
   /** Saves a data directory to `path`, which must not exist. The node may be running, and is not affected. */
-  save(directory: string, path: string): Promise<E.Either<string, Saved>>;
+  save(directory: string, path: string, options?: Pick<SaveOptions, 'acceptsLoss'>): Promise<E.Either<string, Saved>>;
   /** Creates a new node's data directory, and reports data that may be missing. `config` must have passed `check`. */
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
+  /** What a restore of one cluster's snapshots would report. It loads their data, and writes nothing. */
+  examine?(snapshots: readonly SnapshotFile[]): Promise<E.Either<string, RestoreReport>>;
   /** Saves all nodes of a running cluster over the network. */
   backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
   /** Present if other systems of the same service can restore these snapshots. */
@@ -35,7 +38,7 @@ export interface Snapshots {
 /** A restore may execute the last entries of the old log, which only their own build can do. */
 const forRestore = <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { snapshots }: NewNode,
+  { snapshots }: Pick<NewNode, 'snapshots'>,
 ): SystemDefinition<T> => withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true });
 
 /** Builds the snapshot operations of a system. */
@@ -44,7 +47,8 @@ export const snapshotsOf = <T extends HostTypes>(
   shape: SystemShape,
   parts: SnapshotParts<T['state']>,
 ): Snapshots => ({
-  save: (directory, path) => saveNode(withBuilds(definition, { directory }), parts, directory, path),
+  save: (directory, path, options) => saveNode(withBuilds(definition, { directory }), parts, directory, path, options),
+  examine: (snapshots) => tryRestore(forRestore(definition, { snapshots }), parts, undefined, { snapshots, lost: [] }),
   restore: async (config, node) => {
     const all = withDataFiles(node.snapshots);
     if (E.isLeft(all)) return all;
@@ -60,8 +64,7 @@ export const snapshotsOf = <T extends HostTypes>(
       replicas: parts.replicas,
       save: (directory, path, copied) =>
         saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, {
-          ...copied,
-          application,
+          copied: { ...copied, application },
         }),
       tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
     });

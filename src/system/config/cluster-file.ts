@@ -33,7 +33,7 @@ export interface ClusterConfig extends ClusterDescription {
   /** The name in the system's datagrams, if that is not `system`. */
   readonly wireName?: string;
   readonly network: NetworkLimits;
-  /** If `false`, a node without state never takes part in founding a cluster. If `true`, it needs no `ironkeel init`. */
+  /** If `false`, a node without state never helps to found a cluster. If `true`, it needs no `ironkeel init`. */
   readonly bootstrap?: boolean;
   /** Absent if the nodes trust the network. `own` is the key pair of the program that read the file. */
   readonly keys?: ClientKeys & KeyRing;
