@@ -7,7 +7,7 @@ import { requestArgumentsIn } from './deployment/client-section.js';
 import { ClusterLayout } from './deployment/cluster-layout.js';
 import { type Deployment, loadDeployment } from './deployment/deployment.js';
 import { simulationSettingsOf } from './deployment/simulation-section.js';
-import { warningsOf } from './deployment/warnings.js';
+import { risksOf, warningsOf } from './deployment/warnings.js';
 import { healthOf } from './health.js';
 import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
@@ -77,5 +77,6 @@ export const deployedSystem = async (path: string, text: string): Promise<TypedS
   const deployment = await loadDeployment(path, text);
   const settingPlaces = new Map(Array.from(specPartsOf(deployment), ([name, { place }]) => [name, place]));
   const warnings = (nodeCount: number): string[] => warningsOf(new ClusterLayout(deployment, nodeCount, false));
-  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces, warnings });
+  const risks = (nodeCount: number): string[] => risksOf(new ClusterLayout(deployment, nodeCount, false));
+  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces, warnings, risks });
 };

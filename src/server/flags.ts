@@ -26,6 +26,7 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly trustNetwork?: boolean | readonly TrustedPort[];
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
+  readonly acceptUnsafeNetwork?: boolean;
   readonly switchWithMajority?: boolean;
   readonly repair?: boolean;
   readonly maxMemory?: number;

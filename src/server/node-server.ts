@@ -186,7 +186,8 @@ export class NodeServer {
     if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
     for (const message of groupWarnings(config.nodes.filter(({ group }) => group === node.group)))
       this.#log('warn', 'groupOfTwo', { message });
-    for (const message of system.warnings?.(config.nodes.length) ?? []) this.#log('warn', 'specWarning', { message });
+    const ofSpec = [system.warnings, system.risks].flatMap((sentences) => sentences?.(config.nodes.length) ?? []);
+    for (const message of new Set(ofSpec)) this.#log('warn', 'specWarning', { message });
   }
 
   #observe(

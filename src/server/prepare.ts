@@ -9,9 +9,9 @@ import { checkGatewayFlags } from './gateway-port.js';
 import { metricsAddress } from './metrics-flag.js';
 import { type NodeOwner, NodeServer } from './node-server.js';
 import { runnerOf } from './run-flag.js';
+import { assertFitForNewNode, assertSafeOnUdp } from './unsafe-systems.js';
 
-const clusterToServe = async (path: string, isInMemory: boolean): Promise<LoadedCluster> => {
-  const text = configText(path);
+const clusterToServe = async (path: string, text: string, isInMemory: boolean): Promise<LoadedCluster> => {
   const loaded = await clusterFrom(text, path);
   const persistent = isInMemory ? ((await reviewOf(path, text))?.persistent ?? []) : [];
   if (persistent.length === 0) return loaded;
@@ -36,7 +36,8 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
   checkGatewayFlags(flags);
   checkEtcdFlags(flags);
   if (flags.metrics !== undefined) metricsAddress(flags.metrics);
-  const loaded = await clusterToServe(flags.config, flags.inMemory === true);
+  const text = configText(flags.config);
+  const loaded = await clusterToServe(flags.config, text, flags.inMemory === true);
   const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
   // The judge would only compare the protocol with itself.
   const check = runner === 'protocol' ? 'off' : level;
@@ -56,5 +57,7 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
     throw new UsageError(
       '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',
     );
+  if (flags.acceptUnsafeNetwork !== true) await assertSafeOnUdp(loaded, text);
+  assertFitForNewNode(loaded, flags);
   return { loaded, run: (owner) => new NodeServer(flags, check, runner, owner).run(loaded) };
 };

@@ -18,3 +18,4 @@ deployment:
     sessions: node      # the node recognizes retries, so the spec does not have to
     model: counter      # the simulator checks the clients' history against this model
   invariants: [Replicated]
+  accept: [global-fifo] # the spec also passes "explore --weaken" without this assumption

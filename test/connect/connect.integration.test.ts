@@ -91,7 +91,7 @@ describe('connect', () => {
   const more: Case[] = [
     [{ system: 'vard' }, [['put', 'a', 1], null], [['get', 'a'], '1']],
     [{ system: 'primary-backup', nodes: 2 }, [['increment'], 1]],
-    [{ system: 'lockserv', nodes: 2 }, [['status'], { r1: { takesPart: true }, r2: { takesPart: true } }]],
+    [{ system: 'lockserv-seqnum', nodes: 2 }, [['status'], { r1: { takesPart: true }, r2: { takesPart: true } }]],
     [
       { system: 'wormspace' },
       [['alloc', 0, 'me'], 'me'],

@@ -5,6 +5,7 @@ nodes:
   - { id: b, address: "127.0.0.1:7632" }
   - { id: c, address: "127.0.0.1:7633" }
 deployment:
+  semantics: 2
   constants: { NumNodes: NodeCount, Nil: Nil }
   processes:
     ArbiterNode: 1

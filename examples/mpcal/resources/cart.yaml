@@ -5,6 +5,7 @@ nodes:
   - { id: b, address: 127.0.0.1:7102 }
   - { id: c, address: 127.0.0.1:7103 }
 deployment:
+  semantics: 2
   constants: { Shoppers: 1..NodeCount }
   processes: { shopper: self }
   resources:

@@ -50,6 +50,8 @@ export const registerConfig = (program: Command): void => {
       const review = await reviewOf(file, text);
       if (!json && review !== undefined)
         for (const line of assumptionLines(review.assumptions, review.path, file)) process.stdout.write(`${line}\n`);
+      if (!json && loaded.system.risks?.(nodes.length).length)
+        process.stdout.write('A node without state refuses to start until these findings are resolved.\n');
       const fields = {
         cluster,
         system,

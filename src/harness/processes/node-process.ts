@@ -116,6 +116,8 @@ export class NodeProcess {
       ...(options.journal === undefined ? [] : ['--journal', options.journal]),
       ...(options.join === true ? ['--join'] : []),
       ...(options.resp === true ? ['--resp', '0'] : []),
+      // These clusters are disposable. Another build may not know the flag.
+      ...(options.bin === undefined ? ['--accept-unsafe-network'] : []),
       ...(options.serveFlags ?? []),
       ...(options.memoryBytesMax === undefined ? [] : ['--max-memory', String(options.memoryBytesMax)]),
       ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),

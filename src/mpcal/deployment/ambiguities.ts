@@ -1,6 +1,6 @@
 /**
  * Finds text that means one thing to YAML and another to a reader of TLA+. YAML's reading holds, because running
- * clusters depend on it, so these are warnings.
+ * clusters depend on it, so these stop only a node without state.
  */
 import { TlaError } from '../../tla/syntax/source.js';
 import type { Entry } from './entry.js';

@@ -1,7 +1,8 @@
-/** Likely mistakes in a deployed spec. They are no errors, because a cluster that runs must be able to restart. */
+/** Likely mistakes in a deployed spec. They load all the same, because a cluster that runs must be able to restart. */
 
 import type { Term } from '../../tla/modules/terms.js';
 import { placeOf, type Span, TlaError } from '../../tla/syntax/source.js';
+import { assumptionsOf } from '../assumptions/assumptions.js';
 import { type Expr, expressionsIn, expressionsOf, statementsIn } from '../program/tree.js';
 import { ambiguitiesIn } from './ambiguities.js';
 import { requestArgumentsIn } from './client-section.js';
@@ -48,30 +49,46 @@ const untypedNumbersIn = ({ section, lowered }: Deployment): string[] => {
   });
 };
 
-/** Sentences without a final period, each with its place. */
-export const warningsOf = (layout: ClusterLayout): string[] => {
-  const {
-    file,
-    section,
-    lowered: { spec, labelLowering, deploymentNames },
-  } = layout.deployment;
+/** What makes nodes compute something other than the author wrote, or than the model checker verified. */
+const differencesOf = (layout: ClusterLayout): string[] => {
+  const { file, section, lowered } = layout.deployment;
+  const { spec, labelLowering, deploymentNames } = lowered;
   const changed = section.at('semantics').isGiven
     ? []
     : [...labelLowering.changedResults, ...deploymentNames.lowering.changedResults];
   const broken = spec.modules.assumptions.flatMap(conjunctsOf).filter((term) => isFalse(layout, term));
   const textOf = ({ source, start, end }: Span): string => source.text.slice(start, end).replace(/\s+/g, ' ');
   return [
+    ...ambiguitiesIn(file, (name) => spec.scope.lookUp(name) !== undefined),
+    ...broken.map(
+      ({ span }) =>
+        `${placeOf(span)}: ASSUME ${textOf(span)} is false for this cluster; change its nodes or deployment.constants`,
+    ),
+    ...changed.map(
+      (sentence) => `${sentence}; set deployment.semantics to 2 for a new cluster, or to 1 for an existing one`,
+    ),
+  ];
+};
+
+/** The reasons why a node without state refuses to start: sentences without a final period, each with its place. */
+export const risksOf = (layout: ClusterLayout): string[] => {
+  const open = assumptionsOf(layout)
+    .filter(({ accepted }) => !accepted)
+    .map(
+      ({ name, at, sentence }) =>
+        `${at}: ${sentence}; check the spec with explore --weaken, and then add ${name} to deployment.accept`,
+    );
+  return [...new Set([...differencesOf(layout), ...open])];
+};
+
+/** Sentences without a final period, each with its place. */
+export const warningsOf = (layout: ClusterLayout): string[] => {
+  const { hidings } = layout.deployment.lowered.spec.modules;
+  return [
     ...new Set([
-      ...ambiguitiesIn(file, (name) => spec.scope.lookUp(name) !== undefined),
+      ...differencesOf(layout),
       ...untypedNumbersIn(layout.deployment),
-      ...broken.map(
-        ({ span }) =>
-          `${placeOf(span)}: ASSUME ${textOf(span)} is false for this cluster; change its nodes or deployment.constants`,
-      ),
-      ...spec.modules.hidings.map(({ error }) => `${placeOf(error.span as Span)}: ${error.sentence}`),
-      ...changed.map(
-        (sentence) => `${sentence}; set deployment.semantics to 2 for a new cluster, or to 1 for an existing one`,
-      ),
+      ...hidings.map(({ error }) => `${placeOf(error.span as Span)}: ${error.sentence}`),
     ]),
   ];
 };

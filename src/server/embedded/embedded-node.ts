@@ -23,6 +23,7 @@ export interface EmbeddedOptions {
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
   readonly acceptChangedCode?: boolean;
+  readonly acceptUnsafeNetwork?: boolean;
   readonly switchWithMajority?: boolean;
   readonly repair?: boolean;
   readonly monitor?: 'stop' | 'warn' | 'off';

@@ -21,6 +21,7 @@ const optionTypes: Readonly<Record<keyof EmbeddedOptions, string>> = {
   trustNetwork: 'boolean',
   holdVersion: 'number',
   acceptChangedCode: 'boolean',
+  acceptUnsafeNetwork: 'boolean',
   switchWithMajority: 'boolean',
   repair: 'boolean',
   monitor: 'string',

@@ -21,3 +21,4 @@ deployment:
     requests: { next: [] }
   invariants: [NothingInvented]
   simulation: { nodes: [2, 3] }
+  accept: [blocking-send, exact-length]
