@@ -10,7 +10,7 @@ export const electionMonitor: MonitorLink<LinkTypes<typeof electionProtocol>> = 
   node: (me) => me,
   constants: ({ constants: { nodes } }) => ({
     Nodes: (node: EndPoint) => nodes.includes(node),
-    // The proof assumes that any two quorums intersect, and nothing checks this line.
+    // The proof assumes that any two quorums intersect. The simulator checks that.
     Quorums: { within: (test: (node: EndPoint) => boolean) => 2 * nodes.filter(test).length > nodes.length },
   }),
   packet: ({ source, target, message: m }, linked) => {

@@ -45,7 +45,8 @@ const meaningOf = (module) => {
 };
 
 /** The digests of a proof, which is an entry of a system's `proofs`. */
-export const digestsOf = ({ path, libraries = [], checkRun: _, ...claims }, directory = tlaDirectory) => {
+export const digestsOf = ({ path, libraries = [], ...proof }, directory = tlaDirectory) => {
+  const { checkRun: _run, checkConstants: _constants, ...claims } = proof;
   const modules = [...new ModuleFiles(readSource(path), libraries).inReadingOrder()];
   const withPlusCal = modules.some((module) => findAlgorithm(module) !== undefined);
   return {

@@ -19,6 +19,8 @@ export interface TlaCheckOptions {
   readonly translate?: boolean;
   /** Checks only the invariants and properties whose names contain this text. */
   readonly property?: string;
+  /** Skips the liveness properties. */
+  readonly safetyOnly?: boolean;
   /** Receives the output of `Print`, `PrintT` and `print`, which is dropped by default. */
   readonly print?: (line: string) => void;
   /** False turns the deadlock check off, whatever the configuration says. */
@@ -63,7 +65,7 @@ export interface TlaCheckResult {
   readonly distinct: number;
   readonly generated: number;
   readonly depth: number;
-  /** False if a violation or a limit stopped the search. */
+  /** False if a violation or a limit stopped the search, or if the constraints left a property undecided. */
   readonly complete: boolean;
   readonly violations: readonly TlaViolation[];
   /** Sentences about results that may mislead, such as a property that holds vacuously. Absent if there are none. */

@@ -18,7 +18,7 @@ export const monitor: MonitorLink<LinkTypes<typeof protocol>> = {
   protocol,
   module: compiled,
   node: (me) => me,
-  // Nothing checks that these satisfy the module's assumptions.
+  // These must satisfy the module's assumptions. The simulator checks those that it can evaluate.
   constants: ({ constants: { nodes } }) => ({
     Nodes: (node: EndPoint) => nodes.includes(node),
     Guests: (guest: unknown) => typeof guest === 'string',

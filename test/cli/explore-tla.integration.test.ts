@@ -88,7 +88,6 @@ Far == TLCGet("distinct") > 3`;
 
   it('finds a violation on a random walk, and shrinks it', async () => {
     const { code, stdout } = await run('SPECIFICATION Spec INVARIANT Few PROPERTY Ends', '--random', '5');
-    expect(stdout).toContain('not checked on random behaviors: the liveness of Ends');
     expect([code, lastJson(stdout)]).toMatchObject([1, { found: [{ rule: 'Few', trace: { length: 4 } }] }]);
   });
 

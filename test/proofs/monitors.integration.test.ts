@@ -1,10 +1,11 @@
 /** `compile --monitor` writes a monitor, `prove` fails if it is stale, and the monitors that ship are current. */
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { compileMonitor } from '../../src/tla/monitor/compile.js';
+import { generatedFrom, staleMonitorOf } from '../../src/tla/monitor/stale.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
 const example = join(packageRoot, 'examples/election');
@@ -34,6 +35,16 @@ it('each monitor that ships is what a proved module of its system compiles to', 
 
 it("IronRSM's monitor indexes votes by slot, so that a step does not scan the log", () => {
   expect(compileMonitor(join(packageRoot, 'systems/ironrsm/proof/Replica.tla')).code).toContain('keys: ["slot",');
+});
+
+it('the monitors that the build has reprinted are not stale', async () => {
+  for (const name of ['lock', 'ironrsm', 'raft', 'ironkv']) {
+    const system = await systemNamed(name);
+    const { path } = (await system.proofs()).find((one) => one.path.endsWith(`/${system.monitoredModule.name}.tla`));
+    const built = join(packageRoot, 'dist/systems', name, 'proof', basename(path));
+    expect(generatedFrom(system.monitoredModule.name, dirname(built))).toHaveLength(1);
+    expect(staleMonitorOf(built, [], system.monitoredModule)).toBeUndefined();
+  }
 });
 
 describe('in a project', () => {
@@ -87,6 +98,14 @@ describe('in a project', () => {
     expect((await proveFile()).code).toBe(0);
     edit('Election.tla', 'Elects(tally[n], m)', 'Elects(votes, m)');
     expect(await proveFile()).toMatchObject({ code: 2, stderr: expect.stringContaining('locality rule 2') });
+  });
+
+  it('prove fails if the output of a build is stale', async () => {
+    bench.file('compiled.js', `${readFileSync(at('compiled.ts'), 'utf8')}//# sourceMappingURL=compiled.js.map`);
+    rmSync(at('compiled.ts'));
+    expect((await proveFile()).code).toBe(0);
+    edit('Election.tla', 'm.term > voted[n]', 'm.term >= voted[n] + 1');
+    expect((await proveFile()).code).toBe(2);
   });
 
   it('prove fails if the system loads a stale monitor from elsewhere', async () => {

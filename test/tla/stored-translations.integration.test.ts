@@ -1,7 +1,8 @@
 /** A pass holds for a PlusCal algorithm, and not only for the translation that its file stores. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { checkTla, proveTla } from '../../src/tla/index.js';
+import { O } from '../../src/spec/prelude.js';
+import { checkTla, proveTla, tlaService } from '../../src/tla/index.js';
 import { PreparedSpec } from '../../src/tla/model/check.js';
 import { directoryWith, moduleText } from './specs.js';
 
@@ -97,16 +98,37 @@ Sets == <>(x = 1)`);
 const live = { configText: 'SPECIFICATION Spec PROPERTY Sets' };
 
 it.each([
-  ['-wfNext', 'a:', 'WF_vars(Next)', 'a'],
-  ['-wf', 'a:', tla`(\A self \in {1} : WF_vars(P(self))) /\ WF_vars(Q)`, 'a'],
-  ['-sf', 'a:', tla`(\A self \in {1} : SF_vars(P(self))) /\ SF_vars(Q)`, 'a'],
-  ['-wfNext and -label', '', 'WF_vars(Next)', 'Lbl_1'],
-])('takes %s from the stored translation, and still checks an edit', async (flags, written, fairness, label) => {
-  expect(await checkTla(workers(`${written} x := 1`, fairness, label), live)).toMatchObject({
-    violations: [],
-    warnings: [expect.stringContaining(`checked with ${flags},`)],
+  ['wfNext', 'WF_vars(Next)'],
+  ['wf', tla`(\A self \in {1} : WF_vars(P(self))) /\ WF_vars(Q)`],
+  ['sf', tla`(\A self \in {1} : SF_vars(P(self))) /\ SF_vars(Q)`],
+])('takes the fairness %s from a comment, and never from the stored translation', async (flag, fairness) => {
+  const options = `PlusCal options (${flag})`;
+  expect(await checkTla(workers('a: x := 1', fairness), live)).toMatchObject({
+    violations: [{ rule: 'Sets' }],
+    warnings: [...aboutAlgorithm, expect.stringContaining(options)],
   });
-  expect((await checkTla(workers(`${written} x := 2`, fairness, label), live)).violations).toHaveLength(1);
+  const { violations, warnings } = await checkTla(workers('a: x := 1', fairness, 'a', options), live);
+  expect([violations, warnings]).toEqual([[], undefined]);
+});
+
+it('takes -label from the stored translation, and still checks an edit', async () => {
+  const unlabeled = (first: string): string => workers(first, 'WF_vars(Next)', 'Lbl_1', 'PlusCal options (wfNext)');
+  expect(await checkTla(unlabeled('x := 1'), live)).toMatchObject({
+    violations: [],
+    warnings: [expect.stringContaining('checked with -label,')],
+  });
+  expect((await checkTla(unlabeled('x := 2'), live)).violations).toHaveLength(1);
+});
+
+it('refuses a stale translation as the spec of a system', () => {
+  const init = { balance: 3, pc: 'pay' };
+  const allows = (body: string, balance: number, options: object = {}): boolean =>
+    O.isSome(tlaService(fileOf(body), { init, ...options }).next(init, { next: { balance, pc: 'Done' } }));
+  expect([allows(current, 1), allows(current, -2)]).toEqual([true, false]);
+  expect(() => allows(broken, 1)).toThrow(/translation in M is stale: only the translation allows/);
+  expect(() => allows(broken, -2)).toThrow(/is stale: only the PlusCal algorithm allows/);
+  expect(() => allows(current.replace('variable balance = 3', 'variable balance = 2'), 1)).toThrow(/is stale.*init/s);
+  expect(allows(broken, 1, { stored: true })).toBe(true);
 });
 
 it('assumes no flag for the fairness of a single process, or against written options', async () => {
@@ -119,6 +141,7 @@ it('assumes no flag for the fairness of a single process, or against written opt
 
 it('reports that an algorithm no longer terminates after an edit that removes pc', async () => {
   const endless = bank('pay: while (TRUE) { balance := 1 }')
+    .replace('--algorithm', '--fair algorithm')
     .replace('[][Next]_vars', '[][Next]_vars /\\ WF_vars(Next)\nTermination == <>(pc = "Done")')
     .replace(/Inv ==.*/, '');
   const result = await checkTla(fileOf(endless), { configText: 'SPECIFICATION Spec PROPERTY Termination' });

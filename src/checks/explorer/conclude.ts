@@ -59,6 +59,8 @@ class Conclusion<S, A extends ActionValue> {
   readonly open: OpenProperty<S, A>[] = [];
   readonly witnesses: Record<string, readonly ShownStep<S, A>[]> = {};
   readonly warnings: string[] = [];
+  /** The temporal properties that met no behavior, because every fair one leaves the bounds. */
+  readonly cutOff: string[] = [];
   /** Why the work after the search, such as the liveness pass, ended early. */
   stopped: StopReason | undefined;
   fault: Exploration<S, A>['fault'];
@@ -149,6 +151,7 @@ class Conclusion<S, A extends ActionValue> {
       if (behavior !== undefined) this.#refuted(name, graph, behavior);
       const warning = behavior === undefined ? await verdicts.vacuity(name, formula, totals.cut > 0) : undefined;
       if (this.stopped !== undefined) return;
+      if (verdicts.hasNoBehavior && totals.cut > 0) this.cutOff.push(name);
       if (warning !== undefined) this.warnings.push(warning);
       else if (behavior === undefined && totals.cut > 0)
         this.warnings.push(`the property ${name} was not checked on the behaviors that leave the bounds`);
@@ -252,7 +255,11 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
   const { open, fault, witnesses, warnings } = conclusion;
   const actions = coverageOf(totals);
   const taken = actions.flatMap(({ action, generated }) => (generated > 0 ? [action] : []));
-  const scope = scopeOf(model, taken, [...totals.classes.keys()], conclusion.found);
+  const cutOff = `every fair behavior leaves the bounds, so none was checked against ${conclusion.cutOff.join(', ')}; bound the model by guards, or pass --safety-only`;
+  const scope = {
+    ...(conclusion.cutOff.length > 0 && { cutOff: conclusion.cutOff, inconclusive: cutOff }),
+    ...scopeOf(model, taken, [...totals.classes.keys()], conclusion.found),
+  };
   const ended = fault !== undefined ? 'fault' : (stopped ?? conclusion.stopped);
   return {
     model: model.name,

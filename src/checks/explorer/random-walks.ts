@@ -12,7 +12,7 @@ import { successorsBy } from './follow.js';
 import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
 import { Priorities } from './priorities.js';
-import { type SearchScope, scopeOf } from './scope.js';
+import { type SearchScope, scopeOf, withoutLiveness } from './scope.js';
 import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
@@ -140,14 +140,13 @@ class Walks<S, A extends ActionValue> {
     }
     const reached = Object.fromEntries(this.#judge.totals.reached);
     const found = broken === undefined ? [] : [yield* this.#shortest(broken)];
-    const { temporal: _, ...model } = this.#model;
-    const properties = model.properties.filter(({ kind }) => kind !== 'leadsTo');
-    const scope = scopeOf({ ...model, properties }, [...this.#taken], [...this.#judge.totals.classes.keys()], found);
+    const scope = scopeOf(this.#model, [...this.#taken], [...this.#judge.totals.classes.keys()], found);
     return {
       walks: this.#walks,
       steps: this.#steps,
       reached,
       ...scope,
+      ...withoutLiveness(this.#model, scope),
       ...(isLate ? { stopped: 'time' as const } : {}),
     };
   }

@@ -8,11 +8,15 @@ export interface SearchScope {
   /** The names of the properties. */
   readonly checked?: readonly string[];
   readonly notChecked?: readonly string[];
+  /** The properties that only a complete search decides, if this search was not one. */
+  readonly unexamined?: readonly string[];
+  /** The liveness properties that met no behavior, because every fair one leaves the bounds. */
+  readonly cutOff?: readonly string[];
   readonly unreachedActions?: readonly string[];
   /** Client requests that got a reply in no state. */
   readonly unansweredRequests?: readonly string[];
   /** Why the search proves nothing, although it found no violation. */
-  readonly inconclusive?: string;
+  readonly inconclusive?: string | undefined;
 }
 
 const vacuous = "no client request completed; check the model's requests and bounds, and set its timer periods to 0";
@@ -47,7 +51,7 @@ export const scopeOf = <S, A extends ActionValue, F extends Violation>(
   };
 };
 
-/** The scope of a search that stopped early. Liveness is checked only after all states are known. */
+/** The scope of random walks, or of a search that stopped early. Liveness is checked only after all states are known. */
 export const withoutLiveness = <S, A extends ActionValue>(
   { properties, temporal }: StateModel<S, A>,
   { checked = [], notChecked = [] }: SearchScope,
@@ -56,6 +60,7 @@ export const withoutLiveness = <S, A extends ActionValue>(
   return {
     checked: checked.filter((name) => !skipped.some((property) => property.name === name)),
     notChecked: [...notChecked, ...skipped.map(({ name }) => `${name} (liveness needs a complete search)`)],
+    ...(skipped.length > 0 && { unexamined: skipped.map(({ name }) => name) }),
   };
 };
 

@@ -1,9 +1,9 @@
 /** The suite's report on the link of a system's monitor. */
 import { addedCoverage, type MonitorCoverage, monitorWarnings } from '../simulator/checkers/monitor-coverage.js';
 import { adoptionCaseName, type Runs } from './runs.js';
-import type { SuiteCase } from './suite-case.js';
+import { type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** Fails if a monitor refuses a step after an adoption, and otherwise prints the warnings that `check` would. */
+/** Fails if no node runs the monitor, or if it refuses a step after an adoption. It prints the warnings of `check`. */
 export const monitorCase = (system: string, runs: Runs): SuiteCase => ({
   name: adoptionCaseName,
   run: async () => {
@@ -15,6 +15,7 @@ export const monitorCase = (system: string, runs: Runs): SuiteCase => ({
       (all, { monitor }) => addedCoverage(all, monitor),
       undefined,
     );
+    if (sum?.idle !== undefined) throw new SuiteFailure(sum.idle);
     for (const warning of monitorWarnings(sum)) console.warn(`${system}: warning: ${warning}`);
   },
 });

@@ -20,7 +20,7 @@ const secondsDefault = 10;
 
 const watchSystem = async (
   system: string,
-  { seconds, seed, application, junit, out, json }: CheckFlags,
+  { seconds, seed, application, junit, out, json, safetyOnly }: CheckFlags,
 ): Promise<void> => {
   const ofApplication = isModulePath(application ?? '') ? placeFrom(process.cwd(), application ?? '') : undefined;
   const modules = [moduleOf(system), ofApplication].flatMap((module) => module?.split('#')[0] ?? []);
@@ -30,7 +30,8 @@ const watchSystem = async (
   const flags = Object.entries({ seconds, seed, application, junit, out }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}=${value}`],
   );
-  await (await import('./check/watch.js')).watch(modules, ['check', system, ...flags, ...(json ? ['--json'] : [])]);
+  const switches = [...(json ? ['--json'] : []), ...(safetyOnly ? ['--safety-only'] : [])];
+  await (await import('./check/watch.js')).watch(modules, ['check', system, ...flags, ...switches]);
 };
 
 /** Saves the counterexample of a finding, and returns the lines that say so. */
@@ -65,6 +66,7 @@ export const registerCheck = (program: Command): void => {
       .option('--watch', 'check again whenever a source file of the system changes')
       .option('--seconds <n>', 'CPU seconds to search for', wholeFlag('--seconds', 1, 86_400), secondsDefault)
       .option('--seed <n>', 'seed of the random choices', wholeFlag('--seed', 0), 1)
+      .option('--safety-only', "skip the model's liveness properties, which only a complete search decides")
       .option('--application <module>', 'the application that the system replicates, as for simulate')
       .option('--out <file>', 'save the counterexample of a violation, for replay and view')
       .option('--json', 'print one JSON object as the last line')

@@ -33,6 +33,7 @@ import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { scopeLines } from './explore/scope-lines.js';
 import { plainTrace, printTrace, printViolations, writeTraces } from './explore/traces.js';
+import { safetyOnlyLine, unexaminedLines } from './explore/unexamined.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -77,6 +78,7 @@ export type ModelFlags = Partial<ExploreFlags>;
 /** The model that the flags select. Throws a `UsageError` if they do not fit it. */
 export const requestOf = async (name: string, entry: ExplorationEntry, flags: ModelFlags): Promise<ModelRequest> => {
   const { hosts = false, property = '', network } = flags;
+  const skips: Partial<ModelRequest> = flags.safetyOnly === true ? { safetyOnly: true } : {};
   if (network !== undefined && (hosts || flags.inductive === true || flags.symmetry === true))
     throw new UsageError('--network cannot be combined with --hosts, --inductive or --symmetry.');
   if (hosts && entry.hosts === undefined)
@@ -86,7 +88,8 @@ export const requestOf = async (name: string, entry: ExplorationEntry, flags: Mo
   if (hosts && entry.hosts !== undefined) {
     const size = numberOf('--size', flags.size, entry.hosts.size, name);
     const bound = numberOf('--bound', flags.bound, entry.hosts.bound, name);
-    return { size, bound, operations: numberOf('--operations', flags.operations, undefined, name), hosts, property };
+    const operations = numberOf('--operations', flags.operations, undefined, name);
+    return { size, bound, operations, hosts, property, ...skips };
   }
   const planted =
     flags.plant === undefined ? undefined : await explorationPlantNamed(await fullModelName(name), flags.plant);
@@ -99,6 +102,7 @@ export const requestOf = async (name: string, entry: ExplorationEntry, flags: Mo
     hosts,
     property,
     network,
+    ...skips,
   };
 };
 
@@ -114,6 +118,7 @@ export const again = (model: string, request: ModelRequest, entry: ExplorationEn
     property === '' ? '' : `--property ${JSON.stringify(property)}`,
     flags.plant === undefined ? '' : `--plant ${flags.plant}`,
     flags.deadlock === false ? '--no-deadlock' : '',
+    request.safetyOnly ? '--safety-only' : '',
     flags.symmetry === true ? '--symmetry' : '',
     (flags.workers ?? 1) === 1 ? '' : `--workers ${flags.workers}`,
   ]
@@ -234,6 +239,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
       seed,
       walks,
       priorities: flags.priorities,
+      safetyOnly: flags.safetyOnly === true,
       steps,
       json: flags.json === true,
       replay: same,
@@ -241,6 +247,9 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     });
   }
   const result = await run(name, model, request, flags);
+  if (result.found.length === 0 && result.fault === undefined)
+    for (const line of unexaminedLines(result.unexamined, 'let the search finish')) say(line);
+  if (flags.safetyOnly === true) say(safetyOnlyLine);
   tell(result, replay, model);
   if (flags.traces !== undefined) await writeTraces(name, result, flags.traces);
   const { actions, found, fault, open, witnesses, ...counts } = result;
@@ -278,6 +287,7 @@ const appended = (item: string, earlier: readonly string[] = []): readonly strin
 const addTlcOptions = (command: Command): Command =>
   command
     .option('--no-deadlock', "do not report deadlocks, like TLC's -deadlock")
+    .option('--safety-only', 'skip the liveness properties, which only a complete search decides')
     .addOption(
       new Option('--dot <file>', 'write the graph of the explored states to this file, for Graphviz').conflicts([
         'random',

@@ -18,6 +18,7 @@ interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>
   readonly library?: readonly string[];
   readonly translate?: boolean;
   readonly stored?: boolean;
+  readonly safetyOnly?: boolean;
   readonly effort: number;
   readonly timeLimit?: number;
   readonly all?: boolean;
@@ -147,9 +148,9 @@ const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
     const libraries = [...(job.libraries ?? []), ...(flags.library ?? [])];
     const dump = flags.dump && jobs.length > 1 ? join(flags.dump, basename(job.path, '.tla')) : flags.dump;
     const timeLimitMs = endMs - performance.now();
-    modules.push(
-      await run({ ...job, libraries, translate, stored, effort, all, solver, dump, timeLimitMs }, flags.traces),
-    );
+    const safetyOnly = job.safetyOnly ?? flags.safetyOnly;
+    const options = { libraries, translate, stored, safetyOnly, effort, all, solver, dump, timeLimitMs };
+    modules.push(await run({ ...job, ...options }, flags.traces));
   }
   const [result, exitCode] = outcomes.find(([name]) => modules.some((module) => module.result === name)) ?? outcomes[2];
   const fields = isSpecPath(subject) ? { ...modules[0] } : { system: subject, result, modules };
@@ -174,6 +175,7 @@ export const registerProve = (program: Command): void => {
     .option('--spec <expr>', 'the spec, with an initial predicate and an action (default: Spec)', once('--spec'))
     .option('--safety <expr>', 'a state predicate that the invariant must imply', once('--safety'))
     .option('--refines <expr>', 'an abstract spec that the spec must refine', once('--refines'))
+    .option('--safety-only', 'leave the fairness of --refines, which cannot be proved, out of the claim')
     .option('--liveness <expr>', 'liveness claims with their proofs, as By(claim, steps)', once('--liveness'))
     .option('--assume <expr>', 'a further assumption about the constants', once('--assume'))
     .option('--library <dir>', 'a directory with other modules (repeatable)', (dir, dirs: string[] = []) => [

@@ -21,6 +21,8 @@ export interface ProvedModule {
   readonly safety?: string;
   /** A behavior that the module refines, such as `Abstract!Spec`. */
   readonly refines?: string;
+  /** Leaves the fairness of `refines`, which cannot be proved, out of the claim. */
+  readonly safetyOnly?: boolean;
   /** Liveness claims with their proofs. Runs of the protocol are not checked for the fairness that they assume. */
   readonly liveness?: string;
   /** Directories in which to look for other modules. */
@@ -54,10 +56,19 @@ export interface RefusedStep {
   readonly violation: Violation;
 }
 
+/** What a link has supplied to the monitors of one cluster. */
+export interface MonitorConstants {
+  readonly constants: object;
+  /** The module's names for the nodes. */
+  readonly nodes: readonly unknown[];
+}
+
 /** A proved module of a system with the types `T`. */
 export interface SystemProof<T extends HostTypes> extends ProvedModule {
   /** Checks that a run is a behavior of the module. Absent if the module has no link to the protocol. */
   readonly checkRun?: (run: ProtocolRun<T>) => RefusedStep | undefined;
+  /** For the module of a monitor: checks what its link supplies against the module's assumptions. */
+  readonly checkConstants?: (given: MonitorConstants) => Violation | undefined;
 }
 
 /** The code of the violation in a `RefusedStep`. */

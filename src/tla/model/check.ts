@@ -76,6 +76,7 @@ export class PreparedSpec {
       if (!passes(second)) {
         result = second;
         this.#warn(aboutAlgorithm(storedTranslations));
+        for (const line of this.#refreshed.spec.fairnessHints) this.#warn(line);
       }
     } else if (storedTranslations.length > 0) this.#warn(aboutStoredText(storedTranslations));
     return this.#warnings.size === 0 ? result : { ...result, warnings: [...this.#warnings] };
@@ -84,9 +85,10 @@ export class PreparedSpec {
 
 /** Checks every state of the spec in the file `path`. Throws a `TlaError` for a mistake in the text. */
 export const checkSpec = async (path: string, options: PrepareOptions & SearchOptions = {}): Promise<SpecResult> => {
-  const { config, configText, libraries, translate, stored, weakenings, property, deadlock, ...rest } = options;
+  const { config, configText, libraries, translate, stored, weakenings, property, deadlock, safetyOnly, ...rest } =
+    options;
   const { print, warn, seed, env, data, ...search } = rest;
   const files = { config, configText, libraries, translate, stored, weakenings };
   const runtime = { print, warn, seed, env, data, workers: search.workers };
-  return new PreparedSpec(path, { ...files, ...runtime, property, deadlock }).explore(search);
+  return new PreparedSpec(path, { ...files, ...runtime, property, deadlock, safetyOnly }).explore(search);
 };

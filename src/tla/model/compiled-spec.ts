@@ -22,6 +22,8 @@ import { formulaWarnings } from './warnings.js';
 export interface PrepareOptions extends SpecOptions {
   /** Checks only the invariants and properties whose names contain this text. */
   readonly property?: string | undefined;
+  /** Skips the parts of properties that are about liveness. */
+  readonly safetyOnly?: boolean | undefined;
 }
 
 export interface SearchOptions extends Omit<ExploreOptions, 'symmetry'> {
@@ -40,7 +42,7 @@ export interface Searched
   readonly exited?: true;
 }
 
-export interface Sampled extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked'> {
+export interface Sampled extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked' | 'unexamined'> {
   readonly found: readonly SpecViolation[];
 }
 
@@ -74,7 +76,7 @@ export const workerModel = (path: string, options: string, channel: string): Com
     warn: reportingTo(channel),
     print: parsed.prints ? console.log : undefined,
   });
-  return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property).model;
+  return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property, parsed.safetyOnly).model;
 };
 
 /** A compiled spec whose assumptions have been checked and whose initial states are known. */
@@ -98,7 +100,7 @@ export class CompiledSpec {
       const behavior = withinStack(() => behaviorOf(spec));
       this.#early = withinStack(() => falseAssumptions(spec)).map(withoutTrace);
       if (behavior === undefined || this.#early.length > 0) return;
-      const compiled = withinStack(() => compileModel(spec, behavior, options.property));
+      const compiled = withinStack(() => compileModel(spec, behavior, options.property, options.safetyOnly));
       this.#compiled = { ...compiled, read: violationReader(spec, compiled.steps) };
       for (const warning of formulaWarnings(spec, behavior)) options.warn?.(warning);
     } catch (error) {
@@ -173,8 +175,11 @@ export class CompiledSpec {
     const violations = this.#concluded(all.map(read), counts.complete || exited);
     // For the model checker, a step that fails leads to a state beyond the bounds.
     const cut = counts.cut - violations.filter(({ failedAction }) => failedAction !== undefined).length;
+    const postconditions = counts.stopped === undefined || exited ? [] : this.spec.config.sections.POSTCONDITION;
+    const unexamined = [...(counts.unexamined ?? []), ...postconditions.map(({ text }) => text)];
     return {
       ...counts,
+      ...(unexamined.length > 0 && { unexamined }),
       cut,
       ...(exited && { exited }),
       actions,

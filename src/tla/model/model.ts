@@ -37,7 +37,7 @@ const monitored = (steps: Steps, monitor: Monitor | undefined): Pick<Steps, 'suc
 };
 
 /** Compiles the spec and computes its initial states. Throws a `TlaError`. `filter` selects properties by name. */
-export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): CompiledModel => {
+export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safetyOnly = false): CompiledModel => {
   const { compiler, config, modules } = spec;
   const failures = new Failures();
   const initial: State[] = [];
@@ -54,7 +54,10 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
   const monitor = spec.isSequential ? new Monitor(spec) : undefined;
   const { within, allows } = constraintsOf(spec, failures, monitor, isInitial);
   const steps = new Steps(spec, behavior.next, failures, allows);
-  const { safety, temporal } = new Properties({ spec, failures, isInitial, filter, onTemporalError }, behavior);
+  const { safety, temporal } = new Properties(
+    { spec, failures, isInitial, filter, safetyOnly, onTemporalError },
+    behavior,
+  );
   const [symmetry] = config.sections.SYMMETRY;
   if (symmetry !== undefined && temporal.properties.length > 0)
     throw new TlaError(

@@ -18,6 +18,8 @@ export interface PropertyContext {
   readonly isInitial: (state: State) => boolean;
   /** Only properties whose names contain this text are checked. */
   readonly filter: string;
+  /** Whether to skip the conjuncts that need a search for cycles. */
+  readonly safetyOnly: boolean;
   readonly onTemporalError: (error: unknown) => void;
 }
 
@@ -45,8 +47,9 @@ export class Properties {
       const rest = conjunctsOf(spec, termNamed(spec, name, levels.temporal)).filter(
         (term) => !this.#addSafety(name, term),
       );
+      if (rest.length === 0 || context.safetyOnly) return [];
       const formula = { kind: 'and', operands: rest.map((term) => formulas.of(term)) } as const;
-      return rest.length === 0 ? [] : [{ name: name.text, formula }];
+      return [{ name: name.text, formula }];
     });
     const conditions = properties.length === 0 ? [] : liveness;
     const isFairness = ({ kind }: Term): boolean => kind === 'weakFair' || kind === 'strongFair';

@@ -48,6 +48,7 @@ export interface Spec {
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: readonly string[];
   readonly flagWarnings: readonly string[];
+  readonly fairnessHints: readonly string[];
 }
 
 const configSourceOf = (path: string, { config, configText }: SpecOptions): Source => {
@@ -143,6 +144,7 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     isSequential,
     storedTranslations: files.storedTranslations,
     flagWarnings: files.flagWarnings,
+    fairnessHints: files.fairnessHints,
   };
 };
 

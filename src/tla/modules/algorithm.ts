@@ -106,8 +106,9 @@ export const withAlgorithm = (module: Module, use: TranslationUse, weakenings?: 
   const stored = found.isModular ? [] : module.units.slice(before.length, module.units.length - after.length);
   if (stored.length > 0 && use === 'keep') return module;
   const refreshes = stored.length > 0 && use === 'refresh';
-  const flags = refreshes ? translatorFlags(found, parseAlgorithm(found.span), optionsOf(found), stored) : [];
-  const algorithm = checkedAlgorithmOf(module, found, flags);
+  const flags = refreshes ? translatorFlags(found, parseAlgorithm(found.span), optionsOf(found), stored) : undefined;
+  // Its fairness is not taken over: an author who removes `fair` would still get the old pass.
+  const algorithm = checkedAlgorithmOf(module, found, flags?.addsLabels ? ['label'] : []);
   const renaming = refreshes ? standardRenaming(algorithm) : new Map<Name, string>();
   const units = translate(instantiate(algorithm, weakenings, renaming), algorithm.outerNames, renaming);
   const declared = units.flatMap((unit) => (unit.kind === 'variables' ? unit.names : []));

@@ -11,7 +11,7 @@ import { parseModule, parseModuleNamed } from '../syntax/module.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Module, Name } from '../syntax/tree.js';
 import { type TranslationUse, withAlgorithm } from './algorithm.js';
-import { aboutFlags } from './stored-translations.js';
+import { aboutFairness, aboutLabels } from './stored-translations.js';
 
 /** Throws a `TlaError` if the file cannot be read as text. */
 export const readSource = (path: string): Source => {
@@ -28,8 +28,10 @@ export class ModuleFiles {
   readonly root: Module;
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: string[] = [];
-  /** One warning for each algorithm that got options from its stored translation. */
+  /** One warning for each algorithm that got labels because its stored translation has them. */
   readonly flagWarnings: string[] = [];
+  /** For a check that fails: one sentence for each algorithm that has less fairness than its stored translation. */
+  readonly fairnessHints: string[] = [];
   /** Whether the module that the weakenings name has been read. */
   isWeakened = false;
   /** Whether a module with a Modular PlusCal algorithm has been read. */
@@ -101,8 +103,9 @@ export class ModuleFiles {
     const translated = withAlgorithm(module, this.#use, weakenings);
     this.isWeakened ||= weakenings !== undefined && translated !== module;
     if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
-    if (translated.translatorFlags?.length)
-      this.flagWarnings.push(aboutFlags(module.name.text, translated.translatorFlags));
+    const { addsLabels = false, fairness = [] } = translated.translatorFlags ?? {};
+    if (addsLabels) this.flagWarnings.push(aboutLabels(module.name.text));
+    if (fairness.length > 0) this.fairnessHints.push(aboutFairness(module.name.text, fairness));
     this.isModular ||= findAlgorithm(module)?.isModular === true;
     return translated;
   }

@@ -30,6 +30,10 @@ export const aboutStoredText = (modules: readonly string[]): string =>
 export const aboutAlgorithm = (modules: readonly string[]): string =>
   `this result is about the PlusCal algorithm of ${modules.join(', ')}, whose stored translation passes; if you edited the translation by hand, use --stored`;
 
-/** A removed `fair` looks the same as a flag of the translator, so the author has to know which one was assumed. */
-export const aboutFlags = (module: string, flags: readonly string[]): string =>
-  `the algorithm of ${module} is checked with ${flags.map((flag) => `-${flag}`).join(' and ')}, as its stored translation suggests; confirm that with the comment "PlusCal options (${flags.join(', ')})", or check the algorithm as written with ironkeel explore --translate`;
+/** The warning for an algorithm that lacks labels which its stored translation has. */
+export const aboutLabels = (module: string): string =>
+  `the algorithm of ${module} is checked with -label, as its stored translation suggests; confirm that with the comment "PlusCal options (label)"`;
+
+/** A removed `fair` looks the same as a flag of the translator, so only the author can tell which of the two it was. */
+export const aboutFairness = (module: string, flags: readonly string[]): string =>
+  `the stored translation of ${module} has fairness that its algorithm lacks; if that is intended, add the comment "PlusCal options (${flags.join(', ')})"`;

@@ -2,7 +2,7 @@
 import type { AlgorithmOptions, AlgorithmText } from '../pluscal/syntax/find.js';
 import { type Algorithm, labelsIn } from '../pluscal/syntax/tree.js';
 import type { Span } from '../syntax/source.js';
-import type { Unit } from '../syntax/tree.js';
+import type { TranslatorFlags, Unit } from '../syntax/tree.js';
 
 const textOf = ({ source, start, end }: Span): string => source.text.slice(start, end);
 
@@ -54,10 +54,10 @@ export const translatorFlags = (
   algorithm: Algorithm,
   written: AlgorithmOptions,
   stored: readonly Unit[],
-): readonly string[] => {
+): TranslatorFlags => {
   const statesFairness = written.fairness !== 'unfair' || written.isNextFair || written.removesFairness;
-  return [
-    ...(statesFairness ? [] : fairnessFlags(algorithm, definitionsIn(stored))),
-    ...(!written.addsLabels && hasAddedLabels(algorithm, wordsIn(textOf(translation))) ? ['label'] : []),
-  ];
+  return {
+    fairness: statesFairness ? [] : fairnessFlags(algorithm, definitionsIn(stored)),
+    addsLabels: !written.addsLabels && hasAddedLabels(algorithm, wordsIn(textOf(translation))),
+  };
 };

@@ -16,6 +16,13 @@ export const generatedFrom = (name: string, directory: string): readonly string[
     .map((file) => join(directory, file))
     .filter((path) => existsSync(path) && textOf(path).startsWith(headerOf(name)));
 
+/** A build reprints the generated file, so in its output only the digest of the code can be compared. */
+const isCurrent = (path: string, { code, version }: GeneratedMonitor): boolean => {
+  const text = textOf(path);
+  const isBuilt = /^\/\/# sourceMappingURL=/m.test(text) || existsSync(path.replace(/\.(m?)[jt]s$/, '.d.$1ts'));
+  return text === code || (isBuilt && /^\s*version: ['"](\w+)['"]/m.exec(text)?.[1] === version);
+};
+
 /**
  * Says why a monitor of the module at `path` is not what the module compiles to, or returns `undefined`. It looks at
  * the files beside the module, and at the monitor that a system's nodes are `running`.
@@ -29,11 +36,11 @@ export const staleMonitorOf = (
   const files = generatedFrom(name, dirname(path));
   if (files.length === 0 && running?.name !== name) return undefined;
   try {
-    const { code, version } = compileMonitor(path, { libraries });
-    const stale = files.find((file) => textOf(file) !== code);
+    const monitor = compileMonitor(path, { libraries });
+    const stale = files.find((file) => !isCurrent(file, monitor));
     const advice = `it is not what ${path} compiles to. Run "ironkeel compile ${path} --monitor"`;
     if (stale !== undefined) return `The monitor ${stale} is stale: ${advice}.`;
-    if (running?.name !== name || running.version === version) return undefined;
+    if (running?.name !== name || running.version === monitor.version) return undefined;
     return `The system's monitor is stale: ${advice}, and make sure that the system loads the new file.`;
   } catch (error) {
     if (!(error instanceof TlaError)) throw error;

@@ -8,8 +8,10 @@ export interface TlaProofOptions {
   readonly spec?: string | undefined;
   /** A state predicate that the invariant must imply. */
   readonly safety?: string | undefined;
-  /** A spec that this one must refine, such as `Abstract!Spec`. Its fairness is not proved. */
+  /** A spec that this one must refine, such as `Abstract!Spec`. If it has fairness, the result is `unknown`. */
   readonly refines?: string | undefined;
+  /** Leaves the fairness of `refines` out of the claim. */
+  readonly safetyOnly?: boolean | undefined;
   /** Liveness claims with their proofs, such as `By(P ~> Q, WF_vars(Next))`. The module must extend LivenessProofs. */
   readonly liveness?: string | undefined;
   /** An assumption about the constants, besides those of the module. */

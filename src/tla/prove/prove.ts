@@ -28,6 +28,7 @@ interface Findings {
   assumptions: string[];
   warnings: string[];
   storedTranslations?: readonly string[];
+  fairnessHints?: readonly string[];
   obligations: TlaObligation[];
   counterexample?: TlaProofCounterexample;
 }
@@ -123,6 +124,7 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   const reload = (): Claim => withinStack(() => new LoadedClaim(source, options));
   const claim = reload();
   findings.storedTranslations = claim.files.storedTranslations;
+  findings.fairnessHints = claim.liveness ? claim.files.fairnessHints : [];
   const plan = claim.liveness && new Plan(claim, claim.liveness);
   const problem = generalProblemOf(claim);
   const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
@@ -139,8 +141,11 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
     if (plan) findings.warnings.push(...(await checkCitations(context, plan)));
     if (plan && (await discharge(context, liveness, options, findings)))
       findings.warnings.push(...(await checkClaims(context, plan)));
-    if (doubt === undefined && findings.obligations.every(({ result }) => result === 'proved'))
-      findings.result = 'proved';
+    if (doubt !== undefined || findings.obligations.some(({ result }) => result !== 'proved')) return;
+    const [fairness] = options.safetyOnly === true ? [] : claim.abstract.fairness;
+    if (fairness === undefined) findings.result = 'proved';
+    else
+      findings.reason = `only the safety part of ${options.refines} is proved, and not its fairness at ${placeOf(fairness.term.span)}; pass --safety-only if that is enough`;
   } finally {
     context.solver.close();
     adviseOnKinds(missingAssumptions(problem.shapes), findings);
@@ -171,7 +176,8 @@ const findingsOf = async (path: string, options: TlaProofOptions & TranslationOp
 
 const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
   const endMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
-  const resultOf = ({ storedTranslations: _, ...findings }: Findings, ...more: string[]): TlaProofResult => {
+  const resultOf = (all: Findings, ...more: string[]): TlaProofResult => {
+    const { storedTranslations: _stored, fairnessHints: _hints, ...findings } = all;
     const proof = { ...findings, warnings: [...new Set([...findings.warnings, ...more])] };
     return { ...proof, text: textOf(proof, options) };
   };
@@ -188,7 +194,7 @@ const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofRe
   });
   return second.result === 'proved'
     ? resultOf(first, ...second.warnings)
-    : resultOf(second, aboutAlgorithm(storedTranslations));
+    : resultOf(second, aboutAlgorithm(storedTranslations), ...(second.fairnessHints ?? []));
 };
 
 /** Proofs share the table of expressions and the solver's process, so they run one at a time. */

@@ -3,20 +3,23 @@ import { showValue } from '../../refinement/values/index.js';
 import type { Evaluator, Generator } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
 import { type Behavior, behaviorOf } from '../model/behavior.js';
+import type { Override } from '../model/config.js';
 import { operatorNamed } from '../model/overrides.js';
 import { loadSpec, type Spec } from '../model/spec.js';
 import { constantAs } from '../model/temporal.js';
 import { counted } from '../modules/references.js';
+import type { TranslationOptions } from '../modules/stored-translations.js';
 import { callOf, localTerm, type Operator } from '../modules/terms.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
+import type { Atoms } from '../values/atoms.js';
 import { asBoolean } from '../values/expect.js';
 import type { Value } from '../values/value.js';
 import { constantFromJavaScript, fromJavaScript } from './from-javascript.js';
 import { type WitnessedAction, witnessedAction } from './witnesses.js';
 
 /** How a module is loaded. `TlaServiceOptions` describes the fields. */
-export interface ModuleOptions {
+export interface ModuleOptions extends Pick<TranslationOptions, 'refreshes'> {
   readonly constants?: Readonly<Record<string, unknown>>;
   readonly configText?: string;
   readonly libraries?: readonly string[] | undefined;
@@ -26,6 +29,16 @@ const nameOf = (text: string): Name => ({
   text,
   span: { source: new Source('the options of the service', text), start: 0, end: text.length },
 });
+
+/** The values of constants, in the form that `loadSpec` takes. */
+export const overridesOf =
+  (constants: Readonly<Record<string, unknown>>) =>
+  (atoms: Atoms): readonly Override[] =>
+    Object.entries(constants).map(([text, value]) => ({
+      name: nameOf(text),
+      module: undefined,
+      replacement: { value: constantFromJavaScript(value, atoms, text) },
+    }));
 
 const memoized = <A>(make: (name: string) => A): ((name: string) => A) => {
   const made = new Map<string, A>();
@@ -69,14 +82,10 @@ export class LoadedModule {
   });
 
   /** Throws if the module has a mistake, or if the constants break an assumption. */
-  constructor(path: string, { constants = {}, configText = 'SPECIFICATION Spec', libraries }: ModuleOptions) {
-    this.spec = loadSpec(path, { configText, libraries, isLenient: true }, (atoms) =>
-      Object.entries(constants).map(([text, value]) => ({
-        name: nameOf(text),
-        module: undefined,
-        replacement: { value: constantFromJavaScript(value, atoms, text) },
-      })),
-    );
+  constructor(path: string, options: ModuleOptions) {
+    const { constants = {}, configText = 'SPECIFICATION Spec', libraries, refreshes } = options;
+    const settings = { configText, libraries, refreshes, isLenient: true };
+    this.spec = loadSpec(path, settings, overridesOf(constants));
     const behavior = behaviorOf(this.spec);
     if (behavior === undefined)
       throw new TlaError(undefined, 'configText names no behavior; add SPECIFICATION, or both INIT and NEXT');

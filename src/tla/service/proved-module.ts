@@ -18,6 +18,7 @@ import { show } from '../values/show.js';
 import { constantFromJavaScript } from './from-javascript.js';
 import { LoadedModule } from './loaded-module.js';
 import { FollowedRun, type ModuleRun, Refusal } from './module-run.js';
+import { constantsCheckOf } from './monitor-constants.js';
 
 type Constants = Readonly<Record<string, unknown>>;
 
@@ -109,7 +110,8 @@ export function provedModule<T extends HostTypes>(
   { link, ...claims }: ProvedModuleOptions<T>,
 ): SystemProof<T> {
   const path = locate(file);
-  if (link === undefined) return { ...claims, path };
+  const checkConstants = constantsCheckOf(path, claims.libraries ?? []);
+  if (link === undefined) return { ...claims, path, checkConstants };
   const options = { configText: `SPECIFICATION ${claims.spec ?? 'Spec'}`, libraries: claims.libraries };
   const loaded = new Map<string, LoadedModule>();
   let [runs, calls] = [0, 0];
@@ -132,7 +134,7 @@ export function provedModule<T extends HostTypes>(
     run.onUnlinked?.(run.transitions.length - linked);
     return refused;
   };
-  return { ...claims, path, checkRun };
+  return { ...claims, path, checkRun, checkConstants };
 }
 
 /** The smallest majorities of `members`, as a value for a module's set of quorums. */

@@ -2,9 +2,10 @@
 import type { Change, Cluster, ServiceRefinement, Tagged } from '../../refinement/cluster/cluster.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
 import { holds, violated } from '../../spec/check.js';
-import { O } from '../../spec/prelude.js';
+import { E, O } from '../../spec/prelude.js';
 import type { SentSet, Service } from '../../spec/service.js';
 import type { State } from '../compiler/emitter.js';
+import { TlaError } from '../syntax/source.js';
 import { LoadedModule } from './loaded-module.js';
 
 /** An action of the module with its arguments, such as `{ name: 'Grant', args: [node] }`. */
@@ -28,6 +29,8 @@ export interface TlaServiceOptions<V> {
   readonly configText?: string;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[];
+  /** Uses only the translation in the file. By default it must agree with its PlusCal algorithm on every step. */
+  readonly stored?: boolean;
   /** The initial state. It must satisfy the initial predicate. */
   readonly init: V;
   /** The operator `Op(packet)` or `Op(packet, sent)` that must hold for every packet. By default all are allowed. */
@@ -44,16 +47,10 @@ export interface TlaRefinementOptions<S, M extends Tagged, G, V> extends TlaServ
   readonly actionOf?: (change: Change<S, M>) => TlaAction | undefined;
 }
 
-/**
- * The module in the file `path` as a service. Only its safety part is checked. Throws a `TlaError` if the module has a
- * mistake, an assumption is false, or `init` is not an initial state. The checks throw one if a formula has no value.
- */
-export const tlaService = <V extends object, M>(
-  path: string,
-  options: TlaServiceOptions<V>,
+const serviceOf = <V extends object, M>(
+  operators: LoadedModule,
+  { init, justifies, asked }: TlaServiceOptions<V>,
 ): Service<V, TlaStep<V>, M> => {
-  const { init, justifies, asked } = options;
-  const operators = new LoadedModule(path, options);
   const { spec, behavior } = operators;
   operators.initialStateOf(init);
   const isStep = spec.compiler.predicate(behavior.next);
@@ -83,6 +80,43 @@ export const tlaService = <V extends object, M>(
       asked === undefined || operators.test(asked, [action, setOf(sent)], operators.stateOf(next))
         ? holds
         : violated('TLA_STEP_UNASKED', `every step satisfies ${asked} of ${spec.name}`, { action: showValue(action) }),
+  };
+};
+
+/**
+ * The module in the file `path` as a service. Only its safety part is checked. Throws a `TlaError` if the module has a
+ * mistake, an assumption is false, or `init` is not an initial state. The checks throw one if a formula has no value,
+ * or if a stored translation and its PlusCal algorithm disagree.
+ */
+export const tlaService = <V extends object, M>(
+  path: string,
+  options: TlaServiceOptions<V>,
+): Service<V, TlaStep<V>, M> => {
+  const module = new LoadedModule(path, options);
+  const written = serviceOf<V, M>(module, options);
+  const { storedTranslations } = module.spec;
+  if (storedTranslations.length === 0 || options.stored === true) return written;
+  const stale = (finding: string): TlaError =>
+    new TlaError(
+      undefined,
+      `the stored translation in ${storedTranslations.join(', ')} is stale: ${finding}\nTranslate the algorithm again. If you edited the translation by hand, set "stored: true".`,
+    );
+  let fresh: Service<V, TlaStep<V>, M>;
+  try {
+    fresh = serviceOf(new LoadedModule(path, { ...options, refreshes: true }), options);
+  } catch (error) {
+    throw error instanceof TlaError ? stale(`with its PlusCal algorithm, ${error.message}`) : error;
+  }
+  const agreed = <R>(ask: (service: typeof written) => R, allows: (result: R) => boolean, subject: unknown): R => {
+    const result = ask(written);
+    if (allows(result) === allows(ask(fresh))) return result;
+    throw stale(`only ${allows(result) ? 'the translation' : 'the PlusCal algorithm'} allows ${showValue(subject)}`);
+  };
+  return {
+    ...written,
+    next: (state, step) => agreed((one) => one.next(state, step), O.isSome, { before: state, ...step }),
+    justifies: (state, packet, sent) => agreed((one) => one.justifies(state, packet, sent), E.isRight, packet),
+    asked: (step, sent) => agreed((one) => one.asked?.(step, sent) ?? holds, E.isRight, step),
   };
 };
 

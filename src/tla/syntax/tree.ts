@@ -130,11 +130,18 @@ export interface Module {
   readonly algorithm?: { readonly span: Span; readonly variables: readonly string[] };
   /** The local variables of its algorithm whose names the standard translator gives to other variables. */
   readonly ambiguousLocals?: readonly Name[];
-  /** The PlusCal options that were taken from its stored translation. */
-  readonly translatorFlags?: readonly string[];
+  /** The PlusCal options that only its stored translation shows. */
+  readonly translatorFlags?: TranslatorFlags | undefined;
   readonly name: Name;
   readonly extends: readonly Name[];
   readonly units: readonly Unit[];
   /** The outermost comments between the module's first and last lines, with their delimiters. */
   readonly comments: readonly Span[];
+}
+
+/** Flags of the standard PlusCal translator. */
+export interface TranslatorFlags {
+  /** Any of `wf`, `sf` and `wfNext`. */
+  readonly fairness: readonly string[];
+  readonly addsLabels: boolean;
 }

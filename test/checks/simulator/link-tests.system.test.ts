@@ -1,5 +1,6 @@
 /** The simulator and the suite test a monitor's link, here that of the template `monitored`. */
 import { defineSystem } from 'ironkeel';
+import { provedModule } from 'ironkeel/tla';
 import { suiteOf } from 'ironkeel/vitest';
 import { describe, expect, it, vi } from 'vitest';
 import { addedCoverage, monitorWarnings } from '../../../src/checks/simulator/checkers/monitor-coverage.js';
@@ -100,14 +101,36 @@ it('a channel that the link never fills gets a warning', async () => {
   expect({ found, warnings }).toEqual({ warnings: [expect.stringContaining('action Issue, which adds to tickets')] });
 });
 
-it.each([['is for another protocol', () => systemWith({ protocol: { ...protocol } })]])(
-  'a monitor that %s is reported',
-  async (_, system) => {
-    const { warnings, checked } = await outcomeOf(system());
-    expect(checked.monitor).toBe(false);
-    expect(warnings).toEqual([expect.stringContaining('declares a monitor, but no node runs it')]);
-  },
-);
+it('a monitor for another protocol is reported', async () => {
+  const { coverage, checked } = await outcomeOf(systemWith({ protocol: { ...protocol } }));
+  expect(checked.monitor).toBe(false);
+  expect(coverage.idle).toContain('declares a monitor, but no node runs it');
+});
+
+describe("the link's constants", () => {
+  const file = new URL('../../../templates/monitored/Booking.tla', import.meta.url);
+  const withQuorum = (size: (nodes: number) => number) => {
+    const constants: typeof monitor.constants = (linked) => {
+      const { nodes } = linked.constants;
+      const within = (test: (node: string) => boolean): boolean => nodes.filter(test).length >= size(nodes.length);
+      return { ...monitor.constants(linked), Quorums: { within } };
+    };
+    const proofs = async () => [provedModule(file, { invariant: 'Inv' })];
+    return defineSystem({ ...systemWith({ constants }).parts, proofs });
+  };
+
+  it('pass if they satisfy the assumptions', async () => {
+    const majorities = withQuorum((nodes) => Math.floor(nodes / 2) + 1);
+    expect((await outcomeOf(majorities, { nodes: 4 })).found).toBeUndefined();
+  });
+
+  it('fail if two quorums are disjoint', async () => {
+    const halves = withQuorum((nodes) => nodes / 2);
+    const { found } = await outcomeOf(halves, { nodes: 4 });
+    const evidence = { assumption: expect.stringContaining('P \\cap Q # {}'), at: expect.stringContaining('.tla:5') };
+    expect(found).toMatchObject({ code: 'MONITOR_ASSUMPTION', evidence });
+  });
+});
 
 it("the suite fails for a wrong adopt, and prints the link's warnings", async ({ onTestFinished }) => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
@@ -117,6 +140,7 @@ it("the suite fails for a wrong adopt, and prints the link's warnings", async ({
     return cases.find(({ name }) => name.includes("monitor's link")).run();
   };
   await expect(caseOf(withoutTally)).rejects.toThrow(/ADOPTION_REFUSED.*omits tally/s);
+  await expect(caseOf({ protocol: { ...protocol } })).rejects.toThrow('no node runs it');
   await caseOf(withoutTickets);
   expect(warn.mock.calls).toEqual([[expect.stringContaining('warning: no node took')]]);
 });

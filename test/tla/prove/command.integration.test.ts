@@ -21,7 +21,10 @@ const growing: Row = [
 
 it('a proof lists its assumptions, its dead actions and the fairness that it leaves out', async () => {
   const declarations = r`CONSTANT N ASSUME N > 0 Up == x' = x + N Dead == x + N < 0 /\ x' = 0`;
-  const proof = await proveRow(['', declarations, 'x = 0', r`Up \/ Dead`, r`x \in Nat`, r`[][Up]_x /\ WF_x(Up)`]);
+  const row = ['', declarations, 'x = 0', r`Up \/ Dead`, r`x \in Nat`, r`[][Up]_x /\ WF_x(Up)`] as const;
+  const whole = await proveRow(row);
+  expect(whole).toMatchObject({ result: 'unknown', reason: expect.stringMatching(/not its fairness.*--safety-only/) });
+  const proof = await proveRow(row, { safetyOnly: true });
   expect(proof.result).toBe('proved');
   expect(proof.assumptions.slice(0, 2)).toEqual(['N > 0 (M.tla:4:19)', 'N is an integer (inferred from its use)']);
   expect(proof.warnings).toEqual([expect.stringContaining('fairness'), expect.stringContaining('Dead can never run')]);

@@ -63,6 +63,11 @@ export class Verdicts<S> {
     return `the property ${name} holds vacuously${part}: no fair behavior${within} satisfies the premise`;
   }
 
+  /** Whether `vacuity` has found that no behavior at all satisfies the fairness conditions. */
+  get hasNoBehavior(): boolean {
+    return this.#hasBehavior === false;
+  }
+
   async #isPossible(premise: Formula<S>, isCut: boolean): Promise<boolean> {
     if (premise.kind === 'eventually' && !isTemporal(premise.operand)) {
       if (!truthByLetter(this.#graph, premise.operand).includes(1)) return false;

@@ -196,6 +196,7 @@ export class CampaignSums {
       ...(completed && { completed }),
       ...(this.#aborted && { aborted: this.#aborted }),
       ...(this.#monitor && { monitor: this.#monitor }),
+      ...(this.#monitor?.idle !== undefined && { inconclusive: this.#monitor.idle }),
       ...(isVacuous && { inconclusive: `no client request completed; ${cause}` }),
       untried: this.#untried,
       givenUpIn: this.#givenUpIn,

@@ -9,6 +9,8 @@ export interface MonitorCoverage {
   /** How often a further monitor adopted a node's state. */
   readonly adoptions: number;
   readonly warnings: readonly string[];
+  /** Present if the declared monitor did not run: why the result is inconclusive. */
+  readonly idle?: string | undefined;
 }
 
 /** The coverage of a run in which the declared monitor did not run. */
@@ -16,7 +18,8 @@ export const withoutMonitor = (why: string): MonitorCoverage => ({
   modules: [],
   sent: {},
   adoptions: 0,
-  warnings: [`the system declares a monitor, but no node runs it: ${why}`],
+  warnings: [],
+  idle: `the system declares a monitor, but no node runs it: ${why}. Correct the link, or set the part "monitor" to undefined`,
 });
 
 /** Adds up two results. */
@@ -31,6 +34,7 @@ export const addedCoverage = (
     sent: { ...a.sent, ...Object.fromEntries(sums) },
     adoptions: a.adoptions + b.adoptions,
     warnings: [...new Set([...a.warnings, ...b.warnings])],
+    idle: a.idle ?? b.idle,
   };
 };
 

@@ -9,8 +9,8 @@ import { E } from '../../../spec/prelude.js';
 import type { TypedSystem } from '../../../system/define/define-system.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
-import { counted, type Phase, workClock } from './phase.js';
-import { livenessGaps, unexercised } from './warnings.js';
+import { counted, type Notes, type Phase, workClock } from './phase.js';
+import { livenessGaps, neverChecked, unexercised } from './warnings.js';
 
 const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase => {
   const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates, converged, unsettled } =
@@ -42,11 +42,12 @@ export const episodePhase = async (
   name: string,
   seed: number,
   timeLimitMs: number,
-  warn: (lines: readonly string[]) => void,
+  notes: Notes,
 ): Promise<Phase | string> => {
   const typed = (await checkedAlone(await systemNamed(name))) as Partial<TypedSystem<ActionTypes & SystemTypes>>;
   if (typed.simulated === undefined) return 'the system does not come from defineSystem';
   const { plain, ...system } = await typed.simulated();
+  notes.doubts.push(...neverChecked(system));
   const clock = workClock();
   const searched = E.tryCatch(
     () => whyNoEpisodes(system) ?? searchEpisodes(system, { seed, goesOn: () => clock() < timeLimitMs }),
@@ -54,7 +55,7 @@ export const episodePhase = async (
   );
   // The system could not generate a cluster or its requests. The simulator follows, and usually says more.
   if (E.isLeft(searched)) return { name: 'episode search', extent: 'no result', error: [searched.left], fields: {} };
-  warn(unexercised(system, typeof searched.right === 'string' ? undefined : searched.right.counts));
+  notes.warnings.push(...unexercised(system, typeof searched.right === 'string' ? undefined : searched.right.counts));
   if (typeof searched.right === 'string') return searched.right;
   const { counts, finding } = searched.right;
   if (finding === undefined) return coverageOf(counts, livenessGaps(system));

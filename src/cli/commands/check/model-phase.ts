@@ -6,23 +6,35 @@ import {
   ModelFault,
   randomWalks,
 } from '../../../checks/explorer/index.js';
+import { systemNames } from '../../../registry/systems.js';
 import type { ExplorationEntry } from '../../../system/define/checks/exploration-entry.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
 import { plainTrace } from '../explore/traces.js';
+import { unexaminedSentence } from '../explore/unexamined.js';
 import { again, modelOf, requestOf } from '../explore.js';
 import { counted, type Finding, listed, type Phase, workClock } from './phase.js';
 
 type Search = Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'>;
 
-/** Summarizes a search. `replay` is the command that reruns it. `isAlone` means that no simulation covers its gaps. */
-export const searchPhase = (search: Search, replay: string, isAlone: boolean): Phase => {
+/** How the result of a search counts. */
+export interface SearchTerms {
+  /** Whether no simulation covers its gaps. */
+  readonly isAlone: boolean;
+  /** Whether a pass needs a verdict on every property of the model. No other phase knows them. */
+  readonly needsEveryProperty: boolean;
+}
+
+/** Summarizes a search. `replay` is the command that reruns it. */
+export const searchPhase = (search: Search, replay: string, { isAlone, needsEveryProperty }: SearchTerms): Phase => {
   const { model, distinct, depth, cut, complete, stopped, checked = [], inconclusive, warnings = [] } = search;
   const rest = `the whole model: the search stopped at depth ${depth} (${replay})`;
+  const unexamined = unexaminedSentence(needsEveryProperty ? search.unexamined : [], `raise --seconds, run ${replay}`);
+  // The other reasons concern replies, which the simulator checks too.
+  const undecided = isAlone || (needsEveryProperty && search.cutOff) ? inconclusive : undefined;
   const limits = [
     ...(stopped === undefined ? [] : [`the search did not finish; raise --seconds, or run ${replay}`]),
-    ...(inconclusive === undefined ? [] : [inconclusive]),
     ...(distinct === 0 ? ['the model has no states'] : []),
   ];
   const reach = stopped === undefined ? `complete${cut === 0 ? '' : ' within its bounds'}` : 'incomplete';
@@ -38,8 +50,8 @@ export const searchPhase = (search: Search, replay: string, isAlone: boolean): P
       ...warnings,
     ],
     unreachedActions: isAlone ? search.unreachedActions : undefined,
-    doubts: isAlone ? limits : [],
-    fields: { model, distinct, depth, cut, complete, checked },
+    doubts: [unexamined, undecided, ...(isAlone ? limits : [])].filter((doubt) => doubt !== undefined),
+    fields: { model, distinct, depth, cut, complete, checked, unexamined: search.unexamined },
   };
 };
 
@@ -89,12 +101,19 @@ export const randomPhase = async (
 };
 
 /** Explores the model `name` at its default size. */
-export const modelPhase = async (name: string, entry: ExplorationEntry, timeLimitMs: number): Promise<Phase> => {
-  const request = await requestOf(name, entry, {});
+export const modelPhase = async (
+  name: string,
+  entry: ExplorationEntry,
+  timeLimitMs: number,
+  safetyOnly: boolean,
+): Promise<Phase> => {
+  const request = await requestOf(name, entry, { safetyOnly });
   const replay = again(name, request, entry, {});
   const model = await modelOf(name, request);
   const result = await explore(model, { timeLimitMs, nowMs: workClock() });
-  const phase = searchPhase(result, replay, false);
+  // The user has named no property of a built-in system.
+  const needsEveryProperty = !safetyOnly && !systemNames().includes(name);
+  const phase = searchPhase(result, replay, { isAlone: false, needsEveryProperty });
   const shorten = shortNames();
   const { fault, open } = result;
   const [found] = result.found;
@@ -105,5 +124,5 @@ export const modelPhase = async (name: string, entry: ExplorationEntry, timeLimi
     return { ...phase, error: [fault.sentence, ...trace, `reproduce: ${replay}`].map(shorten) };
   }
   const undecided = open.map(({ rule }) => `the model's bounds leave "${shorten(rule)}" undecided (${replay})`);
-  return { ...phase, doubts: undecided };
+  return { ...phase, doubts: [...(phase.doubts ?? []), ...undecided] };
 };

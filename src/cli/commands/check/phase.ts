@@ -36,6 +36,12 @@ export interface Phase {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
+/** Warnings and doubts that belong to no phase. */
+export interface Notes {
+  readonly warnings: string[];
+  readonly doubts: string[];
+}
+
 /**
  * Starts a clock of working time, in milliseconds. It is CPU time, so that a busy machine checks as much as an idle
  * one. It never runs ahead of real time, because V8's compiler threads add CPU time without adding coverage.

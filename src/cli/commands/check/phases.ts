@@ -12,7 +12,7 @@ import { definitionOf } from '../../../system/service/definition.js';
 import { trialOf } from '../../../system/service/trial.js';
 import { episodePhase } from './episode-phase.js';
 import { modelPhase, randomPhase } from './model-phase.js';
-import { type Phase, workClock } from './phase.js';
+import { type Notes, type Phase, workClock } from './phase.js';
 import { noInvariants, servicePhase } from './service-phase.js';
 import { simulationPhase } from './simulation-phase.js';
 import { type Verdict, verdictOf } from './verdict.js';
@@ -22,6 +22,7 @@ export interface CheckOptions {
   readonly seconds: number;
   readonly seed: number;
   readonly application?: string | undefined;
+  readonly safetyOnly?: boolean | undefined;
 }
 
 /**
@@ -31,15 +32,15 @@ export interface CheckOptions {
 const shares = { application: 0.45, api: 0.05, spec: 0.35, breadthFirst: 0.1, episodes: 0.3, random: 0.2 };
 const simulationShareMin = 0.35;
 
-const specPhase = async (path: string, ms: number, isAlone: boolean): Promise<Phase> =>
-  (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone);
+const specPhase = async (path: string, ms: number, isAlone: boolean, safetyOnly: boolean): Promise<Phase> =>
+  (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone, safetyOnly);
 
 /** Yields each search before the simulation. A string says which one does not apply, and why. */
 async function* searchesOf(
   name: string,
   ms: number,
-  seed: number,
-  warn: (lines: readonly string[]) => void,
+  { seed, safetyOnly = false }: CheckOptions,
+  notes: Notes,
 ): AsyncGenerator<Phase | string> {
   const { api, explorations, name: own } = await systemNamed(name);
   if (api !== undefined) {
@@ -53,15 +54,15 @@ async function* searchesOf(
     const spec = isSpecPath(name) ? name : relative('.', readDeployment(name).spec ?? name);
     const config = spec.replace(/tla$/, 'cfg');
     yield existsSync(config)
-      ? await specPhase(spec, ms * shares.spec, false)
+      ? await specPhase(spec, ms * shares.spec, false, safetyOnly)
       : `model checking: ${config} does not exist`;
   } else if (entry === undefined) yield 'model checking: the system has no default model';
   else {
-    const search = await modelPhase(name, entry, ms * shares.breadthFirst);
+    const search = await modelPhase(name, entry, ms * shares.breadthFirst, safetyOnly);
     yield search;
     if (!search.error && (search.fields.complete !== true || entry.sampled !== undefined)) sampled = entry;
   }
-  const episodes = await episodePhase(name, seed, ms * shares.episodes, warn);
+  const episodes = await episodePhase(name, seed, ms * shares.episodes, notes);
   const isSkipped = typeof episodes === 'string';
   yield isSkipped ? `episode search: ${episodes}` : episodes;
   if (sampled)
@@ -88,23 +89,29 @@ const checkApplication = async (name: string, system: string, options: CheckOpti
 
 /** Model-checks and simulates the system `name`. Throws a `UsageError` if it cannot be loaded. */
 export const checkSystem = async (name: string, options: CheckOptions): Promise<Verdict> => {
-  const { seconds, seed } = options;
+  const { seconds, safetyOnly = false } = options;
+  const omitted = safetyOnly ? ["the model's liveness properties: --safety-only"] : [];
   const { system, application } = await subjectNamed(name, options.application);
   const ms = seconds * 1000;
   if (isSpecPath(name) && application === undefined && configBeside(name) === undefined)
-    return verdictOf(name, [await specPhase(name, ms, true)], ['simulation: no cluster.yaml beside the spec names it']);
+    return verdictOf(
+      name,
+      [await specPhase(name, ms, true, safetyOnly)],
+      [...omitted, 'simulation: no cluster.yaml beside the spec names it'],
+    );
   tuneEngineForSimulation();
   if (application !== undefined) return checkApplication(name, system, { ...options, application });
   // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
   await simulationNamed(system, 'host');
   const clock = workClock();
-  const [phases, skipped]: [Phase[], string[]] = [[], []];
-  const warnings: string[] = [];
-  for await (const search of searchesOf(name, ms, seed, (lines) => warnings.push(...lines))) {
+  const [phases, skipped]: [Phase[], string[]] = [[], omitted];
+  const notes: Notes = { warnings: [], doubts: [] };
+  for await (const search of searchesOf(name, ms, options, notes)) {
     if (typeof search === 'string') skipped.push(search);
     else phases.push(search);
     if (phases.some(endsCheck)) return verdictOf(name, phases, skipped);
   }
   const leftMs = Math.max(ms - clock(), ms * simulationShareMin);
-  return verdictOf(name, [...phases, await simulationPhase(name, options, leftMs)], skipped, warnings);
+  phases.push(await simulationPhase(name, options, leftMs));
+  return verdictOf(name, phases, skipped, safetyOnly ? { ...notes, doubts: [] } : notes);
 };

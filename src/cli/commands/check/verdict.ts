@@ -2,7 +2,7 @@
 
 import { type ExitCode, exitCodes } from '../../../system/define/tools/outcome.js';
 import { coverageLabel } from '../../output/labels.js';
-import { type Finding, listed, type Phase } from './phase.js';
+import { type Finding, listed, type Notes, type Phase } from './phase.js';
 
 /** The report, for people and for programs. */
 export interface Verdict {
@@ -36,9 +36,9 @@ export const verdictOf = (
   system: string,
   phases: readonly Phase[],
   skipped: readonly string[],
-  earlierWarnings: readonly string[] = [],
+  notes: Notes = { warnings: [], doubts: [] },
 ): Verdict => {
-  const warnings = [...earlierWarnings, ...phases.flatMap((phase) => phase.warnings ?? [])];
+  const warnings = [...notes.warnings, ...phases.flatMap((phase) => phase.warnings ?? [])];
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),
@@ -61,7 +61,7 @@ export const verdictOf = (
   const error = phases.findLast((phase) => phase.error !== undefined)?.error;
   if (error !== undefined) return verdict('error', error, { error: error[0] });
 
-  const doubts = phases.flatMap((phase) => phase.doubts ?? []);
+  const doubts = [...notes.doubts, ...phases.flatMap((phase) => phase.doubts ?? [])];
   if (phases.every(({ checked = [] }) => checked.every((check) => weakChecks.includes(check))))
     doubts.push('no safety property was checked; declare a service, an invariant or a spec');
   const notCovered = [

@@ -18,8 +18,7 @@ export const unexercised = <T extends SystemTypes>(
     );
   else if (claims.clocks !== undefined && counts?.replies === 0 && !hasTimedInvariant(system))
     warnings.push(`"clocks" is declared, but no property reads the clocks: state a lease's rule in "timedInvariants"`);
-  if (eventually === undefined || counts?.converged) return warnings;
-  if (claims.liveUnder.length === 0) return [...warnings, '"eventually" was never checked: add a network to liveUnder'];
+  if (eventually === undefined || counts?.converged || claims.liveUnder.length === 0) return warnings;
   const reason = counts?.unsettled
     ? 'the search met a limit first; raise --seconds, or let the nodes send less'
     : 'it was never false; check that it can be, or raise --seconds';
@@ -31,3 +30,9 @@ export const livenessGaps = <T extends SystemTypes>({ claims, eventually }: Simu
   eventually === undefined || claimsLiveness(claims, ['crash'])
     ? []
     : [`"eventually" while a node stays down: liveUnder does not include 'crash'`];
+
+/** The reasons why no phase examines a property that the system declares. */
+export const neverChecked = <T extends SystemTypes>({ claims, eventually }: SimulatedSystem<T>): readonly string[] =>
+  eventually !== undefined && claims.liveUnder.length === 0
+    ? ['"eventually" was never checked; add a network to liveUnder, or pass --safety-only']
+    : [];

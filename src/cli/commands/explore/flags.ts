@@ -39,6 +39,7 @@ export interface ExploreFlags {
   readonly assumption?: readonly string[] | undefined;
   readonly inFlight?: number | undefined;
   readonly deadlock?: boolean | undefined;
+  readonly safetyOnly?: boolean | undefined;
   readonly dot?: string | undefined;
   readonly json: boolean | undefined;
 }

@@ -6,6 +6,7 @@ import { onInterrupt } from '../../output/interrupt.js';
 import { goalLabel } from '../../output/labels.js';
 import { scopeLines } from './scope-lines.js';
 import { plainTrace, printViolations, writeTraces } from './traces.js';
+import { safetyOnlyLine, unexaminedLines } from './unexamined.js';
 
 /** The settings of a random search. `replay` is the command that reproduces it. */
 export interface RandomRequest {
@@ -13,6 +14,8 @@ export interface RandomRequest {
   readonly walks: number;
   readonly steps: number;
   readonly priorities: boolean | undefined;
+  /** Whether a goal that no walk reaches is acceptable. The model then has no liveness properties. */
+  readonly safetyOnly: boolean;
   readonly stepMsMax: number;
   readonly timeLimitMs: number | undefined;
   readonly json: boolean;
@@ -25,7 +28,7 @@ export interface RandomRequest {
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,
-  { seed, json, replay, traces, ...options }: RandomRequest,
+  { seed, json, replay, traces, safetyOnly, ...options }: RandomRequest,
 ): Promise<void> => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
@@ -34,6 +37,10 @@ export const runRandom = async (
   };
   try {
     const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
+    const unreached = Object.keys(walked.reached).filter((goal) => walked.reached[goal] === 0 && !safetyOnly);
+    const unexamined = walked.found.length > 0 ? [] : [...(walked.unexamined ?? []), ...unreached];
+    for (const line of unexaminedLines(unexamined, 'remove --random')) say(line);
+    if (safetyOnly) say(safetyOnlyLine);
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${goalLabel(name)}: ${count} times`);
     printViolations(walked.found, replay, model);
@@ -43,9 +50,9 @@ export const runRandom = async (
     if (found.length === 0) say('0 violations; random sampling does not cover every state');
     if (walked.stopped === 'time') say('incomplete: reached --time-limit');
     const shown = found.map((violation) => ({ ...violation, trace: plainTrace(violation.trace), replay }));
-    const fields = { system, seed, random: true, ...counts, violations: found.length, found: shown };
-    const ended =
-      walked.stopped === 'time' || walked.inconclusive !== undefined ? exitCodes.inconclusive : exitCodes.ok;
+    const fields = { system, seed, random: true, ...counts, unexamined, violations: found.length, found: shown };
+    const isOpen = walked.stopped === 'time' || walked.inconclusive !== undefined || unexamined.length > 0;
+    const ended = isOpen ? exitCodes.inconclusive : exitCodes.ok;
     const stopped = interrupted.signal.aborted ? exitCodes.interrupted : ended;
     conclude({ command: 'explore', exitCode: found.length > 0 ? exitCodes.violation : stopped, json, fields });
   } catch (error) {

@@ -78,7 +78,7 @@ export const monitor: MonitorLink<Types> = {
   protocol,
   module: compiled,
   node: (me) => me,
-  // Nothing checks that these satisfy the module's assumptions.
+  // These must satisfy the module's assumptions. The simulator checks those that it can evaluate.
   constants: ({ constants: { nodes } }) => ({
 ${indented(
   2,

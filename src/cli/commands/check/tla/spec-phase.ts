@@ -13,11 +13,11 @@ import { type Phase, workClock } from '../phase.js';
 const prepareSeconds = 30;
 
 /** Explores the spec at `path`. Throws a `UsageError` for a mistake in it. */
-export const specPhase = (path: string, timeLimitMs: number, isAlone: boolean): Promise<Phase> =>
+export const specPhase = (path: string, timeLimitMs: number, isAlone: boolean, safetyOnly: boolean): Promise<Phase> =>
   withSpecErrors(path, async (): Promise<Phase> => {
     // Nodes run the algorithm, so a translation in the file does not matter to them.
-    const options = { translate: !isAlone };
-    const replay = `ironkeel explore ${path}${isAlone ? '' : ' --translate'}`;
+    const options = { translate: !isAlone, safetyOnly };
+    const replay = `ironkeel explore ${path}${isAlone ? '' : ' --translate'}${safetyOnly ? ' --safety-only' : ''}`;
     const prepared = preparedWithin(() => new PreparedSpec(path, options), prepareSeconds + timeLimitMs / 1000);
     if (prepared === 'interrupted') process.emit('SIGINT');
     if (typeof prepared === 'string') {
@@ -25,7 +25,7 @@ export const specPhase = (path: string, timeLimitMs: number, isAlone: boolean): 
       return { name: 'model checker', extent: '0 states', doubts, fields: { distinct: 0, complete: false } };
     }
     const result = await prepared.explore({ timeLimitMs, nowMs: workClock() });
-    const phase = searchPhase(result, replay, isAlone);
+    const phase = searchPhase(result, replay, { isAlone, needsEveryProperty: !safetyOnly });
     const [found] = result.found;
     if (found === undefined) return result.fault === undefined ? phase : { ...phase, error: [result.fault] };
     const warnings = (result.warnings ?? []).map((warning) => `warning: ${warning}`);

@@ -10,6 +10,7 @@ import { TlaError } from '../../../../tla/syntax/source.js';
 import { ProgressLine } from '../../../output/progress.js';
 import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
 import { scopeLines } from '../scope-lines.js';
+import { safetyOnlyLine, unexaminedLines } from '../unexamined.js';
 import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
 import { weakeningsOf } from './weaken.js';
 
@@ -56,6 +57,7 @@ const replayOf = (
     assumption = [],
     inFlight,
     deadlock,
+    safetyOnly,
     property,
     random,
     seed = 1,
@@ -75,6 +77,7 @@ const replayOf = (
     assumption.flatMap((name) => ['--assumption', name]),
     inFlight === undefined ? [] : ['--in-flight', `${inFlight}`],
     deadlock === false ? ['--no-deadlock'] : [],
+    safetyOnly === true ? ['--safety-only'] : [],
     property === undefined ? [] : ['--property', property],
     random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
   ]
@@ -101,6 +104,7 @@ const prepare = ({ path, flags, weakenings, progress }: Request): PreparedSpec |
     seed,
     workers,
     walks,
+    safetyOnly: flags.safetyOnly,
     print: say,
     warn: (warning: string): void => {
       progress.clear();
@@ -136,11 +140,17 @@ const search = async (
   const result = await prepared.explore(options).finally(() => progress.clear());
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
+  if (found.length === 0 && fault === undefined) {
+    for (const line of unexaminedLines(result.unexamined, 'let the search finish')) say(line);
+    if (result.inconclusive !== undefined) say(`INCONCLUSIVE: ${result.inconclusive}`);
+  }
+  if (flags.safetyOnly === true) say(safetyOnlyLine);
   printCounts(result);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
-  if (found.length === 0 && fault === undefined && generated > 0) for (const line of scopeLines(result)) say(line);
+  if (found.length === 0 && fault === undefined && generated > 0)
+    for (const line of scopeLines({ ...result, inconclusive: undefined })) say(line);
   if (found.length === 0 && complete)
     say(
       generated === 0
@@ -176,15 +186,15 @@ const walk = async (
   const timeLimitMs = endMs - performance.now();
   const { found, ...counts } = await prepared.walk({ seed, walks, steps, stepMsMax, timeLimitMs, signal });
   const { name } = prepared.spec;
+  if (found.length === 0) for (const line of unexaminedLines(counts.unexamined, 'remove --random')) say(line);
+  if (flags.safetyOnly === true) say(safetyOnlyLine);
   say(`${name}: ${counts.walks} random behaviors, ${counts.steps} steps, from seed ${seed}`);
-  if (prepared.livenessProperties.length > 0)
-    say(`not checked on random behaviors: the liveness of ${prepared.livenessProperties.join(', ')}`);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(name, found, traces);
   if (found.length === 0) for (const line of scopeLines(counts)) say(line);
   if (found.length === 0) say('0 violations; random sampling does not cover every state');
   if (counts.stopped === 'time') say(`incomplete: ${stopWords.time}`);
-  const ended = counts.stopped === 'time' ? exitCodes.inconclusive : exitCodes.ok;
+  const ended = counts.stopped === 'time' || counts.unexamined !== undefined ? exitCodes.inconclusive : exitCodes.ok;
   const fields = { seed, random: true, ...counts, ...violationFields(found, replay) };
   return { exitCode: exitCodeFor(found) ?? (signal.aborted ? exitCodes.interrupted : ended), fields };
 };
