@@ -47,6 +47,7 @@ import {
   type Clocks,
   type Configuration,
   deadlinesVersion,
+  exactTtlVersion,
   type Heartbeat,
   type OpenCall,
   type Parameters,
@@ -176,8 +177,25 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     return this.members.version >= deadlinesVersion;
   }
 
+  get #hasExactTtls(): boolean {
+    return this.members.version >= exactTtlVersion;
+  }
+
+  get #awaitsTime(): boolean {
+    const { expiry, takesTime = false } = this.#application;
+    return expiry?.isPending(this.executor.app) ?? takesTime;
+  }
+
+  get #writesInOrder(): boolean {
+    return this.#hasExactTtls && this.#awaitsTime;
+  }
+
+  get #takesTurns(): boolean {
+    return rotates(this.#parameters) && !this.#writesInOrder;
+  }
+
   get #serves(): boolean {
-    return rotates(this.#parameters) || this.#coordinates;
+    return this.#takesTurns || this.#coordinates;
   }
 
   get #view(): View {
@@ -220,6 +238,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
 
   #processOfPeer(source: EndPoint, m: PaxosMessage, scale?: number): void {
     if (m.tag === 'written') this.#transit.onWritten(m.batch);
+    if (m.tag === 'written' || m.tag === 'catchUpSupply' || m.tag === 'statePiece') this.#measureAnew();
     if (m.tag === 'heartbeat') this.#onHeartbeat(source, m);
     else if (m.tag === 'clockRequest' || m.tag === 'clockReply') this.#onClock(source, m);
     else if (m.tag === 'written') this.#learn(m.opn, 'told', m.batch);
@@ -296,7 +315,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#io.touch('calls', id);
     const { op, at } = call;
     if (op === 'write') this.#onWriteReturn(at, result);
-    else if (rotates(this.#parameters) || !this.#coordinates) return;
+    else if (this.#takesTurns || !this.#coordinates) return;
     else if (op === 'alloc' && result.is === 'written') this.#call(at, { op: 'captureSegment', segment: at });
     else if (result.is === 'captured')
       this.control.tokens = this.control.tokens
@@ -310,8 +329,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     if (slot?.status !== 'writing') return;
     if (result.is === 'written') {
       const batch = result.value;
-      if (opn === this.control.clocks?.covered && equalBytes(batch, slot.batch))
-        this.#clocks.update({ covered: opn + 1 });
+      if (!equalBytes(batch, slot.batch)) this.#measureAnew();
+      else if (opn === this.control.clocks?.covered) this.#clocks.update({ covered: opn + 1 });
       this.#learn(opn, 'written', batch);
       this.#service.scope.sendToOthers({ tag: 'written', opn, batch });
       return;
@@ -330,7 +349,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#setSlot(opn, { status, batch: ownBytes(batch, this.#service.cluster.sizes) });
     const stamp = stampOf(batch);
     const { next, clock } = this.control;
-    if (!rotates(this.#parameters) && opn >= next - 1 && stamp !== clock.lastBatch?.stamp) this.#measureFrom(stamp);
+    const follows = this.#hasExactTtls || !rotates(this.#parameters);
+    if (follows && opn >= next - 1 && stamp !== clock.lastBatch?.stamp) this.#measureFrom(stamp);
     this.#observe(opn + 1, stamp);
   }
 
@@ -342,10 +362,24 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     if (this.#measuresTime) this.control.clock = { ...this.control.clock, lastBatch: { stamp, atMs: this.#nowMs } };
   }
 
-  #newBatch(count: number): Uint8Array {
-    const stamp = this.#time;
+  #measureAnew(): void {
     const { lastBatch } = this.control.clock;
-    const measured = this.#measuresTime ? measuredSince(lastBatch, this.#nowMs, rotates(this.#parameters)) : undefined;
+    if (lastBatch !== undefined && this.#hasExactTtls) this.#measureFrom(lastBatch.stamp);
+  }
+
+  /** The first position whose batch this replica does not know. */
+  get #firstUnknown(): number {
+    let opn = this.executor.opsComplete;
+    while (['written', 'told'].includes(this.slots.get(opn)?.status ?? '')) opn++;
+    return opn;
+  }
+
+  #newBatch(opn: number, count: number): Uint8Array {
+    const stamp = this.#time;
+    const isExact = this.#hasExactTtls;
+    const since = isExact && this.#firstUnknown < opn ? undefined : this.control.clock.lastBatch;
+    const isConcurrent = !isExact && rotates(this.#parameters);
+    const measured = this.#measuresTime ? measuredSince(since, this.#nowMs, isConcurrent) : undefined;
     this.#measureFrom(stamp);
     return batchCodec.encode({ stamp, measured, requests: this.#dequeue(count) });
   }
@@ -466,22 +500,23 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     const { next, peers, tokens } = this.control;
     let open = 0;
     for (const { status } of this.slots.values()) if (status === 'writing' || status === 'waiting') open++;
-    if (!this.#serves || open >= p.pipelineMax) return false;
+    if (!this.#serves || open >= (this.#writesInOrder ? 1 : p.pipelineMax)) return false;
+    const takesTurns = this.#takesTurns;
     let opn = this.frontier;
-    while (this.slots.has(opn) || (rotates(p) && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
-    const isMyTurn = rotates(p) && opn % peers.length === this.#me;
+    while (this.slots.has(opn) || (takesTurns && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
+    const isMyTurn = takesTurns && opn % peers.length === this.#me;
     const reservedBytes = this.#measuresTime ? measurementBytes : 0;
-    const fitting = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
+    const fitting = isMyTurn || (!takesTurns && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
     const cleared = this.#cleared(opn);
     const count = Math.min(fitting, cleared);
     if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && cleared === 0)) return false;
     this.#io.record({ action: 'write', witness: count });
     const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
-    this.#write(opn, this.#newBatch(count), isMyTurn ? unsafeToken : captured);
+    this.#write(opn, this.#newBatch(opn, count), isMyTurn ? unsafeToken : captured);
     if (this.#keepsDeadlines) this.#sendClockRequest();
     if (opn < next) return true;
     this.control.next = opn + 1;
-    if (rotates(p)) this.#announce();
+    if (takesTurns) this.#announce();
     return true;
   }
 
@@ -518,6 +553,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       suspected: i !== this.#me && nowMs - peer.heardAtMs > suspectMs,
     }));
     this.#enterEpoch(this.#firstUnsuspected(control.epoch));
+    if (!this.#serves && this.queue.length > 0) this.#dequeue(this.queue.length);
     this.#tick();
     if (nowMs >= control.ageAtMs) {
       control.ageAtMs = add(nowMs, suspectMs);
@@ -556,8 +592,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
 
   #tick(): void {
     const { app, applicationTime, opsComplete } = this.executor;
-    const { expiry, takesTime = false } = this.#application;
-    if (!this.#coordinates || this.members.version < 2 || !(expiry?.isPending(app) ?? takesTime)) return;
+    const { expiry } = this.#application;
+    if (!this.#coordinates || this.members.version < 2 || !this.#awaitsTime) return;
     if (this.#nowMs < this.control.tickAtMs && expiry?.hasBacklog(app, applicationTime) !== true) return;
     this.control.tickAtMs = add(this.#nowMs, tickPeriodMs);
     this.#enqueue({ tag: 'tick', opn: opsComplete });

@@ -139,3 +139,6 @@ export interface OpenCall {
 
 /** From this protocol version on, the supplier of a state retains the log after it, so its receiver keeps asking it. */
 export const retainedLogVersion = 5;
+
+/** From this protocol version on, a batch counts time only if its writer knows all earlier ones (README.md, "TTLs"). */
+export const exactTtlVersion = 8;

@@ -10,7 +10,15 @@ import {
   serviceSimulation,
 } from '../../../src/replication/checks/index.js';
 import { positionAt } from '../invariants.js';
-import { deadlinesVersion, defaultParameters, firstSchema, type Parameters, policies, rotates } from '../shared.js';
+import {
+  deadlinesVersion,
+  defaultParameters,
+  exactTtlVersion,
+  firstSchema,
+  type Parameters,
+  policies,
+  rotates,
+} from '../shared.js';
 import type { PaxosTypes } from '../types.js';
 import { withDeadlines } from './deadlines.js';
 
@@ -61,6 +69,7 @@ const engine: SimulatedEngine<PaxosTypes> = {
   defaultParameters,
   drawParameters,
   changes: false,
+  exactTtlVersion,
   leads: ({ control: { epoch, peers }, executor }, host) =>
     executor.machine.membership.members[epoch % peers.length]?.address === host,
   proposedIn: (m) =>

@@ -20,8 +20,8 @@ export const exactTtlVersion = 3;
 /** Describes the simulated store to these checks. */
 export interface StoreUnderTest {
   readonly acknowledged: AcknowledgedKeys;
-  /** How much of a TTL the store may lose in a run of `runMs` with perfect clocks, beyond rounding; by default none. */
-  readonly slackMs?: ((runMs: number) => number) | undefined;
+  /** The protocol version from which the store ends no TTL early; by default `exactTtlVersion`. */
+  readonly exactFromVersion?: number | undefined;
   /** A key's remaining TTL in an exported snapshot; `undefined` if the key is absent. */
   readonly leftMsIn: (exported: unknown, key: string) => number | undefined;
   readonly parameters: WrittenCluster['parameters'];
@@ -83,10 +83,7 @@ export class StoreChecks<T extends HostTypes> {
   /** Counts of the checks made, for a campaign's summary. */
   get counts(): Readonly<Record<string, number>> {
     const { comparisons } = this.#store.acknowledged;
-    const runMs = this.#run.nowMs();
-    // If the tolerance is as long as the run, the comparisons prove nothing about real time, so they are not counted.
-    const isReal = (this.#store.slackMs?.(runMs) ?? 0) < runMs;
-    return { ...this.#counts, ...(isReal && comparisons > 0 && { 'TTL compared with real time': comparisons }) };
+    return { ...this.#counts, ...(comparisons > 0 && { 'TTL compared with real time': comparisons }) };
   }
 
   /** Call it after each protocol step that has reached its host's disk. */
@@ -122,13 +119,14 @@ export class StoreChecks<T extends HostTypes> {
   }
 
   get #toleranceMs(): number {
-    return this.#run.clockGainMs() + roundingMsMax + (this.#store.slackMs?.(this.#run.nowMs()) ?? 0);
+    return this.#run.clockGainMs() + roundingMsMax;
   }
 
   #isExact(host: EndPoint): boolean {
     const { definition, stateOf, isGone } = this.#run;
     const state = stateOf(host);
-    if ((definition.versions?.switchover?.active(state) ?? 1) >= exactTtlVersion) return true;
+    const { exactFromVersion = exactTtlVersion } = this.#store;
+    if ((definition.versions?.switchover?.active(state) ?? 1) >= exactFromVersion) return true;
     return isGone(host) || definition.returning?.isIn(state) === false;
   }
 

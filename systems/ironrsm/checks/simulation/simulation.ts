@@ -34,7 +34,6 @@ const engine: SimulatedEngine<RsmTypes> = {
   ...parts,
   schema: firstRsmSchema,
   defaultParameters,
-  hasExactTtls: true,
   drawsBulk: true,
   statelessReplies: ['confirmed'],
   drawParameters,
