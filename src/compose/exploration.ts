@@ -65,6 +65,7 @@ const liftedParts = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM e
     fair,
     showHost,
     renumberCalls: _calls,
+    prepared: _prepared,
     ...same
   }: ExploredProtocol<T>,
   layer: Layer<T, OS, OM, OH>,

@@ -67,7 +67,12 @@ export class TxHost implements Host<Message, ActionRecord> {
     this.#io = io;
     const packets = io.receiveAll(receiveMax);
     this.#nowMs = io.clock();
-    for (const [index, packet] of packets.entries()) io.record({ action: this.#receive(packet) ?? 'ignore', index });
+    for (const [index, packet] of packets.entries()) {
+      const { top } = this;
+      const action = this.#receive(packet) ?? 'ignore';
+      const hasRefused = this.#store === 0 && action !== 'begin' && this.top > top;
+      io.record(hasRefused ? { action, index, witness: true } : { action, index });
+    }
     if (this.#store < 0) return;
     for (const tx of this.undecided) if ((this.txs.get(tx) as Entry).dueMs <= this.#nowMs) this.#recover(tx);
     if (this.tickAtMs <= this.#nowMs) this.#tick();
@@ -98,11 +103,11 @@ export class TxHost implements Host<Message, ActionRecord> {
         return this.#store >= 0 && this.#onCommit(source, m.tx, m.changes) ? 'commit' : undefined;
       case 'start':
         if (sender < 0 || !this.#mayVote(m.tx) || this.txs.get(m.tx)?.changes) return undefined;
-        this.#coordinate(m.tx, m.changes);
+        if (!this.#refuseUnbegun(m.tx)) this.#coordinate(m.tx, m.changes);
         return 'start';
       case 'prepare':
         if (this.#store < 0 || !this.#configuration.nodes.includes(source) || !this.#mayVote(m.tx)) return undefined;
-        this.#vote(m.tx, this.txs.get(m.tx)?.changes ?? m.changes);
+        if (!this.#refuseUnbegun(m.tx)) this.#vote(m.tx, this.txs.get(m.tx)?.changes ?? m.changes);
         return 'prepare';
       case 'registerReturn':
         return this.#onReturn(m.id, m.result) ? 'returned' : undefined;
@@ -116,6 +121,7 @@ export class TxHost implements Host<Message, ActionRecord> {
         return 'obey';
       case 'progress':
         if (sender < 0 || (m.low <= (this.lows[sender] as number) && m.top <= this.top)) return undefined;
+        this.#refuseUnbegun(m.top - 1);
         this.top = Math.max(this.top, m.top);
         this.#advance(sender, m.low);
         return 'progress';
@@ -138,6 +144,7 @@ export class TxHost implements Host<Message, ActionRecord> {
     if (tx < this.floor) this.#io.send(client, { tag: 'outcome', tx, changes, is: 'forgotten' });
     else if (known !== undefined && known.commit !== null) this.#sendOutcome(client, tx, known, changes);
     else if (!this.#mayVote(tx) || known?.changes) return false;
+    else if (this.#refuseUnbegun(tx)) Object.assign(this.#edit(tx), { changes, client });
     else {
       Object.assign(this.#edit(tx), { changes, client });
       const coordinator = this.#coordinatorOf(tx) as EndPoint;
@@ -145,6 +152,13 @@ export class TxHost implements Host<Message, ActionRecord> {
       else if (this.#variant === 'E' || coordinator === this.#me) this.#coordinate(tx, changes);
       else this.#io.send(coordinator, { tag: 'start', tx, changes });
     }
+    return true;
+  }
+
+  /** The first manager votes no on the numbers up to `tx` that it has not handed out. Returns whether there are any. */
+  #refuseUnbegun(tx: number): boolean {
+    if (this.#store !== 0 || tx < this.top) return false;
+    while (this.top <= tx) Object.assign(this.#edit(this.top), { vote: 'no', dueMs: 0 });
     return true;
   }
 

@@ -245,7 +245,23 @@ const isUntouched = (s: Node, tx: number): boolean => {
   return isInWindow(s, tx) && (t === undefined || (t.vote === null && t.commit === null));
 };
 
+/**
+ * The first manager votes no on the numbers below `top` that it has not handed out. Otherwise another client could
+ * begin one of them, commit the same changes, and take the first client's outcome for its own.
+ */
+const refusingBelow = (s: Node, top: number): Node => {
+  let state = s;
+  for (let tx = s.top; tx < top; tx++) state = noting(state, tx, 0, { vote: 'no', dueMs: 0 });
+  return state;
+};
+
+/** Steps that releases up to 0.7.0 have logged lack the witness `refuses`, and take any number as begun. */
+const isUnbegun = (s: Node, tx: number, refuses: true | undefined): boolean =>
+  refuses === true && storeOf(s) === 0 && tx >= s.top;
+
 const { on, onAt, at, choosing, onBoot } = actionsOf<Node, Message>();
+const numbered = choosing<true | undefined>(() => [true]);
+const optionally = <A extends object>(action: A): A => ({ ...action, isWitnessOptional: true });
 
 const init = (constants: Configuration, me: EndPoint): Node => ({
   me,
@@ -270,28 +286,36 @@ export const txProtocol = uncheckedProtocolOf('wormtx', init, {
       ? send([source], { tag: 'begun', nonce, tx: s.top })({ ...s, top: s.top + 1 })
       : undefined,
   ),
-  commit: onAt('commit', (before, { source: client, message: { tx, changes } }, nowMs) => {
-    const t = before.txs.get(tx);
-    if (storeOf(before) < 0) return undefined;
-    if (tx < before.floor) return send([client], { tag: 'outcome', tx, changes, is: 'forgotten' })(before);
-    if (t !== undefined && t.commit !== null) return send([client], outcome(tx, t, changes))(before);
-    if (!isUntouched(before, tx) || (t?.changes ?? null) !== null) return undefined;
-    const [s, variant] = [noting(before, tx, nowMs, { changes, client }), variantOf(before.constants)];
-    if (variant === 'F') return vote(tx, changes, nowMs)(s);
-    const coordinator = variant === 'E' ? s.me : (coordinatorOf(s, tx) as EndPoint);
-    return (coordinator === s.me ? coordinate(tx, changes, nowMs) : send([coordinator], { tag: 'start', tx, changes }))(
-      s,
-    );
-  }),
-  start: onAt('start', (s, { source, message: { tx, changes } }, nowMs) =>
-    managersOf(s).includes(source) && isUntouched(s, tx) && (s.txs.get(tx)?.changes ?? null) === null
-      ? coordinate(tx, changes, nowMs)(s)
-      : undefined,
+  commit: optionally(
+    numbered.onAt('commit', (before, { source: client, message: { tx, changes } }, nowMs, refuses) => {
+      const t = before.txs.get(tx);
+      if (storeOf(before) < 0) return undefined;
+      if (tx < before.floor) return send([client], { tag: 'outcome', tx, changes, is: 'forgotten' })(before);
+      if (t !== undefined && t.commit !== null) return send([client], outcome(tx, t, changes))(before);
+      if (!isUntouched(before, tx) || (t?.changes ?? null) !== null) return undefined;
+      if (isUnbegun(before, tx, refuses))
+        return quiet(noting(refusingBelow(before, tx + 1), tx, nowMs, { changes, client }));
+      const [s, variant] = [noting(before, tx, nowMs, { changes, client }), variantOf(before.constants)];
+      if (variant === 'F') return vote(tx, changes, nowMs)(s);
+      const coordinator = variant === 'E' ? s.me : (coordinatorOf(s, tx) as EndPoint);
+      return (
+        coordinator === s.me ? coordinate(tx, changes, nowMs) : send([coordinator], { tag: 'start', tx, changes })
+      )(s);
+    }),
   ),
-  prepare: onAt('prepare', (s, { source, message: { tx, changes } }, nowMs) =>
-    s.constants.nodes.includes(source) && storeOf(s) >= 0 && isUntouched(s, tx)
-      ? vote(tx, s.txs.get(tx)?.changes ?? changes, nowMs)(s)
-      : undefined,
+  start: optionally(
+    numbered.onAt('start', (s, { source, message: { tx, changes } }, nowMs, refuses) => {
+      if (!managersOf(s).includes(source) || !isUntouched(s, tx) || (s.txs.get(tx)?.changes ?? null) !== null)
+        return undefined;
+      return isUnbegun(s, tx, refuses) ? quiet(refusingBelow(s, tx + 1)) : coordinate(tx, changes, nowMs)(s);
+    }),
+  ),
+  prepare: optionally(
+    numbered.onAt('prepare', (s, { source, message: { tx, changes } }, nowMs, refuses) => {
+      if (!s.constants.nodes.includes(source) || storeOf(s) < 0 || !isUntouched(s, tx)) return undefined;
+      if (isUnbegun(s, tx, refuses)) return quiet(refusingBelow(s, tx + 1));
+      return vote(tx, s.txs.get(tx)?.changes ?? changes, nowMs)(s);
+    }),
   ),
   returned: onAt('registerReturn', (s, { message: { id, result } }, nowMs) => {
     const purpose = s.calls.get(id);
@@ -316,13 +340,16 @@ export const txProtocol = uncheckedProtocolOf('wormtx', init, {
     },
   ),
   tick: at((s) => (storeOf(s) < 0 ? Infinity : s.tickAtMs), tick),
-  progress: on('progress', (s, { source, message: { low, top } }) => {
-    const store = managersOf(s).indexOf(source);
-    if (store < 0 || (low <= (s.lows[store] as number) && top <= s.top)) return undefined;
-    return quiet(
-      forgetting({ ...s, top: Math.max(s.top, top) }, s.lows.with(store, Math.max(low, s.lows[store] as number))),
-    );
-  }),
+  progress: optionally(
+    numbered.on('progress', (before, { source, message: { low, top } }, refuses) => {
+      const store = managersOf(before).indexOf(source);
+      if (store < 0 || (low <= (before.lows[store] as number) && top <= before.top)) return undefined;
+      const s = isUnbegun(before, top - 1, refuses) ? refusingBelow(before, top) : before;
+      return quiet(
+        forgetting({ ...s, top: Math.max(s.top, top) }, s.lows.with(store, Math.max(low, s.lows[store] as number))),
+      );
+    }),
+  ),
   // The transaction that locks an account may have committed on another manager, whose client already knows it.
   query: on('query', (s, { source, message: { nonce, account } }) =>
     storeOf(s) < 0 || s.locks.has(account)

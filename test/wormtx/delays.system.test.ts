@@ -17,11 +17,14 @@ const nodes = ['manager', 'manager', 'manager', 'coordinator', 'server', 'server
 }));
 const changes = managers.map((_, store) => ({ store, account: 'a', amount: 1 }));
 
+const client = endPoint('10.0.1.1:9000');
+
 /** A cluster that has committed transaction 0, so that every node knows that the first segment is allocated. */
 const warmCluster = (variant: Variant, registers: number) => {
   const parameters = { variant: variants.indexOf(variant), registers, voteTimeoutMs: 60 };
   const cluster = new Lockstep(definition, { nodes, application: undefined, parameters });
   const start = (tx: number): void => {
+    cluster.deliver({ source: client, target: addressOf(1), message: { tag: 'begin', nonce: tx } });
     for (const target of managers.slice(0, variant === 'F' ? 3 : 1))
       cluster.deliver({ source: endPoint('10.0.1.1:9000'), target, message: { tag: 'commit', tx, changes } });
   };
@@ -44,6 +47,25 @@ describe('WormTX', () => {
       return cluster.delaysUntil(() => decisions(1).every((commit) => commit === true));
     });
     expect(delays).toEqual([8, 6, 5, 4, 3, 2]);
+  });
+
+  it.each(variants)('aborts a number that was never begun in variant %s, whichever managers get it', (variant) => {
+    for (const targets of [managers.slice(0, 1), managers.slice(1), managers.toReversed()]) {
+      const { cluster, start, decisions } = warmCluster(variant, 0);
+      const commit = (tx: number): void => {
+        for (const target of targets)
+          cluster.deliver({ source: client, target, message: { tag: 'commit', tx, changes } });
+      };
+      commit(2);
+      cluster.delaysUntil(() => cluster.stateOf(addressOf(1)).upper.top === 3);
+      // The first manager has skipped this number, which does not make it a begun one.
+      commit(1);
+      cluster.delaysUntil(() => ![...decisions(1), ...decisions(2)].includes(null));
+      expect([...decisions(1), ...decisions(2)]).not.toContain(true);
+      start(3);
+      cluster.delaysUntil(() => !decisions(3).includes(null));
+      expect(decisions(3)).toEqual([true, true, true]);
+    }
   });
 
   describe.each(['paxos', ...campaignOnly('chain')])('on %s', (implementation) => {

@@ -23,6 +23,8 @@ import { type ExploredCluster, type HostStep, type ProtocolModelParts, protocolM
 
 /** Additional options for a model that runs on an object's spec. */
 export interface ObjectModelParts<S> {
+  /** Changes the initial state of a node, to leave a preparation such as an allocation out of the model. */
+  readonly prepared?: (state: S) => S;
   /**
    * Renumbers a node's open calls with the smallest IDs. Returns the new state and a mapping from old to new IDs, which
    * gives `undefined` for a call that the node has abandoned. Without this function every retry leads to a new state,
@@ -72,13 +74,14 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
   constructor(object: AtomicObject, parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep> & ObjectModelParts<S>) {
     this.#object = object;
     this.#parts = parts;
-    const { protocol, renumberCalls } = parts;
+    const { protocol, renumberCalls, prepared } = parts;
     const isCall = ({ source, target, message }: Packet<M>): boolean =>
       message.tag === object.callTag && source === target;
     this.#nodes = protocolModel({
       ...parts,
       protocol: {
         ...protocol,
+        ...(prepared && { init: (_: unknown, me: EndPoint) => prepared(protocol.init(parts.constants, me)) }),
         consumes: (step) => (this.#returnOf(step) === undefined ? protocol.consumes(step) : undefined),
         step: (before, step) => {
           const next = protocol.step(before, step);

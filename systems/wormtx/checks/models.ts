@@ -3,7 +3,7 @@
  */
 import { endPoint, type Models, PersistentMap, type SystemTypes, sometimes } from '../../../src/index.js';
 import type { History } from '../invariants.js';
-import type { Node } from '../protocol.js';
+import { type Node, storeOf } from '../protocol.js';
 import { type Configuration, type Message, type Purpose, variants } from '../shared.js';
 
 type Types = SystemTypes & { constants: Configuration; state: Node; message: Message; history: History };
@@ -57,6 +57,8 @@ export const txModel = <T extends Types>(
       target,
       message: { tag: 'commit', tx: 0, changes } as const,
     })),
+    // The client has begun its number.
+    prepared: (state) => (storeOf(state) === 0 ? { ...state, top: 1 } : state),
     rebootsMax: 0,
     promptReturns: true,
     copyHistory: (history) => ({ ...(history as History) }),
