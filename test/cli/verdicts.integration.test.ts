@@ -55,6 +55,23 @@ Both == []Small /\ Arrives
     expect((await bench.run('explore', path, '--safety-only')).code).toBe(0);
   });
 
+  it('does not pass --weaken if an assumption stays', async () => {
+    bench.file('Copy.cfg', 'SPECIFICATION Spec');
+    const path = bench.file(
+      'Copy.tla',
+      String.raw`---- MODULE Copy ----
+(* --mpcal Copy {
+  archetype Node(ref seen) { set: seen := ~seen }
+  variables flag = FALSE;
+  process (P \in {1, 2}) == instance Node(ref flag);
+} *)
+====`,
+    );
+    const deployment = 'deployment: { processes: { P: self }, resources: { seen: copy } }';
+    const config = await bench.cluster(2, `system: ./Copy.tla\n${deployment}\n`);
+    expect(verdictOf(await bench.run('explore', path, '--weaken', config))).toEqual(inconclusive('single-copy'));
+  });
+
   it('does not pass a check that simulates it, but has no time for its property', async () => {
     const template = (name: string): string => readFileSync(join(packageRoot, 'templates/pluscal', name), 'utf8');
     const noise = 'process (N = 0) variables n = 0; { noise: while (TRUE) { n := n + 1 } }';

@@ -131,6 +131,11 @@ it('refuses a stale translation as the spec of a system', () => {
   expect(allows(broken, 1, { stored: true })).toBe(true);
 });
 
+it('refuses a property that the spec of a system would not check', () => {
+  const options = { init: { balance: 3, pc: 'pay' }, configText: 'SPECIFICATION Spec INVARIANT Inv' };
+  expect(() => tlaService(fileOf(current), options)).toThrow('a service does not check Inv');
+});
+
 it('assumes no flag for the fairness of a single process, or against written options', async () => {
   expect((await checkTla(workers('a: x := 1', 'WF_vars(P(1))'), live)).violations).toHaveLength(1);
   const edited = workers('a: x := 1', tla`WF_vars(P(1)) /\ WF_vars(Q)`, 'a', '', 'fair');

@@ -74,6 +74,7 @@ export const jointScope = (one: SearchScope, other: SearchScope): SearchScope =>
   return {
     checked,
     notChecked,
+    ...(one.unexamined && { unexamined: one.unexamined }),
     unreachedActions: inBoth('unreachedActions'),
     unansweredRequests: inBoth('unansweredRequests'),
     ...(inconclusive !== undefined && { inconclusive }),

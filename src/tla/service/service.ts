@@ -93,6 +93,12 @@ export const tlaService = <V extends object, M>(
   options: TlaServiceOptions<V>,
 ): Service<V, TlaStep<V>, M> => {
   const module = new LoadedModule(path, options);
+  const { INVARIANT, PROPERTY } = module.spec.config.sections;
+  for (const { text, span } of [...INVARIANT, ...PROPERTY])
+    throw new TlaError(
+      span,
+      `a service does not check ${text}; remove it from configText, and check it with expectTla`,
+    );
   const written = serviceOf<V, M>(module, options);
   const { storedTranslations } = module.spec;
   if (storedTranslations.length === 0 || options.stored === true) return written;

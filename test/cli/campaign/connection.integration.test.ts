@@ -128,7 +128,7 @@ describeWithNats('a NATS server', () => {
     await start(`jetstream { max_file_store: 30MB, limits { max_request_batch: 2 } }
       accounts { ci { jetstream { max_bytes_required: true }, users: [{ user: ci, password: x }] } }
       no_auth_user: ci`);
-    await server?.succeed('submit walks two-phase-commit --runs 5 --random 2 --name c');
+    await server?.succeed('submit walks two-phase-commit --runs 5 --random 2 --safety-only --name c');
     await server?.succeed('work c --jobs 1');
     expect((await server?.watch('c'))?.json).toMatchObject({ complete: true, results: 5 });
     expect((await server?.run('cancel c --stream-mib 100'))?.stderr).toContain('insufficient storage');

@@ -11,7 +11,7 @@ import { describeWithNats, NatsServer } from './nats-server.js';
 import { surviveFailures } from './survive-failures.js';
 import { wrappedLock } from './wrapped-lock.js';
 
-const walks = 'walks two-phase-commit --seed 1 --random 2 --steps 10';
+const walks = 'walks two-phase-commit --seed 1 --random 2 --steps 10 --safety-only';
 const patience = { timeout: 300_000 };
 
 describeWithNats('a campaign on NATS', () => {

@@ -9,6 +9,7 @@ import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
 import { printViolations } from '../../commands/explore/traces.js';
+import { undecidedByWalks, unexaminedLines } from '../../commands/explore/unexamined.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';
 import { explorationPlantNamed } from '../../plants/plants.js';
 import { digestsOf, localName } from '../local-code.js';
@@ -122,7 +123,7 @@ class WalkTally implements Tally<Value> {
   }
 
   report(): Report {
-    const { model, seed } = this.#settings;
+    const { model, seed, request } = this.#settings;
     const { runs, walks, steps } = this.#sums;
     const fields = {
       system: model,
@@ -133,6 +134,10 @@ class WalkTally implements Tally<Value> {
       violations: 0,
       found: [],
     };
+    const hasEnded = this.#fault !== undefined || this.#violation !== undefined;
+    const walked = { unexamined: this.#scope?.unexamined, reached: this.#reached };
+    const unexamined = hasEnded ? [] : undecidedByWalks(walked, request.safetyOnly === true);
+    for (const line of unexaminedLines(unexamined, 'run ironkeel explore')) process.stdout.write(`${line}\n`);
     process.stdout.write(`${model}: ${walks} random behaviors, ${steps} steps, ${runs} seeds from seed ${seed}\n`);
     for (const [goal, count] of Object.entries(this.#reached))
       process.stdout.write(`reached: ${goal}: ${count} times\n`);
@@ -144,8 +149,9 @@ class WalkTally implements Tally<Value> {
       if (this.#scope !== undefined) for (const line of scopeLines(this.#scope)) process.stdout.write(`${line}\n`);
       process.stdout.write('0 violations; random sampling does not cover every state\n');
       return {
-        exitCode: this.#scope?.inconclusive === undefined ? exitCodes.ok : exitCodes.inconclusive,
-        fields: { ...fields, ...this.#scope },
+        exitCode:
+          this.#scope?.inconclusive === undefined && unexamined.length === 0 ? exitCodes.ok : exitCodes.inconclusive,
+        fields: { ...fields, ...this.#scope, unexamined },
       };
     }
     const { item } = this.#violation;

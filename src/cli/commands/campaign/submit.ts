@@ -141,6 +141,7 @@ const walksCommand = (parent: Command): Command =>
     .option('--hosts', 'walk real host code instead of the protocol')
     .addOption(new Option('--network <name>', 'walk under this network model').choices(networkNames))
     .option('--property <text>', 'check only the properties whose names contain this text')
+    .option('--safety-only', 'skip the liveness properties, which only a complete search decides')
     .option('--plant <bug>', 'inject a known protocol bug')
     .option(
       '--step-limit <s>',

@@ -6,7 +6,7 @@ import { onInterrupt } from '../../output/interrupt.js';
 import { goalLabel } from '../../output/labels.js';
 import { scopeLines } from './scope-lines.js';
 import { plainTrace, printViolations, writeTraces } from './traces.js';
-import { safetyOnlyLine, unexaminedLines } from './unexamined.js';
+import { safetyOnlyLine, undecidedByWalks, unexaminedLines } from './unexamined.js';
 
 /** The settings of a random search. `replay` is the command that reproduces it. */
 export interface RandomRequest {
@@ -37,8 +37,7 @@ export const runRandom = async (
   };
   try {
     const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
-    const unreached = Object.keys(walked.reached).filter((goal) => walked.reached[goal] === 0 && !safetyOnly);
-    const unexamined = walked.found.length > 0 ? [] : [...(walked.unexamined ?? []), ...unreached];
+    const unexamined = walked.found.length > 0 ? [] : undecidedByWalks(walked, safetyOnly);
     for (const line of unexaminedLines(unexamined, 'remove --random')) say(line);
     if (safetyOnly) say(safetyOnlyLine);
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);

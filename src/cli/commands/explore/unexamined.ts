@@ -14,3 +14,13 @@ export const unexaminedLines = (properties: readonly string[] | undefined, remed
 
 /** The report's record of `--safety-only`. */
 export const safetyOnlyLine = 'not checked: liveness properties (--safety-only)';
+
+/** What random walks have left undecided: liveness, and the goals that none of them reached. */
+export const undecidedByWalks = (
+  {
+    unexamined = [],
+    reached,
+  }: { readonly unexamined?: readonly string[] | undefined; readonly reached: Readonly<Record<string, number>> },
+  safetyOnly: boolean,
+): readonly string[] =>
+  safetyOnly ? [] : [...unexamined, ...Object.keys(reached).filter((goal) => reached[goal] === 0)];

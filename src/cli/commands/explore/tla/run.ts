@@ -216,7 +216,7 @@ export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: bo
   const weakenings = await weakeningsOf(flags);
   const stepMsMax = hasStepLimit ? flags.stepLimit * 1_000 : undefined;
   const endMs = performance.now() + (flags.timeLimit ?? Number.POSITIVE_INFINITY) * 1_000;
-  const { exitCode, fields } = await run({
+  const { exitCode: ofSearch, fields } = await run({
     path,
     flags,
     weakenings,
@@ -233,5 +233,6 @@ export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: bo
       fields: { violations: 0, found: [], error: error.message },
     };
   });
+  const exitCode = ofSearch === exitCodes.ok && weakenings?.keepsAssumption ? exitCodes.inconclusive : ofSearch;
   conclude({ command: 'explore', exitCode, json: flags.json === true, fields: { system: path, ...fields } });
 };

@@ -9,8 +9,15 @@ import { say } from './output.js';
 
 const inFlightDefault = 3;
 
+/** The changes to the model, and whether one of the chosen assumptions stays in it. */
+export type ChosenWeakenings = Weakenings & { readonly keepsAssumption: boolean };
+
 /** The changes to the model, if the flags ask for any. It prints which assumptions they remove. */
-export const weakeningsOf = async ({ weaken, assumption, inFlight }: ExploreFlags): Promise<Weakenings | undefined> => {
+export const weakeningsOf = async ({
+  weaken,
+  assumption,
+  inFlight,
+}: ExploreFlags): Promise<ChosenWeakenings | undefined> => {
   if (weaken === undefined) {
     if ((assumption ?? inFlight) !== undefined) throw new UsageError('--assumption and --in-flight require --weaken.');
     return undefined;
@@ -28,15 +35,19 @@ export const weakeningsOf = async ({ weaken, assumption, inFlight }: ExploreFlag
       `${weaken} does not make the assumption "${unknown}". ${names.length === 0 ? 'It makes none' : `Choose from ${names.join(', ')}`}.`,
     );
   const chosen = assumptions.filter(({ name, accepted }) => assumption?.includes(name) ?? !accepted);
-  for (const { name, variable, weakenings } of chosen)
-    say(
-      weakenings.length > 0
-        ? `exploring without the assumption ${name} on ${variable}`
-        : `the assumption ${name} on ${variable} stays, because no macro describes its resource`,
-    );
+  const kept = chosen.filter(({ weakenings }) => weakenings.length === 0);
+  for (const { name, variable } of kept)
+    say(`INCONCLUSIVE: the assumption ${name} on ${variable} stays, because no macro describes its resource`);
+  for (const { name, variable } of chosen.filter((one) => !kept.includes(one)))
+    say(`exploring without the assumption ${name} on ${variable}`);
   if (chosen.length === 0) say(`${weaken} has no open assumptions, so the macros stay as they are`);
   const parameters = new Map(
     chosen.flatMap(({ weakenings }) => weakenings).map((one) => [`${one.instance}.${one.parameter}`, one]),
   );
-  return { module, parameters: [...parameters.values()], inFlightMax: inFlight ?? inFlightDefault };
+  return {
+    module,
+    parameters: [...parameters.values()],
+    inFlightMax: inFlight ?? inFlightDefault,
+    keepsAssumption: kept.length > 0,
+  };
 };
