@@ -1,5 +1,6 @@
 /** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
 
+import { networks } from '../protocol/network.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../system/define/define-system.js';
 import { clientPartsOf, modelIn } from './clients.js';
 import { Compilation } from './compilation.js';
@@ -67,6 +68,7 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     asks: simulationSettingsOf(deployment).asks,
     ...clientsOf(compilation),
     ...keyValueParts(deployment),
+    claims: { safeUnder: networks, liveUnder: networks },
     simulation: async () => (await import('./simulation.js')).simulationOf(compilation),
     audit: async () => ({ clientMessages: ['request', 'statusRequest'], requestsIn: () => 0 }),
   };

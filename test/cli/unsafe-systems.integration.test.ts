@@ -20,10 +20,13 @@ const refusal = (text: RegExp): object => ({ code: 2, stderr: expect.stringMatch
 describe('a system that is not safe on UDP', () => {
   const advice = /safeUnder of lockserv lists only: ordered, async, flaky.*seqNum or reliable.*--accept-unsafe-network/;
 
-  it('is served only with --accept-unsafe-network, or behind a transformer', async () => {
+  it('is served only with --accept-unsafe-network', async () => {
     const config = await bench.cluster(2, 'system: lockserv\n');
     expect(await bench.startNode(config, 'a').ended).toMatchObject(refusal(advice));
     await bench.serveAll(config, ['a', 'b'], '--accept-unsafe-network');
+  });
+
+  it('is served behind a transformer', async () => {
     await bench.serveAll(await bench.cluster(2, 'system: lockserv-seqnum\n'), ['a', 'b']);
   });
 
