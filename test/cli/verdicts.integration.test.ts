@@ -74,7 +74,7 @@ Both == []Small /\ Arrives
 
   it('does not pass a check that simulates it, but has no time for its property', async () => {
     const template = (name: string): string => readFileSync(join(packageRoot, 'templates/pluscal', name), 'utf8');
-    const noise = 'process (N = 0) variables n = 0; { noise: while (TRUE) { n := n + 1 } }';
+    const noise = 'process (N = 99) variables n = 0; { noise: while (TRUE) { n := n + 1 } }';
     const text = template('Counter.tla').replace(/\}\s*\*\)/, `${noise}\n} *)\nImpossible == <>(n < 0)`);
     bench.file('Counter.cfg', `${template('Counter.cfg')}PROPERTY Impossible`);
     bench.file('cluster.yaml', template('cluster.yaml'));
