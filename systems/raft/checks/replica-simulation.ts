@@ -32,6 +32,7 @@ const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
 const sharedSimulation = serviceSimulation<ReplicaTypes>({
   schema: raftSchemaOf(1),
   defaultParameters,
+  hasExactTtls: true,
   drawsBulk: true,
   receivedState: ({ raft }) => raft.inbound?.index,
   drawParameters: (random) => ({

@@ -69,7 +69,7 @@ const engine: SimulatedEngine<PaxosTypes> = {
   defaultParameters,
   drawParameters,
   changes: false,
-  exactTtlVersion,
+  hasExactTtls: true,
   leads: ({ control: { epoch, peers }, executor }, host) =>
     executor.machine.membership.members[epoch % peers.length]?.address === host,
   proposedIn: (m) =>
@@ -92,10 +92,11 @@ export const simulation = async (application?: string) => {
         bulk: { ...bulk, drive: (store) => bulk.drive({ ...store, extraCopies: 1, lacksPreVote: true }) },
       });
     const leadership = (policies as readonly unknown[]).indexOf(systemOptionsOf(options).leadership);
-    const cluster = parts.draw(
+    const drawn = parts.draw(
       random,
       leadership < 0 ? options : { ...options, parameters: { ...options.parameters, leadership } },
     );
+    const cluster = { ...drawn, store: drawn.store && { ...drawn.store, exactFromVersion: exactTtlVersion } };
     return withDeadlines(cluster, (options.holdVersion ?? Infinity) >= deadlinesVersion && random.chance(0.5));
   };
   return { ...parts, draw };

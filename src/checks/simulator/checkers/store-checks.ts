@@ -20,6 +20,8 @@ export const exactTtlVersion = 3;
 /** Describes the simulated store to these checks. */
 export interface StoreUnderTest {
   readonly acknowledged: AcknowledgedKeys;
+  /** How much of a TTL the store may lose in a run of `runMs` with perfect clocks, beyond rounding; by default none. */
+  readonly slackMs?: ((runMs: number) => number) | undefined;
   /** The protocol version from which the store ends no TTL early; by default `exactTtlVersion`. */
   readonly exactFromVersion?: number | undefined;
   /** A key's remaining TTL in an exported snapshot; `undefined` if the key is absent. */
@@ -83,7 +85,10 @@ export class StoreChecks<T extends HostTypes> {
   /** Counts of the checks made, for a campaign's summary. */
   get counts(): Readonly<Record<string, number>> {
     const { comparisons } = this.#store.acknowledged;
-    return { ...this.#counts, ...(comparisons > 0 && { 'TTL compared with real time': comparisons }) };
+    const runMs = this.#run.nowMs();
+    // If the tolerance is as long as the run, the comparisons prove nothing about real time, so they are not counted.
+    const isReal = (this.#store.slackMs?.(runMs) ?? 0) < runMs;
+    return { ...this.#counts, ...(isReal && comparisons > 0 && { 'TTL compared with real time': comparisons }) };
   }
 
   /** Call it after each protocol step that has reached its host's disk. */
@@ -119,7 +124,7 @@ export class StoreChecks<T extends HostTypes> {
   }
 
   get #toleranceMs(): number {
-    return this.#run.clockGainMs() + roundingMsMax;
+    return this.#run.clockGainMs() + roundingMsMax + (this.#store.slackMs?.(this.#run.nowMs()) ?? 0);
   }
 
   #isExact(host: EndPoint): boolean {

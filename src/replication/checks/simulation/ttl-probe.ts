@@ -40,7 +40,7 @@ export const probed = (
   cluster: SimulatedCluster<ServiceTypes>,
   parts: MachineParts,
   options: DrawOptions,
-  exactFromVersion: number | undefined,
+  hasExactTtls = false,
 ): SimulatedCluster<ServiceTypes> => {
   const habits = { ...probeHabits, ordered: false, window: 1, retryMs: 60, retryMsMax: 200 };
   return withTtlProbe(
@@ -60,7 +60,7 @@ export const probed = (
         leftMsIn,
         parameters: cluster.constants.parameters,
         isSharded: false,
-        exactFromVersion,
+        slackMs: hasExactTtls ? undefined : (runMs) => runMs,
       },
     },
     options,

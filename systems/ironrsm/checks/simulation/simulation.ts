@@ -34,6 +34,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   ...parts,
   schema: firstRsmSchema,
   defaultParameters,
+  hasExactTtls: true,
   drawsBulk: true,
   statelessReplies: ['confirmed'],
   drawParameters,
