@@ -51,7 +51,7 @@ export const scopeOf = <S, A extends ActionValue, F extends Violation>(
   };
 };
 
-/** The scope of random walks, or of a search that stopped early. Liveness is checked only after all states are known. */
+/** The scope of random walks, or of a search that stopped early. Liveness needs all states. */
 export const withoutLiveness = <S, A extends ActionValue>(
   { properties, temporal }: StateModel<S, A>,
   { checked = [], notChecked = [] }: SearchScope,
