@@ -166,6 +166,17 @@ test('a quiet watch resumes without reading the changes of other keys', () => {
   expect([client.revisions(), scans.mock.calls]).toEqual([[5002], [[position(5002)]]]);
 });
 
+test('a resumed watch with few changes finds each of them by key', () => {
+  const store = new LocalStore();
+  for (let i = 0; i <= 6000; i++) store.put(i % 3000 === 0 ? 'k' : 'busy');
+  store.settle();
+  const client = watching(store);
+  const scans = vi.spyOn(store.state.changes, 'entriesFrom');
+  client.ask({ create: { key: 'k', startRevision: 1 } });
+  const revisions = [2, 3002, 6002];
+  expect([client.revisions(), scans.mock.calls]).toEqual([revisions, revisions.map((one) => [position(one)])]);
+});
+
 test('a resumed watch gets exactly the changes of its range, also while writes go on', () => {
   const [store, random] = [new LocalStore(), new Random(1)];
   const keys = ['a', 'a\0', 'a\0b', 'a1', 'ab', 'b', 'b9', 'c'];
