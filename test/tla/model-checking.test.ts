@@ -1,8 +1,12 @@
 /** Small specs whose numbers of states and verdicts follow from TLC's rules. */
 import { describe, expect, it } from 'vitest';
+import { behaviorOf } from '../../src/tla/model/behavior.js';
+import { compileModel } from '../../src/tla/model/model.js';
 import { traceLines } from '../../src/tla/model/report.js';
+import { loadSpec } from '../../src/tla/model/spec.js';
 import { showState } from '../../src/tla/model/traces.js';
-import { checked, verdictsOf } from './specs.js';
+import { Source } from '../../src/tla/syntax/source.js';
+import { checked, moduleText, verdictsOf } from './specs.js';
 
 const counter = String.raw`EXTENDS Naturals, TLC
 VARIABLE x
@@ -186,4 +190,20 @@ All == \A p \in {1, 2} : open ~> p \in done`;
   it('assumes the other temporal conjuncts of the specification', async () => {
     expect(await checked(body, 'SPECIFICATION Assumed PROPERTY All')).toMatchObject({ found: [], complete: true });
   });
+});
+
+it('a random walk hashes no state under the permutations of a SYMMETRY', () => {
+  const body = String.raw`EXTENDS TLC
+CONSTANT P
+VARIABLE x
+Init == x \in P
+Next == x' \in P
+Symmetry == Permutations(P)`;
+  const source = new Source('M.tla', moduleText('M', body));
+  const keysWith = (walks?: { count: number; steps: number }): number => {
+    const spec = loadSpec(source, { configText: `CONSTANT P = {a, b, c} ${plain}SYMMETRY Symmetry`, walks });
+    const { model } = compileModel(spec, behaviorOf(spec));
+    return new Set([...model.init()].map((state) => String(model.key(state)))).size;
+  };
+  expect([keysWith(), keysWith({ count: 1, steps: 1 })]).toEqual([1, 3]);
 });

@@ -48,7 +48,9 @@ export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; rea
     VIEW: [viewName],
   } = spec.config.sections;
   const group =
-    symmetry === undefined ? [] : constantAs(spec, termNamed(spec, symmetry, levels.constant), symmetryGroup);
+    symmetry === undefined || spec.isWalked
+      ? []
+      : constantAs(spec, termNamed(spec, symmetry, levels.constant), symmetryGroup);
   if (viewName === undefined) {
     const key = group.length <= 1 ? fingerprintOf : symmetricKey(new PermutedHashes(group));
     const { levelSlot } = spec.compiler.shared;

@@ -45,6 +45,8 @@ export interface Spec {
   readonly compiler: Compiler;
   /** Whether the spec depends on the progress of its check, so that one thread must do all of it. */
   readonly isSequential: boolean;
+  /** Whether random walks check it. They store no states, so a symmetry saves them nothing. */
+  readonly isWalked: boolean;
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: readonly string[];
   readonly flagWarnings: readonly string[];
@@ -142,6 +144,7 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     analysis,
     compiler,
     isSequential,
+    isWalked: walks !== undefined,
     storedTranslations: files.storedTranslations,
     flagWarnings: files.flagWarnings,
     fairnessHints: files.fairnessHints,
