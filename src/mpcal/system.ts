@@ -31,6 +31,9 @@ const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> =>
   };
 };
 
+/** Version 2 remembers evicted clients. It only adds a field, but release 0.7.0 must not read files that may have it. */
+const sessionVersions = { current: 2, earlier: { 1: { migrate: (state: never): unknown => state } } };
+
 /** The parts of the system. Throws a `TlaError`. */
 export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> => {
   const compilation = new Compilation(deployment);
@@ -47,6 +50,7 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     constants: (cluster) => compilation.constantsOf(cluster, false),
     fixed: ['place'],
     stored: storedForm,
+    ...(deployment.section.at('clients').at('sessions').value === 'node' && { versions: sessionVersions }),
     varying: ['processes', 'variables', 'resources'],
     agreed: () => Object.fromEntries(Array.from(specPartsOf(deployment), ([name, { digest }]) => [name, digest])),
     host: async () =>

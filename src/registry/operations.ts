@@ -1,6 +1,8 @@
 /** The operations of a system, for `ironkeel client` and for `connect`. */
+
 import { existsSync } from 'node:fs';
 import type { Result } from '../checks/linearizability/index.js';
+import { sessionExpired } from '../client/failure.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig } from '../system/config/cluster-file.js';
 import { askedOf, askForms } from '../system/define/clients/ask-words.js';
@@ -18,17 +20,20 @@ import { toolsOf } from './tool-context.js';
 export const timeoutMsDefault = 5000;
 
 /** An error that the system itself replied with. A PlusCal node marks the requests that its spec never saw. */
-const refusalOf = (message: string): RequestFailure =>
-  message.startsWith('BAD_REQUEST: ')
+const refusalOf = (message: string): RequestFailure => {
+  if (message === sessionExpired.message) return sessionExpired;
+  return message.startsWith('BAD_REQUEST: ')
     ? { tag: 'BadArgument', known: 'not executed', message }
     : { tag: 'Refused', known: 'executed', message };
+};
 
 const showResult = (value: Result): ToolResult => {
   if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
+  const failure = refusalOf(value.error);
   return {
-    exitCode: exitCodes.usage,
+    exitCode: failure.known === 'unknown' ? exitCodes.inconclusive : exitCodes.usage,
     text: value.error,
-    failure: refusalOf(value.error),
+    failure,
   };
 };
 

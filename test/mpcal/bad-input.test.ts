@@ -2,9 +2,10 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { resultIn } from '../../src/mpcal/clients.js';
 import { ClientsHost } from '../../src/mpcal/resources/clients/host.js';
+import { sessionsMax } from '../../src/mpcal/resources/clients/settings.js';
 import { mismatch } from '../../src/mpcal/values/index.js';
 import { parseYaml } from '../../src/text/yaml.js';
-import { constantsOf, JudgedCluster, systemWith } from './judged-cluster.js';
+import { client, constantsOf, JudgedCluster, systemWith } from './judged-cluster.js';
 
 const adding = 'r := requests; n := n + r.amount; replies := n;';
 const typed = 'add: { arguments: [amount], types: { amount: Nat } }';
@@ -30,6 +31,19 @@ ${more}`,
   );
 
 describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner) => {
+  it('does not execute the retry of an evicted client again, and still serves its next request', async () => {
+    const cluster = await JudgedCluster.start(await counter(adding, typed), 1, runner);
+    const add = (session: number, seqno: number, amount: string) => {
+      cluster.post(client, 1, { tag: 'request', session, seqno, name: 'add', args: [amount] });
+      cluster.run();
+      return cluster.results.at(-1);
+    };
+    expect([add(0, 7, '1'), add(0, 7, '1')]).toEqual(['1', '1']);
+    for (let session = 1; session <= sessionsMax; session++) add(session, 1, '0');
+    expect(resultIn(add(0, 7, '1'))).toEqual({ error: expect.stringMatching(/^SESSION_EXPIRED: .*unknown/) });
+    expect([add(0, 8, '1'), add(0, 8, '1')]).toEqual(['2', '2']);
+  });
+
   it.each([
     ['loop', adding],
     ['sum', 'r := requests; bump: n := n + 1; sum: n := (n - 1) + r.amount; replies := n;'],

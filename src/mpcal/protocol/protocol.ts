@@ -53,11 +53,11 @@ const packetActions = (machineOf: MachineOf, checkOf: CheckOf | undefined) => ({
   // `request` may still drop an invalid request silently, because the logs of release 0.2.0 hold such steps.
   refuse: onAt('request', (s, { source, message }, nowMs) => {
     const t = new Transaction(machineOf(s.place), s, nowMs);
-    const clients = t.machine.layout.resources.find(({ resource }) => resource.model.request !== undefined);
+    const index = t.machine.layout.resources.findIndex(({ resource }) => resource.model.request !== undefined);
     const request = requestOf(source, message);
     const problem = checkOf?.(s.place)(request);
     if (problem !== undefined) t.reply(request.client, request.seqno, { result: errorResult(problem) });
-    else if (clients?.resource.model.refuse?.(request, t) !== true) return undefined;
+    else if (index < 0 || t.enter(index).refuse?.(request, t, t.state) !== true) return undefined;
     t.countDropped();
     return t.finish();
   }),

@@ -3,6 +3,7 @@
  * Those are tried out without effects: a write to a resource succeeds, and a read blocks. The process stays where it
  * was, so to the spec the request was never sent.
  */
+import { sessionExpired } from '../../client/failure.js';
 import { type Data, DataError, isModelValue, modelValue } from '../values/data.js';
 import { LocatedError } from './failure.js';
 
@@ -30,9 +31,12 @@ const prefix = 'BAD_REQUEST: ';
 /** The result that stands for an error, in replies and sessions. The codec refuses half a surrogate pair. */
 export const errorResult = (reason: string): Data => modelValue(prefix + reason.replace(/\p{Cs}/gu, '?'));
 
+/** The result for a retry whose reply the node no longer has. */
+export const expiredResult: Data = modelValue(sessionExpired.message);
+
 /** The text of such a result in a reply. It is no JSON, so a client of release 0.2.0 cannot take it for a value. */
 export const errorTextOf = (result: Data): string | undefined =>
   isModelValue(result) && isErrorText(result.$model) ? result.$model : undefined;
 
 /** Whether a reply's text is an error. */
-export const isErrorText = (text: string): boolean => text.startsWith(prefix);
+export const isErrorText = (text: string): boolean => text.startsWith(prefix) || text === sessionExpired.message;

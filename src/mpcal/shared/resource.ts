@@ -189,7 +189,7 @@ export interface ResourceModel<S> {
   commit?(state: S, io: ModelIo): S;
   receive?(state: S, node: number, payload: Data, io: ModelIo): S | undefined;
   request?(state: S, request: ClientRequest, io: ModelIo): S | undefined;
-  refuse?(request: ClientRequest, io: ModelIo): boolean;
+  refuse?(request: ClientRequest, io: ModelIo, state: S): boolean;
   reject?(state: S, reason: string, io: ModelIo): S | undefined;
   dueAtMs?(state: S): number;
   tick?(state: S, io: ModelIo): S;

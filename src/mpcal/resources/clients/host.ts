@@ -1,6 +1,7 @@
 /** The host side of client input and output. */
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { UndoLog } from '../../host/undo-log.js';
-import { errorResult } from '../../shared/rejection.js';
+import { errorResult, expiredResult } from '../../shared/rejection.js';
 import type { Access, ClientRequest, HostResource, ResourceIo } from '../../shared/resource.js';
 import type { Data } from '../../values/index.js';
 import {
@@ -22,6 +23,7 @@ export class ClientsHost implements HostResource<ClientsState> {
   #queue: QueuedRequest[] = [];
   #sessions: Session[] = [];
   #opened = 0;
+  #evicted: ClientsState['evicted'];
   #serving = new Map<string, RequestId>();
 
   constructor(settings: ClientsSettings, io: ResourceIo) {
@@ -61,7 +63,7 @@ export class ClientsHost implements HostResource<ClientsState> {
   request(request: ClientRequest): boolean {
     const { client, seqno } = request;
     const value = this.#settings.inputOf(request);
-    if (value === undefined || this.#queue.length >= queueLengthMax) return false;
+    if (value === undefined || this.#queue.length >= queueLengthMax || this.#hasExpired(request)) return false;
     const isNew = this.#settings.keepsSessions
       ? this.#begin(request)
       : !this.#queue.some((queued) => queued.seqno === seqno && queued.client === client);
@@ -72,7 +74,9 @@ export class ClientsHost implements HostResource<ClientsState> {
   refuse(request: ClientRequest): boolean {
     const problem = this.#settings.problemOf(request);
     if (problem !== undefined) this.#io.reply(request.client, request.seqno, { result: errorResult(problem) });
-    return problem !== undefined;
+    else if (this.#hasExpired(request)) this.#io.reply(request.client, request.seqno, { result: expiredResult });
+    else return false;
+    return true;
   }
 
   reject(reason: string): void {
@@ -88,15 +92,22 @@ export class ClientsHost implements HostResource<ClientsState> {
       queue: [...this.#queue],
       sessions: [...this.#sessions],
       opened: this.#opened,
+      ...(this.#evicted && { evicted: this.#evicted }),
       serving: Object.fromEntries(this.#serving),
     };
   }
 
-  restore({ queue, sessions, opened, serving }: ClientsState): void {
+  restore({ queue, sessions, opened, evicted, serving }: ClientsState): void {
     this.#queue = [...queue];
     this.#sessions = [...sessions];
     this.#opened = opened;
+    this.#evicted = evicted;
     this.#serving = new Map(Object.entries(serving));
+  }
+
+  #hasExpired({ client, seqno }: RequestId): boolean {
+    const last = this.#evicted?.get(client);
+    return last !== undefined && seqno <= last;
   }
 
   /** Notes a request in its session. Returns false for a retry, which gets the cached reply if there is one. */
@@ -107,7 +118,11 @@ export class ClientsHost implements HostResource<ClientsState> {
       if (seqno === last.seqno && last.result !== null) this.#io.reply(client, seqno, { result: last.result });
       return false;
     }
-    this.#sessions[last === undefined ? this.#opened++ % sessionsMax : index] = { client, seqno, result: null };
+    const slot = last === undefined ? this.#opened++ % sessionsMax : index;
+    const oldest = this.#sessions[slot];
+    if (last === undefined && oldest !== undefined)
+      this.#evicted = (this.#evicted ?? PersistentMap.empty<string, number>()).set(oldest.client, oldest.seqno);
+    this.#sessions[slot] = { client, seqno, result: null };
     return true;
   }
 

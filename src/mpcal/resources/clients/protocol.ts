@@ -1,5 +1,6 @@
 /** The model of client input and output. In the spec, the model's own clients fill and drain these variables. */
-import { errorResult } from '../../shared/rejection.js';
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import { errorResult, expiredResult } from '../../shared/rejection.js';
 import type { Access, Cells, ModelIo, ResourceModel } from '../../shared/resource.js';
 import { type Data, functionOf, setOf } from '../../values/index.js';
 import {
@@ -51,6 +52,9 @@ const answered = (
   return { ...s, sessions: withResult(s, request, result), serving };
 };
 
+const hasExpired = ({ evicted }: ClientsState, { client, seqno }: RequestId): boolean =>
+  seqno <= (evicted?.get(client) ?? -1);
+
 const withSession = (s: ClientsState, request: QueuedRequest, io: ModelIo): ClientsState => {
   const { client, seqno } = request;
   const last = s.sessions.find((session) => session.client === client);
@@ -58,7 +62,13 @@ const withSession = (s: ClientsState, request: QueuedRequest, io: ModelIo): Clie
   if (last !== undefined && last.seqno >= seqno) return s;
   const index = last === undefined ? s.opened % sessionsMax : s.sessions.indexOf(last);
   const sessions = s.sessions.toSpliced(index, 1, { client, seqno, result: null });
-  return { ...s, queue: [...s.queue, request], sessions, opened: last === undefined ? s.opened + 1 : s.opened };
+  const next = { ...s, queue: [...s.queue, request], sessions, opened: last === undefined ? s.opened + 1 : s.opened };
+  const replaced = last === undefined ? s.sessions[index] : undefined;
+  if (replaced === undefined) return next;
+  return {
+    ...next,
+    evicted: (s.evicted ?? PersistentMap.empty<string, number>()).set(replaced.client, replaced.seqno),
+  };
 };
 
 export const clientsModel = (settings: ClientsSettings): ResourceModel<ClientsState> => ({
@@ -69,7 +79,7 @@ export const clientsModel = (settings: ClientsSettings): ResourceModel<ClientsSt
     const { client, seqno, value } = s.queue[0] as QueuedRequest;
     checkInput(io.cells, access, value);
     const serving = settings.keepsSessions ? { ...s.serving, [processKeyOf(access)]: { client, seqno } } : s.serving;
-    return { state: { queue: s.queue.slice(1), sessions: s.sessions, opened: s.opened, serving }, value };
+    return { state: { ...s, queue: s.queue.slice(1), serving }, value };
   },
   write: (s, access, output, io) => {
     expectResource(access.use, 'output');
@@ -81,10 +91,11 @@ export const clientsModel = (settings: ClientsSettings): ResourceModel<ClientsSt
     if (addressed !== undefined) io.reply(addressed.client, addressed.seqno, addressed.reply);
     return s;
   },
-  refuse: (request, io) => {
+  // `request` may still take an expired retry, because the logs of release 0.7.0 hold such steps.
+  refuse: (request, io, s) => {
     const problem = settings.problemOf(request);
-    if (problem === undefined) return false;
-    io.reply(request.client, request.seqno, { result: errorResult(problem) });
+    if (problem === undefined && !hasExpired(s, request)) return false;
+    io.reply(request.client, request.seqno, { result: problem === undefined ? expiredResult : errorResult(problem) });
     return true;
   },
   reject: (s, reason, io) => {

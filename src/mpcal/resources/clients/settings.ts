@@ -1,4 +1,5 @@
 /** What both sides of client input and output share: how requests become values, and values replies. */
+import type { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Access, ClientReply, ClientRequest, RequestForm, ResourceSetup, Use } from '../../shared/resource.js';
 import { asInteger, type Data, DataError, isRecord, mismatch, recordOf, textOf } from '../../values/index.js';
 
@@ -24,6 +25,11 @@ export interface ClientsState {
   readonly sessions: readonly Session[];
   /** The number of sessions that were ever opened. A new one replaces the oldest. */
   readonly opened: number;
+  /**
+   * The last seqno of each client whose session was replaced, so that its retry does not execute again. It is absent
+   * until the first such client.
+   */
+  readonly evicted?: PersistentMap<string, number>;
   /** The request that each process has read last and not answered, by `processKeyOf`. */
   readonly serving: Readonly<Record<string, RequestId>>;
 }
