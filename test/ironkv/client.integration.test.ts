@@ -71,10 +71,10 @@ describe('a client of IronKV over real sockets', () => {
     expect(await client.all([set(a, '4'), noValue])).toMatchObject(E.left({ tag: 'BadArgument' }));
   });
 
-  it('fails a strict group of writes as a whole, and otherwise skips the failing write', async () => {
+  it('fails a group of writes as a whole, unless it is told to skip the failing write', async () => {
     cluster = await LoopbackCluster.start(1, { valueBytesMax: 50 });
     const client = await cluster.client({ valueBytesMax: 50 });
-    const strict = { strict: true, timeoutMs: patienceMs };
+    const strict = { timeoutMs: patienceMs };
     const set = { tag: 'set', key: 'a', value: 'text', when: 'always' } as const;
     const increment = { tag: 'increment', key: 'b', by: 1 } as const;
     const append = { tag: 'append', key: 'b', value: 'x'.repeat(50) } as const;
@@ -93,7 +93,9 @@ describe('a client of IronKV over real sockets', () => {
     expect(await client.all([expire, increment], strict)).toMatchObject(E.left({ tag: 'BadArgument' }));
     expect(right(await client.all([set, increment], { ...strict, expected: [{ key: 'b', value: '1' }] }))).toBe(false);
     expect(right(await client.get('a'))).toBe(null);
-    expect(right(await client.all([set, increment]))).toBe(true);
+    const ordered = await cluster.client({ ordered: true });
+    expect(await ordered.all([set, increment])).toMatchObject(E.left({ tag: 'BadArgument' }));
+    expect(right(await ordered.all([set, increment], { strict: false }))).toBe(true);
     expect(right(await client.length('a'))).toBe(4);
   });
 

@@ -40,7 +40,7 @@ import { repeatWhileMoving, type TagProbe, tagProbeOf } from './moving-tags.js';
 import { type ClientError, type CommandFailure, commandFailure, type Settlement, tagIsMoving } from './outcome.js';
 import { type ClientOptions, ClientPort, optionsOf } from './port.js';
 import { fitsMessages, problemOf } from './requests.js';
-import { type StrictStore, writeStrictly } from './strict-writes.js';
+import { canFail, type StrictStore, writeStrictly } from './strict-writes.js';
 
 export type { BadArgument, Known } from '../../../src/client/failure.js';
 export {
@@ -181,9 +181,10 @@ export class KvStoreClient {
    * `{tag}` that is being moved, it waits for the move until its timeout. On an `ordered` client, a later request ends
    * that wait, because it must not execute first.
    *
-   * By default, a write that fails, such as an increment of a non-integer, is skipped without an error. With `strict`,
-   * the call returns that write's error and changes nothing. A strict call reads the keys first and retries if they
-   * change, so later requests may overtake it even on an `ordered` client.
+   * If a write fails, such as an increment of a non-integer, the call returns its error and changes nothing. A call with
+   * a write that can fail reads the keys first and retries if they change, so later requests may overtake it. An
+   * `ordered` client must therefore choose: `strict: true` accepts that, and `strict: false` skips a failing write
+   * without an error.
    */
   all(
     writes: readonly [WithText<KeyWrite>, ...WithText<KeyWrite>[]],
@@ -193,7 +194,9 @@ export class KvStoreClient {
     const given = { tag: 'together', key, expected: options?.expected ?? [], commands: writes } as const;
     const { timeoutMs = requestTimeoutMsDefault, strict } = options ?? {};
     const request = withBytes<Together>(given);
-    return strict === true ? this.#askStrictly(request, timeoutMs) : this.#commit(request, timeoutMs);
+    if (strict === undefined && optionsOf(this.#port).ordered === true && request.commands.some(canFail))
+      return Promise.resolve(E.left(badArgument(strictOrOrdered)));
+    return strict === false ? this.#commit(request, timeoutMs) : this.#askStrictly(request, timeoutMs);
   }
 
   /**
@@ -285,6 +288,9 @@ export class KvStoreClient {
     });
   }
 }
+
+const strictOrOrdered =
+  'an ordered client needs "strict" for a write that can fail: true reports the failure, but later requests may overtake the call; false keeps the order, but skips the write without an error';
 
 const doneOf = (o: Outcome): boolean | undefined => (o.tag === 'done' ? o.done : undefined);
 

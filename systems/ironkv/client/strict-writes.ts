@@ -19,7 +19,8 @@ export interface StrictStore {
   commit(request: Together, timeoutMs: number): Answer<boolean>;
 }
 
-const canFail = ({ tag }: KeyWrite): boolean =>
+/** Whether the write's success depends on the key's value. */
+export const canFail = ({ tag }: KeyWrite): boolean =>
   tag === 'increment' || tag === 'add' || tag === 'append' || tag === 'overwrite';
 
 /** Whether the key's TTL, which a commit cannot compare, decides if the write deletes the key. */
@@ -65,7 +66,7 @@ export const writeStrictly = async (store: StrictStore, request: Together, timeo
   if (first === undefined) return store.commit(request, timeoutMs);
   const keys = new Map([...fallible, ...expected].map(({ key }) => [textOfKey(key), key]));
   if (commands.some((write) => dependsOnTtl(write) && keys.has(textOfKey(write.key))))
-    return E.left(badArgument('with "strict", a conditional expire needs a TTL above 0'));
+    return E.left(badArgument('a conditional expire needs a TTL above 0 here, unless "strict" is false'));
   const deadlineMs = monotonicNowMs() + timeoutMs;
   const leftMs = (): number => Math.max(0, Math.ceil(deadlineMs - monotonicNowMs()));
   do {
