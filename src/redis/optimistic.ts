@@ -3,6 +3,7 @@
  * condition that the keys are unchanged. After a conflict it starts again.
  */
 import { type Command, textOfKey } from '../key-value/commands.js';
+import { eventLoop } from '../network/event-loop.js';
 import type { StoreAt } from './backing.js';
 import { Draft, dependenciesOf } from './draft.js';
 import { aborted, refusalOf, repliesOf, storeError } from './execution.js';
@@ -15,6 +16,14 @@ const attemptsMax = 1000;
 
 /** Turns only order one gateway's connections, and a gateway that is closer to the data can win every race. */
 const attemptsBeforeFallback = 4;
+
+/** For the same reason, this share of turns ends with a pause of several attempts, in which another gateway can win. */
+const courtesy = { share: 1 / 32, attempts: 4, msMax: 200 };
+
+const letOthersWin = (attemptMs: number): Promise<void> =>
+  new Promise((resolve) =>
+    eventLoop.setTimeout(resolve, Math.min(courtesy.attempts * Math.max(1, attemptMs), courtesy.msMax)),
+  );
 
 const contended = errorReply(
   `ERR CONFLICT: other clients changed the keys during each of ${attemptsMax} attempts; nothing was executed`,
@@ -102,8 +111,10 @@ const run = async (work: Work, at: StoreAt): Promise<Reply> => {
   if (hasTurn) await at.queue.enter(keys);
   for (let attempts = 0; attempts < attemptsMax; attempts++) {
     const fallback = attempts === attemptsBeforeFallback ? work.single?.fallback : undefined;
+    const startMs = eventLoop.nowMs();
     const result = await (fallback === undefined ? attempt(work, keys, at, hasTurn) : fallBack(fallback, at));
     if (result !== 'conflict') {
+      if (hasTurn && eventLoop.random() < courtesy.share) await letOthersWin(eventLoop.nowMs() - startMs);
       at.queue.leave(result.tag === 'failed');
       return result.tag === 'failed' ? storeError(result) : result;
     }

@@ -1,5 +1,5 @@
 /** Commands that read or write the value of one key. Each checks its arguments in the order in which Redis does. */
-import { type Command, numberBytesMax, type Outcome, type When } from '../key-value/commands.js';
+import type { Command, Outcome, When } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
 import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
@@ -106,7 +106,7 @@ const floatOf = (bytes: Uint8Array): LongDouble | undefined =>
 
 const replyWithSum = (outcome: Outcome): Reply => (outcome.tag === 'sum' ? bulk(outcome.sum) : plainReply(outcome));
 
-/** INCRBYFLOAT. The store's own addition is exact in decimal, so it rounds differently and has a smaller range. */
+/** INCRBYFLOAT. The store's decimal addition rounds differently, so it may add only integers, whose sum is exact. */
 export const planIncrbyfloat: Planner = (args) => {
   const [key, increment] = args as [Uint8Array, Uint8Array];
   const by = floatOf(increment);
@@ -122,10 +122,9 @@ export const planIncrbyfloat: Planner = (args) => {
       const value = Buffer.from(sum);
       return answering({ tag: 'setWithTtl', key, value, when: 'always', ttlMs: null }, () => bulk(sum));
     },
-    fallback:
-      increment.length > numberBytesMax
-        ? undefined
-        : { command: { tag: 'add', key, by: increment, kind: 'decimal' }, reply: replyWithSum },
+    fallback: /^-?\d{1,18}$/.test(textOf(increment))
+      ? { command: { tag: 'add', key, by: increment, kind: 'integer' }, reply: replyWithSum }
+      : undefined,
   };
 };
 

@@ -46,14 +46,19 @@ it('loses no INCRBYFLOAT of many clients, and rounds each as Redis does', async 
   expect(concurrent.flat().sort()).toEqual(serial.sort());
 });
 
-it('completes INCRBYFLOAT even if another gateway wins every race', async () => {
+it('completes INCRBYFLOAT of integers even if another gateway wins every race', async () => {
   let rivalIncrements = 0;
   const { client } = await startRacing((rival) => {
     rivalIncrements++;
     return rival.ask('INCR', 'n');
   });
-  expect(await client.ask('INCRBYFLOAT', 'n', '0.5')).toBe(`$${rivalIncrements}.5`);
+  expect(await client.ask('INCRBYFLOAT', 'n', '100')).toBe(`$${rivalIncrements + 100}`);
   expect(rivalIncrements).toBeGreaterThan(1);
+});
+
+it('rounds INCRBYFLOAT as Redis does, however many races it loses', async () => {
+  const { client } = await startRacing((rival, commits) => commits <= 8 && rival.ask('SET', 'n', `${1008 - commits}`));
+  expect(await client.ask('INCRBYFLOAT', 'n', '0.1')).toBe('$1000.09999999999999998');
 });
 
 it('retries a transaction if a key that it only reads changes', async () => {

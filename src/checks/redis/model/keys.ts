@@ -1,5 +1,4 @@
 /** Redis 7.0's commands on named keys. They share no code with the gateway or the stores. */
-import { sumOfDecimals } from '../../linearizability/models/decimals.js';
 import type { Words } from '../wire.js';
 import { between, type Expected, integerOf, refuse } from './expected.js';
 import { floatSum } from './floats.js';
@@ -98,14 +97,8 @@ const add = (c: Context, key: string, by: bigint): Expected => {
   return `:${sum}`;
 };
 
-/**
- * Redis adds in binary floating point. On a contended key, the gateway may instead let the store add in decimal, so the
- * model allows both results.
- */
 const incrbyfloat: Modeled[1] = (c, key, by) => {
-  const [binary, decimal] = [floatSum(c.get(key) ?? '0', by), sumOfDecimals(c.get(key) ?? '0', by)];
-  const sum =
-    c.setting.isContended && typeof decimal === 'string' && decimal !== binary && c.choose() ? decimal : binary;
+  const sum = floatSum(c.get(key) ?? '0', by);
   c.put(key, sum, c.endOf(key));
   return `$${sum}`;
 };
