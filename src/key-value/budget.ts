@@ -115,7 +115,7 @@ export const overBudget: WriteOutcome = { tag: 'failed', error: 'OUT_OF_RANGE' }
 
 type Tagged = { readonly tag: string };
 
-const transactionTags: ReadonlySet<string> = new Set(['all', 'allIf', 'together', 'togetherIf']);
+const transactionTags: ReadonlySet<string> = new Set(['all', 'allIf', 'together', 'togetherIf', 'togetherCounted']);
 
 /** Whether `command` exceeded its budget. Only a transaction can. */
 export const isOverBudget = (command: Tagged, outcome: Tagged & { readonly error?: string }): boolean =>

@@ -5,14 +5,25 @@ import type { RespStore, StoreSession } from './store.js';
 
 const unreachable = 'the node is cut off from its quorum or its leader; use another node';
 
+/** The guarantees of Redis that an operator has given up. */
+export interface Relaxations {
+  /** A sharded store executes MGET, MSET, DEL and the like key by key. */
+  readonly splits?: boolean | undefined;
+  /** WATCH compares values on a store without key versions. */
+  readonly watchesValues?: boolean | undefined;
+}
+
 /** The store of a port, once it has one. */
 export class Backing {
+  relaxations: Relaxations = {};
   #store: E.Either<string, RespStore> = E.left('the node is starting');
   #stopping: string | undefined;
   /** While it is set, commands are refused. Each would otherwise wait for its timeout, and have an unknown outcome. */
   isUnreachable = false;
   /** Shared by the `KeyQueue` of every connection. */
   readonly lastTurns = new Map<string, Promise<boolean>>();
+  /** The same for their `holds`. */
+  readonly lastHolds = new Map<string, Promise<boolean>>();
 
   /** Sets the reason why there is no store yet. Has no effect once there is one. */
   loading(sentence: string): void {
@@ -74,6 +85,9 @@ export interface StoreAt {
   readonly session: StoreSession;
   readonly reads: ReadBytes;
   readonly queue: KeyQueue;
+  /** The turns of reads that keep conflicting. Plain writes wait for these, but not for those of `queue`. */
+  readonly holds: KeyQueue;
+  readonly relaxations: Relaxations;
 }
 
 /** One connection's access to the store. Its session begins with the first command that needs the store. */
@@ -108,6 +122,8 @@ export class StoreAccess {
       }),
       reads: this.reads,
       queue: new KeyQueue(this.#backing.lastTurns),
+      holds: new KeyQueue(this.#backing.lastHolds),
+      relaxations: this.#backing.relaxations,
     });
     return this.#at;
   }
@@ -116,6 +132,7 @@ export class StoreAccess {
   close(): void {
     if (this.#at === undefined || E.isLeft(this.#at)) return;
     this.#at.right.queue.leave();
+    this.#at.right.holds.leave();
     this.#at.right.session.close();
   }
 }

@@ -12,7 +12,16 @@ import { Upload, uploadBytesMin } from '../ports/memory/upload.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayMetrics } from './connection-state.js';
 import { courseOf, runsScript } from './dispatch.js';
-import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
+import {
+  asksTooMuch,
+  type ExecutionIo,
+  execute,
+  executeTogether,
+  isOfOne,
+  refusalOf,
+  replyOfOne,
+  tooLargeReply,
+} from './execution.js';
 import { ScriptPipeline } from './lua/pipeline.js';
 import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
@@ -20,6 +29,7 @@ import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
 import type { ReplyRoom } from './sharded/calls.js';
 import { ShardedSession } from './sharded/session.js';
+import { readSnapshot } from './sharded/snapshot-read.js';
 import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
 import type { Users } from './users.js';
@@ -368,6 +378,14 @@ export class RespConnection {
         if (isOfOne(course.plan)) this.#executeOne(slot, course.plan, course.at);
         else execute(course.plan, this.#ioOf(slot, course.at), this.#finishing(slot));
         break;
+      case 'snapshot':
+      case 'held':
+        this.#waitsFor.add(slot);
+        this.#waitsForScripts = false;
+        this.#slots.gather(slot, course.extraBytes);
+        if (course.tag === 'held') void this.#writeAfterReads(slot, course.plan, course.at);
+        else this.#readSnapshot(slot, course.plan, course.at);
+        break;
       case 'together': {
         const { plans, gathered } = course;
         const commands = plans.flatMap((plan) => plan.commands);
@@ -377,6 +395,30 @@ export class RespConnection {
       }
     }
     if (sharded !== undefined) sharded.origin = undefined;
+  }
+
+  #readSnapshot(slot: Slot, plan: Plan, at: StoreAt): void {
+    const io = this.#ioOf(slot, at);
+    const refused = refusalOf(plan.commands, at.store) ?? (asksTooMuch(plan.commands, io) ? tooLargeReply : undefined);
+    if (refused !== undefined) {
+      this.#finish(slot, refused);
+      return;
+    }
+    const { session } = at;
+    const origin = { slot, room: this.#room };
+    const inAnyOrder = <A>(request: () => A): A => {
+      if (session instanceof ShardedSession) session.origin = origin;
+      const result = request();
+      if (session instanceof ShardedSession) session.origin = undefined;
+      return result;
+    };
+    void readSnapshot(plan, at, { replyBytesMax: io.replyBytesMax, inAnyOrder }).then(this.#finishing(slot));
+  }
+
+  async #writeAfterReads(slot: Slot, plan: Plan, at: StoreAt): Promise<void> {
+    await at.holds.enter(plan.commands.map(({ key }) => key));
+    at.holds.leave();
+    if (!this.#released) execute(plan, this.#ioOf(slot, at), this.#finishing(slot));
   }
 
   /** The fast path for plans with a single store command. */
@@ -390,13 +432,13 @@ export class RespConnection {
     return (reply) => this.#finish(slot, reply);
   }
 
-  #ioOf(slot: Slot, { session, store }: StoreAt): ExecutionIo {
+  #ioOf(slot: Slot, { session, store, relaxations }: StoreAt): ExecutionIo {
     const gathered = (bytes: number): void => {
       if (this.#ended) return;
       this.#slots.gather(slot, bytes);
       this.#turnSoon();
     };
-    return { session, store, gathered, replyBytesMax: this.#parts.limits.replyBytesMax };
+    return { session, store, gathered, splits: relaxations.splits, replyBytesMax: this.#parts.limits.replyBytesMax };
   }
 
   /** Estimates the size of the values in the reply. A value without an estimate counts as the largest possible. */

@@ -35,6 +35,8 @@ export type Course =
       readonly writes: boolean;
       readonly extraBytes: number;
     }
+  /** Later commands must wait too: a read of several keys on a sharded store, or a write that such a read holds up. */
+  | { readonly tag: 'snapshot' | 'held'; readonly plan: Plan; readonly at: StoreAt; readonly extraBytes: number }
   | {
       readonly tag: 'together';
       readonly plans: readonly Plan[];
@@ -106,7 +108,14 @@ const onKeys = (command: KeyCommand, args: Args, connection: ConnectionState): C
   const plan = command.plan(args);
   if ('tag' in plan) return replied(plan);
   if ('reads' in plan) return { tag: 'later', reply: executeDependent(plan, at.right, connection.replyBytesMax) };
-  return { tag: 'plan', plan, at: at.right, writes: command.writes, extraBytes: command.extraBytes?.(args) ?? 0 };
+  const { store, holds, relaxations } = at.right;
+  const extraBytes = command.extraBytes?.(args) ?? 0;
+  if (command.writes) {
+    if (holds.isInUse && holds.isBusy(plan.commands.map(({ key }) => key)))
+      return { tag: 'held', plan, at: at.right, extraBytes };
+  } else if (plan.loose === true && plan.commands.length > 1 && store.apart === true && relaxations.splits !== true)
+    return { tag: 'snapshot', plan, at: at.right, extraBytes };
+  return { tag: 'plan', plan, at: at.right, writes: command.writes, extraBytes };
 };
 
 const own = (name: string, command: ConnectionCommand, args: Args, connection: ConnectionState): Course => {

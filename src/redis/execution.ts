@@ -11,6 +11,7 @@ import {
   type StoreFailure,
   type StoreSession,
   type StoreSettlement,
+  type StoreSettlements,
   storeIsFull,
 } from './store.js';
 
@@ -18,6 +19,8 @@ import {
 export interface ExecutionIo {
   readonly session: StoreSession;
   readonly store: RespStore;
+  /** Whether a sharded store executes `loose` plans key by key. */
+  readonly splits?: boolean | undefined;
   /** Reports the bytes that are buffered for an incomplete reply. */
   readonly gathered: (bytes: number) => void;
   /** Bytes of the largest reply. */
@@ -37,9 +40,15 @@ export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
 /** Whether an error message has Redis's code for an unavailable or moving shard. Nothing was executed then. */
 export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message);
 
+/** The advice for keys that cannot be used atomically. */
+export const splitAdvice =
+  'With --resp-split, the gateway executes MGET, MSET, DEL and EXISTS key by key, which is not atomic';
+
 /** The error for a request that the store refused or did not answer. */
-export const storeError = ({ error }: StoreFailure): Reply =>
-  errorReply(error === storeIsFull.error || isOutage(error.message) ? error.message : `ERR ${error.message}`);
+export const storeError = ({ error, isNotAtomic }: StoreFailure): Reply => {
+  if (isNotAtomic === true) return errorReply(`ERR ${error.message}. ${splitAdvice}`);
+  return errorReply(error === storeIsFull.error || isOutage(error.message) ? error.message : `ERR ${error.message}`);
+};
 
 /** The most commands and conditions in one request to a store. */
 const atOnceMax = 65_536;
@@ -103,7 +112,7 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
 };
 
 /** Whether the values of a multi-command plan exceed the reply limit, judging by their locally known sizes. */
-const asksTooMuch = (commands: readonly Command[], { store, replyBytesMax }: ExecutionIo): boolean => {
+export const asksTooMuch = (commands: readonly Command[], { store, replyBytesMax }: ExecutionIo): boolean => {
   const bytes = commands.reduce((sum, { tag, key }) => sum + (tag === 'get' ? (store.sizeOf(key) ?? 0) : 0), 0);
   return commands.length > 1 && bytes > replyBytesMax;
 };
@@ -122,13 +131,14 @@ export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => voi
   if (refused !== undefined) done(refused);
   else if (asksTooMuch(commands, io)) done(tooLargeReply);
   else if (commands.length === 0) done(plan.reply([]));
-  else if (expected === undefined && (commands.length === 1 || (plan.loose === true && io.store.apart === true)))
+  else if (isOfOne(plan) || (plan.loose === true && io.store.apart === true && io.splits === true))
     executeApart(plan, io, done);
   else {
-    io.session.all(commands, expected ?? [], (ended) => {
+    const settled = (ended: StoreSettlements): void => {
       if (ended.tag === 'failed') done(storeError(ended));
       else done(ended.outcomes === null ? (plan.otherwise ?? nil) : plan.reply(ended.outcomes));
-    });
+    };
+    io.session.all(commands, expected ?? [], settled, { isCounted: plan.loose === true });
   }
 };
 

@@ -15,6 +15,11 @@ export class KeyQueue {
     this.#lastTurns = lastTurns;
   }
 
+  /** Whether any key has a queue. */
+  get isInUse(): boolean {
+    return this.#lastTurns.size > 0;
+  }
+
   /** Whether a connection has a turn, or waits for one, on any of these keys. */
   isBusy(keys: readonly Uint8Array[]): boolean {
     return this.#lastTurns.size > 0 && keys.some((key) => this.#lastTurns.has(textOfKey(key)));

@@ -107,7 +107,13 @@ const flush =
     return why === undefined ? ok : failed(why);
   };
 
+/** Comparing values is not enough: a client could read a value that is changed back before its EXEC. */
+const noVersions = errorReply(
+  'ERR this store has no key versions, so WATCH would miss a change that is undone; nothing was executed. Start the gateway with --resp-watch-values to accept that',
+);
+
 const watch = async (args: Args, at: StoreAt, { transaction }: ConnectionState): Promise<Reply> => {
+  if (at.store.lacksVersions === true && at.relaxations.watchesValues !== true) return noVersions;
   // A key stays watched from its first WATCH on, however often it is named.
   const keys = [...new Map(args.map((key) => [textOf(key), key])).values()].filter(
     (key) => !transaction.isWatching(key),

@@ -8,7 +8,7 @@ export interface Plan {
   readonly commands: readonly Command[];
   /** Builds the reply from one outcome per command. */
   readonly reply: (outcomes: readonly Outcome[]) => Reply;
-  /** The commands need not be atomic, so a sharded store may execute them one by one. */
+  /** The commands are independent, so with `--resp-split` a sharded store executes them one by one. */
   readonly loose?: boolean;
   /** Unless the keys have these values, nothing is executed and the reply is `otherwise`. */
   readonly expected?: readonly Expected[];
@@ -28,7 +28,7 @@ export interface DependentPlan {
   readonly valuesOnly?: boolean;
   /** Gets the state of each key in `reads`. It runs again after a conflict, so it must have no side effects. */
   readonly decide: (states: readonly KeyState[]) => Plan | Reply;
-  /** A single store command with nearly the same effect, for a key that changes too often for `decide` to commit. */
+  /** A single store command with the same effect unless it fails, for a key that changes too often for `decide`. */
   readonly fallback?: { readonly command: Command; readonly reply: (outcome: Outcome) => Reply } | undefined;
 }
 

@@ -5,7 +5,7 @@ import { ClientMemory } from '../ports/memory/client-memory.js';
 import type { Handshake } from '../ports/tls.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { Backing } from './backing.js';
+import { Backing, type Relaxations } from './backing.js';
 import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
 import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
 import { KeyQueue } from './key-queues.js';
@@ -40,6 +40,8 @@ export interface GatewayOptions {
   readonly handshake?: Handshake | undefined;
   /** Which of a connection's commands keep their order on a sharded store. By default all do. */
   readonly order?: RespOrder | undefined;
+  /** By default, the gateway refuses what it cannot do as Redis does. */
+  readonly relaxations?: Relaxations;
   /** Overrides the default limits on Lua scripts. */
   readonly scriptLimits?: Partial<ScriptLimits>;
 }
@@ -96,6 +98,7 @@ export class RespPort {
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
     this.#order = options.order ?? 'connection';
+    this.#backing.relaxations = options.relaxations ?? {};
     const held = options.memory ?? new ClientMemory(limits.allHeldBytesMax);
     this.#held = held;
     const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);

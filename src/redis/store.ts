@@ -6,6 +6,8 @@ import type { ExpectedVersion } from '../key-value/versions.js';
 export interface StoreFailure {
   readonly tag: 'failed';
   readonly error: { readonly message: string };
+  /** Set if the store executed nothing, because the keys are too many or too far apart for one atomic request. */
+  readonly isNotAtomic?: true;
 }
 
 /** The store's memory quota refused a command or a transaction. The message is Redis's. */
@@ -56,20 +58,27 @@ export interface KeysFound {
   readonly next: string;
 }
 
+/** What the caller of `all` does not need. */
+export interface AllOptions {
+  /** The caller can also execute the commands one by one, so the store must not wait for keys that are being moved. */
+  readonly isOptional?: boolean;
+  /** Only the number of commands that were done matters, so their outcomes may come in any order. */
+  readonly isCounted?: boolean;
+}
+
 /** Executes one connection's commands in order. Do not modify a command's bytes until it has settled. */
 export interface StoreSession {
   /** Calls `settled` once, asynchronously, unless the session is closed first. */
   request(command: Command, settled: (settlement: StoreSettlement) => void): void;
   /**
    * Executes `commands` atomically and in order if all conditions hold, and otherwise nothing. A store that cannot do
-   * so for these keys fails without executing anything. Settles as `request` does. `isOptional`: the caller can also
-   * execute the commands one by one, so the store must not wait for keys that are being moved.
+   * so for these keys fails without executing anything. Settles as `request` does.
    */
   all(
     commands: readonly Command[],
     expected: readonly Condition[],
     settled: (settlements: StoreSettlements) => void,
-    isOptional?: boolean,
+    options?: AllOptions,
   ): void;
   /**
    * The current version of each key, present or absent. A key never has that version again after any change to it.
@@ -94,8 +103,12 @@ export interface StoreSession {
 export interface RespStore {
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
-  /** Whether keys are sharded. Multi-key commands that need not be atomic are then sent key by key. */
+  /** Whether keys are sharded, so that `all` may fail for some sets of keys. */
   readonly apart?: boolean;
+  /** For a sharded store: whether `all` now reads the keys of one owner with a single request. */
+  readonly readsAtOnce?: () => boolean;
+  /** Set if the store never has key versions, so that WATCH can only compare values. */
+  readonly lacksVersions?: boolean;
   /** A session that holds values before a request settles reports their total size, which counts as the gateway's. */
   session(onHeldBytes?: (bytes: number) => void): StoreSession;
   /**

@@ -26,6 +26,8 @@ export interface GatewayFlags {
   readonly resp?: string;
   readonly respTimeout?: number;
   readonly respOrder?: RespOrder;
+  readonly respSplit?: boolean;
+  readonly respWatchValues?: boolean;
   readonly respCert?: string;
   readonly respKey?: string;
   readonly respCa?: string;
@@ -103,10 +105,13 @@ export const checkRequirements = (rows: readonly (readonly [string, unknown, str
 };
 
 /** Throws a `UsageError` if the flags do not fit together. */
-export const checkGatewayFlags = ({ resp, respTimeout, respOrder, respCert, respKey, respCa }: GatewayFlags): void => {
+export const checkGatewayFlags = (flags: GatewayFlags): void => {
+  const { resp, respTimeout, respOrder, respCert, respKey, respCa } = flags;
   if (resp !== undefined) respAddress(resp);
   checkRequirements([
     ['--resp-order', respOrder, '--resp', resp],
+    ['--resp-split', flags.respSplit, '--resp', resp],
+    ['--resp-watch-values', flags.respWatchValues, '--resp', resp],
     ['--resp-timeout', respTimeout, '--resp', resp],
     ['--resp-cert', respCert, '--resp', resp],
     ['--resp-cert', respCert, '--resp-key', respKey],
@@ -172,6 +177,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     memory,
     scriptLimits: limits.scripts,
     order: flags.respOrder,
+    relaxations: { splits: flags.respSplit, watchesValues: flags.respWatchValues },
     onAnswered,
   };
   const taken = await RespPort.take(listenAt, limits.connections, options);

@@ -27,7 +27,10 @@ import {
   outcomeSchema,
   partsOf,
   textOfKey,
+  type ValueOutcome,
+  type ValueRead,
   versionsIn,
+  wireMax,
 } from './shared/commands.js';
 import type { Configuration, Parameters } from './shared/configuration.js';
 import { hostsMax, type KvMessage, type Message, type Session, textOfSession } from './shared/messages.js';
@@ -63,7 +66,7 @@ export interface ExecuteRequest {
   readonly packet: Packet<Message<'request'>>;
   /** The remaining TTL, in milliseconds, of each key of the command that has one. */
   readonly left?: ReadonlyMap<string, number>;
-  /** For `together`: the keys have no common owner, so nothing changes. */
+  /** For `together` and `readAll`: the keys have no common owner, so nothing changes. */
   readonly apart?: boolean;
   /** The write fails on the owner's memory quota, and changes nothing. Ignored unless it would grow the table. */
   readonly full?: boolean;
@@ -142,31 +145,45 @@ const conditionsHold = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, version
  */
 function* entriesAfter(heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt, budget: Budget) {
   const named = partsOf(command).map(({ key }): KeyCommand => ({ tag: 'length', key }));
-  const writes = isTogether(command) ? command.commands : [command];
+  const writes = isTogether(command) ? command.commands : partsOf(command);
   const parts = conditionsHold(heldAt, command, bounds, versionAt) ? [...named, ...writes] : named;
   for (const [key, positions] of positionsByKey(parts)) {
     let held = heldAt(key);
     let isChanged = false;
     let outcome: Outcome | undefined;
+    let doneCount = 0;
     for (const part of positions.map((i) => parts[i] as KeyCommand)) {
       const made = appliedWithin(budget, key, held, part, bounds);
       if (made === undefined) return;
       held = { value: made.value, endsAtMs: made.endsAtMs };
       outcome = made.outcome;
       isChanged ||= isChange(part, outcome);
+      if (outcome.tag === 'done' && outcome.done) doneCount++;
     }
-    yield { key, held, isChanged, outcome };
+    yield { key, held, isChanged, outcome, doneCount };
   }
 }
+
+const outcomeOfReads = (heldAt: HeldAt, reads: readonly ValueRead[], bounds: Bounds): Outcome => {
+  const outcomes = reads.map((read) => applied(heldAt(textOfKey(read.key)), read, bounds).outcome as ValueOutcome);
+  const bytes = outcomes.reduce((sum, one) => sum + (one.tag === 'value' ? (one.value?.length ?? 0) : 0), 0);
+  return bytes <= wireMax.readAllBytes ? { tag: 'all', outcomes } : { tag: 'failed', error: 'OUT_OF_RANGE' };
+};
 
 /** Executes any command except `keys` and `version`, without a limit. */
 export const executedOn = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): Executed => {
   const entries = [...entriesAfter(heldAt, command, bounds, versionAt, new Budget(Infinity))];
-  const done: Outcome = { tag: 'done', done: conditionsHold(heldAt, command, bounds, versionAt) };
+  const outcomeOf = (): Outcome => {
+    if (command.tag === 'readAll') return outcomeOfReads(heldAt, command.reads, bounds);
+    if (!isTogether(command)) return entries[0]?.outcome as Outcome;
+    const done = conditionsHold(heldAt, command, bounds, versionAt);
+    if (!done || command.tag !== 'togetherCounted') return { tag: 'done', done };
+    return { tag: 'number', number: entries.reduce((sum, { doneCount }) => sum + doneCount, 0) };
+  };
   return {
     held: new Map(entries.map(({ key, held }) => [key, held])),
     changed: new Set(entries.filter(({ isChanged }) => isChanged).map(({ key }) => key)),
-    outcome: isTogether(command) ? done : (entries[0]?.outcome as Outcome),
+    outcome: outcomeOf(),
   };
 };
 
@@ -203,7 +220,8 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
   const { command } = step.packet.message;
   if (command.tag === 'keys')
     return O.some({ held: new Map(), outcome: keysUpTo(state, textOfKey(command.key), next) });
-  if (apart && isTogether(command)) return O.some({ held: new Map(), outcome: { tag: 'failed', error: 'KEYS_APART' } });
+  if (apart && (isTogether(command) || command.tag === 'readAll'))
+    return O.some({ held: new Map(), outcome: { tag: 'failed', error: 'KEYS_APART' } });
   const concerned = partsOf(command).map((part) => textOfKey(part.key));
   if (!concerned.every((key) => state.mortal.has(key) === (left.get(key) ?? 0) > 0)) return O.none;
   const versionAt = (key: string): number | undefined => state.watched?.current.get(key);

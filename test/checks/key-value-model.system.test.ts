@@ -51,8 +51,8 @@ const neverDrawn = <C extends { readonly tag: string }>(schema: Schema<C>, draw:
   return [...new Set([...possible].filter((shape) => !drawn.has(shape)).map((shape) => shape.split(' ')[0]))].sort();
 };
 
-test('clients draw every command and option of the schemas, apart from those of FLUSHALL and WATCH', () => {
+test('clients draw every command and option of the schemas, apart from those that need a later protocol version', () => {
   const ofIronKv = withAnyCommand(commandsOn(['k'], { ...defaultParameters, valueBytesMax: 32 }), ['k']);
   expect(neverDrawn(kvOperation, anyOperation)).toEqual(['clear']);
-  expect(neverDrawn(commandSchema, ofIronKv)).toEqual(['togetherIf', 'version']);
+  expect(neverDrawn(commandSchema, ofIronKv)).toEqual(['readAll', 'togetherCounted', 'togetherIf', 'version']);
 });

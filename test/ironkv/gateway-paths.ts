@@ -29,11 +29,16 @@ export const watchGatewayPaths = (): Readonly<Record<string, number>> => {
         if (before === 1) counts.repeatedRead++;
         request(command, settled);
       },
-      all: (commands, expected, settled) =>
-        all(commands, expected, (ended) => {
-          if (!sends.has(commands)) counts[ended.tag === 'outcomes' && ended.outcomes ? 'mixedRun' : 'failedRun']++;
-          settled(ended);
-        }),
+      all: (commands, expected, settled, options) =>
+        all(
+          commands,
+          expected,
+          (ended) => {
+            if (!sends.has(commands)) counts[ended.tag === 'outcomes' && ended.outcomes ? 'mixedRun' : 'failedRun']++;
+            settled(ended);
+          },
+          options,
+        ),
     };
     return Object.assign(session, spies);
   };

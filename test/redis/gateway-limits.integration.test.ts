@@ -209,6 +209,7 @@ describe('a connection of the gateway', () => {
       session: () => ({
         request: (_command, settled) => settle.push(() => settled(outcome)),
         ...unasked,
+        versions: (_keys, settled) => setImmediate(() => settled({ tag: 'versions', versions: [1] })),
         countKeys: async () => 0,
         close: () => undefined,
       }),

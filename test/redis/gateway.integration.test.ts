@@ -1,6 +1,7 @@
 /** The gateway of the Redis protocol before real, judged hosts of IronKV, over TCP. */
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { splitAdvice } from '../../src/redis/execution.js';
 import type { RespGateway } from '../../src/redis/server.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
@@ -264,8 +265,7 @@ describe('the commands of a transaction', () => {
     const order = { lo: Buffer.from('m'), hi: null, recipient: hosts.configuration.hosts[1] as EndPoint };
     expect(E.isRight(await administrator.shard(order, 10_000))).toBe(true);
     const raw = client(port);
-    const apart =
-      '-ERR KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed\r\n';
+    const apart = `-ERR KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed. Give them a common {tag}. ${splitAdvice}\r\n`;
     const both = command('SET', 'a', '1') + command('SET', 'z', '1');
     await raw.says(`${command('MULTI')}${both}${command('EXEC')}`, `+OK\r\n+QUEUED\r\n+QUEUED\r\n${apart}`);
     await raw.says(command('MSETNX', 'a', '1', 'z', '1'), apart);
@@ -310,7 +310,7 @@ describe('a scan', () => {
     expect(E.isRight(await administrator.shard(order, 10_000))).toBe(true);
     const raw = client(port);
     const keys = Array.from({ length: 50 }, (_, i) => `k${i}`);
-    await raw.says(command('MSET', ...keys.flatMap((key) => [key, 'v'])), '+OK\r\n');
+    await raw.says(keys.map((key) => command('SET', key, 'v')).join(''), '+OK\r\n'.repeat(keys.length));
     const found: string[] = [];
     for (let cursor = ''; cursor !== '0'; ) {
       raw.socket.write(command('SCAN', cursor || '0', 'COUNT', '7'));

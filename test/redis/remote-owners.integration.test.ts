@@ -10,12 +10,12 @@ const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 describe.each(['connection', 'key'] as const)('with the order of a %s', (order) => {
   /** Host 0 has the keys below "m", host 1 the others, and host 2 the gateway. */
-  const start = async (limits = connectionLimits) => {
+  const start = async (limits = connectionLimits, splits = false) => {
     const cluster = await LoopbackCluster.start(3);
     const move = { lo: Buffer.from('m'), hi: null, recipient: cluster.configuration.hosts[1] };
     const administrator = await cluster.administrator();
     expect(await administrator.shard(move, 60_000)).toHaveProperty('right');
-    const gateway = await listen(await openStore(cluster, 2, 30_000), limits, { order });
+    const gateway = await listen(await openStore(cluster, 2, 30_000), limits, { order, relaxations: { splits } });
     const raw = clientForTest(cluster, gateway);
     const connect = () => {
       const redis = new Redis(gateway.port);
@@ -25,8 +25,8 @@ describe.each(['connection', 'key'] as const)('with the order of a %s', (order) 
     return { cluster, administrator, gateway, raw, connect, redis: connect() };
   };
 
-  it('a key that one command names several times keeps its order', async () => {
-    const { redis } = await start();
+  it('a key that one split command names several times keeps its order', async () => {
+    const { redis } = await start(connectionLimits, true);
     await redis.mset(...range(40).flatMap((i) => ['az'[i % 2], i]));
     await redis.mset('b', 1, 'y', 2, 'b', 3);
     expect(await redis.mget('a', 'z', 'b', 'y', 'a')).toEqual(['38', '39', '3', '2', '38']);
@@ -104,7 +104,8 @@ describe.each(['connection', 'key'] as const)('with the order of a %s', (order) 
     await expect(redis.get('a')).rejects.toThrow(down);
     expect(await redis.set('z', 'kept')).toBe('OK');
     await expect(redis.incr('a')).rejects.toThrow(down);
-    await expect(redis.mset('z', 'lost', 'a', '1')).rejects.toThrow(down);
+    await expect(redis.mset('a', '1', 'z', 'lost')).rejects.toThrow(down);
+    await expect(redis.mget('z', 'a')).rejects.toThrow(down);
     await expect(redis.getdel('a')).rejects.toThrow(down);
     await expect(redis.watch('a')).rejects.toThrow(down);
     await expect(redis.scan(0)).rejects.toThrow(down);

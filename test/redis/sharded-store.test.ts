@@ -27,10 +27,12 @@ const storeOf = (...settlements: StoreSettlement[]): { store: RespStore; session
 
 const settled = (outcome: Outcome): StoreSettlement => ({ tag: 'outcome', outcome });
 
-test('an MSET that wrote one of its keys does not claim that it was not executed', async () => {
+test('a split MSET that wrote one of its keys does not claim that it was not executed', async () => {
   const at = storeOf(settled({ tag: 'done', done: true }), { tag: 'failed', error: { message: 'not executed' } });
   const plan = planMset(['a', '1', 'b', '2'].map((word) => Buffer.from(word))) as Plan;
-  const reply = await new Promise((done) => execute(plan, { ...at, gathered: () => 0, replyBytesMax: 99 }, done));
+  const reply = await new Promise((done) =>
+    execute(plan, { ...at, splits: true, gathered: () => 0, replyBytesMax: 99 }, done),
+  );
   expect(reply).toEqual({ tag: 'error', message: expect.stringMatching(/other keys were changed is unknown$/) });
 });
 
@@ -49,6 +51,6 @@ test('a paced session tells the store that a transaction must not wait for a mov
   const { store, session } = storeOf();
   const all = vi.spyOn(session, 'all');
   const paced = pacedStore(store, new Gate(2 ** 20)).session();
-  paced.all([], [], () => undefined, true);
-  expect(all).toHaveBeenCalledWith([], [], expect.any(Function), true);
+  paced.all([], [], () => undefined, { isOptional: true });
+  expect(all).toHaveBeenCalledWith([], [], expect.any(Function), { isOptional: true });
 });

@@ -55,6 +55,7 @@ describe('a transaction', () => {
       {
         tag: 'failed',
         error: { known: 'not executed', message: expect.stringContaining('exceed the limits of one request') },
+        isNotAtomic: true,
       },
     ],
   ])('lets IronKV compare at most four values of the maximum size: %i', async (count, ending) => {

@@ -90,7 +90,7 @@ export class RedisClient implements Peer {
     pending.reply = pending.words[0] === 'scan' ? this.#scan(pending.words, page) : page;
     if (pending.reply === undefined) return;
     pending.answered = this.#parts.nextEvent();
-    this.isInDoubt ||= outcomeOf(pending, this.#parts.scope.isSharded) === 'unknown';
+    this.isInDoubt ||= outcomeOf(pending) === 'unknown';
     if (typeof page === 'string' && page.startsWith('-CLUSTERDOWN')) this.#backOffMs = outagePauseMs;
     this.#scanned.clear();
     if (++this.#answered === this.operations.length) this.#pause();

@@ -36,7 +36,7 @@ export class Group {
     const flushes = this.clients
       .flatMap(({ operations }) => operations)
       .filter(({ words }) => /^flush/.test(`${words[0]}`));
-    return flushes.some((flush) => outcomeOf(flush, true) === 'unknown');
+    return flushes.some((flush) => outcomeOf(flush) === 'unknown');
   }
 
   /** Whether the store has answered the final reads of a connection. */

@@ -15,12 +15,10 @@ export interface Operation {
 export type Outcome = 'answered' | 'refused' | 'unknown';
 
 /** Reads an error as a client would. */
-export const outcomeOf = ({ words, reply }: Operation, isSharded: boolean): Outcome => {
+export const outcomeOf = ({ reply }: Operation): Outcome => {
   if (reply === undefined) return 'unknown';
   if (typeof reply !== 'string' || !reply.startsWith('-')) return 'answered';
-  if (/^-LOADING|^-CLUSTERDOWN|the script was not run|cannot be counted/.test(reply)) return 'refused';
-  // A sharded store executes MSET key by key, and some keys may have fitted.
-  if (reply.startsWith('-OOM')) return isSharded && nameOf(words) === 'mset' ? 'unknown' : 'refused';
+  if (/^-LOADING|^-CLUSTERDOWN|^-OOM|the script was not run|cannot be counted/.test(reply)) return 'refused';
   if (reply.includes('is unknown')) return 'unknown';
   return /was not (sent|executed)|nothing was (executed|written)/.test(reply) ? 'refused' : 'answered';
 };
@@ -39,7 +37,7 @@ const unknownMax = 4;
  * not hold for a sharded store, which has no single log, or for scripts, which commit in sessions of their own.
  */
 export const firstUnordered = (operations: readonly Operation[], isSharded: boolean): Operation | undefined => {
-  const failed = operations.filter((one) => one.reply !== undefined && outcomeOf(one, isSharded) === 'unknown');
+  const failed = operations.filter((one) => one.reply !== undefined && outcomeOf(one) === 'unknown');
   const [first] = failed;
   if (isSharded || failed.length > unknownMax || failed.some(({ words }) => /^(eval|exec)/.test(nameOf(words))))
     return first;

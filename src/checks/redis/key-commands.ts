@@ -8,6 +8,8 @@ import type { Words } from './wire.js';
 export interface Scope extends Setting {
   readonly prefix: string;
   readonly keys: readonly string[];
+  /** Whether several connections use the keys at once. */
+  readonly isContended: boolean;
   /** Whether no other client has keys in the store, or scripts in the gateway. */
   readonly isAlone: boolean;
   /** Before protocol version 2, transactions only compare values, so they can miss a rewrite or an expiry. */
@@ -65,11 +67,8 @@ export class KeyCommands {
     return this.#random.pick(this.#scope.keys);
   }
 
-  /** A sharded store executes commands such as MGET key by key, so a write or an expiry could come between two keys. */
   someKeys(): Words {
-    const { isSharded, isContended } = this.#scope;
-    const keys = Array.from({ length: isSharded && isContended ? 1 : this.#random.int(1, 3) }, () => this.key());
-    return isSharded ? [...new Set(keys)] : keys;
+    return Array.from({ length: this.#random.int(1, 3) }, () => this.key());
   }
 
   value(): string {

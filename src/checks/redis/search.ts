@@ -38,7 +38,7 @@ const stepsOf = (operations: readonly Operation[], connection: number, { isShard
   const unordered = firstUnordered(operations, isSharded);
   let due = Infinity;
   const backwards = operations.toReversed().map((operation): Step => {
-    const outcome = operation === unordered ? 'unordered' : outcomeOf(operation, isSharded);
+    const outcome = operation === unordered ? 'unordered' : outcomeOf(operation);
     if (outcome === 'answered') due = operation.answered;
     return { ...operation, connection, outcome, due };
   });

@@ -72,7 +72,7 @@ export const executeAll = async (
   const [key, ...others] = [...commands, ...expected].map((one) => one.key);
   if (key === undefined) return E.right([]);
   if (!others.every((other) => equalBytes(other, key)))
-    return notExecuted('KeysApart', 'KEYS_APART: this store can change only one key atomically');
+    return notExecuted('KeysApart', 'KEYS_APART: this store can use only one key atomically');
   for (let conflicts = 0; conflicts < conflictsMax; conflicts++) {
     const old = await read(send, key);
     if (E.isLeft(old)) return old;

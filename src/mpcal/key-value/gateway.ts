@@ -4,12 +4,16 @@ import { openClientSocket } from '../../client/session-port.js';
 import type { RespStore, StoreFailure, StoreSession } from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
+import type { RequestFailure } from '../../system/define/tools/answer.js';
 import type { NodeMessage } from '../shared/messages.js';
 import { execute, executeAll, limits, type Reply, type Send } from './commands.js';
 import type { StoreRequest } from './requests.js';
 import { codec, naming, type SessionOutcome, sessionCore } from './sessions.js';
 
 const noKeyList = 'this store cannot list its keys';
+
+const failureOf = (error: RequestFailure): StoreFailure =>
+  error.tag === 'KeysApart' ? { tag: 'failed', error, isNotAtomic: true } : { tag: 'failed', error };
 
 const storeSession = (session: GatewaySession<StoreRequest, SessionOutcome>): StoreSession => {
   let isClosed = false;
@@ -26,7 +30,7 @@ const storeSession = (session: GatewaySession<StoreRequest, SessionOutcome>): St
   ): void => {
     last = last.then(async () => {
       const reply = await run();
-      if (!isClosed) settled(E.isLeft(reply) ? { tag: 'failed', error: reply.left } : settlementOf(reply.right));
+      if (!isClosed) settled(E.isLeft(reply) ? failureOf(reply.left) : settlementOf(reply.right));
     });
   };
   return {
@@ -71,6 +75,7 @@ export const openGateway = async (
   return E.right({
     ...limits,
     apart: true,
+    lacksVersions: true,
     session: () => storeSession(gateway.session()),
     sizeOf: () => undefined,
     close: () => gateway.close(),

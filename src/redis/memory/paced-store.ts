@@ -29,6 +29,12 @@ export const notSent: StoreFailure = {
   error: { message: 'OVERLOADED: the store has not answered earlier commands, so this request was not sent; retry' },
 };
 
+interface Settled {
+  readonly tag: string;
+  readonly outcome?: Outcome;
+  readonly outcomes?: readonly Outcome[] | null;
+}
+
 /** The gate and size estimates that a store's sessions share. */
 export class Pacer {
   readonly store: RespStore;
@@ -57,8 +63,10 @@ export class Pacer {
     return commandBytes + command.key.length + written + read;
   }
 
-  note(ended: StoreFailure | { readonly tag: string; readonly outcome?: Outcome }): void {
-    this.isFailing = ended.tag === 'failed' && ended !== storeIsFull;
+  note(ended: StoreFailure | Settled): void {
+    this.isFailing = ended.tag === 'failed' && ended !== storeIsFull && !('isNotAtomic' in ended);
+    if ('outcomes' in ended)
+      for (const one of ended.outcomes ?? []) if (one.tag === 'value') this.#sizes.read(one.value?.length ?? 0);
     if ('outcome' in ended && ended.outcome?.tag === 'value') this.#sizes.read(ended.outcome.value?.length ?? 0);
   }
 }
@@ -97,17 +105,18 @@ class PacedSession implements StoreSession {
     );
   }
 
-  all(...[commands, expected, settled, isOptional]: Parameters<StoreSession['all']>): void {
+  all(...[commands, expected, settled, options]: Parameters<StoreSession['all']>): void {
     const pacer = this.#pacer;
-    // A sharded store reads every key of a transaction.
-    const readsAll = pacer.store.apart === true;
+    // A sharded store reads every key of a transaction, unless the transaction only counts.
+    const readsAll =
+      pacer.store.apart === true && !(options?.isCounted === true && pacer.store.readsAtOnce?.() === true);
     const conditions = expected.reduce(
       (sum, { key, value }) => sum + commandBytes + key.length + (value?.length ?? 0),
       0,
     );
     this.#submit(
       () => commands.reduce((sum, one) => sum + pacer.bytesOf(one, readsAll || one.tag === 'get'), conditions),
-      (bytes) => this.#session.all(commands, expected, this.#releasing(bytes, settled), isOptional),
+      (bytes) => this.#session.all(commands, expected, this.#releasing(bytes, settled), options),
       settled,
     );
   }
@@ -231,6 +240,8 @@ export const pacedStore = (store: RespStore, gate: Gate): RespStore => {
     keyBytesMax: store.keyBytesMax,
     valueBytesMax: store.valueBytesMax,
     apart: store.apart === true,
+    readsAtOnce: () => store.readsAtOnce?.() === true,
+    lacksVersions: store.lacksVersions === true,
     session: (onHeldBytes) => pacer.paced(store.session(onHeldBytes)),
     loading: () => store.loading?.(),
     sizeOf: (key, slackBytes) => store.sizeOf(key, slackBytes),

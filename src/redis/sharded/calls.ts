@@ -2,6 +2,7 @@
 import { type Command, isRead } from '../../key-value/commands.js';
 import type { Slot } from '../slots.js';
 import type {
+  AllOptions,
   Condition,
   StoreFailure,
   StoreSession,
@@ -46,6 +47,7 @@ export type Call =
   | (CallOf<'all', StoreSettlements> & {
       readonly commands: readonly Command[];
       readonly expected: readonly Condition[];
+      readonly options?: AllOptions | undefined;
     })
   | (CallOf<'versions', StoreVersions> & { readonly keys: readonly Uint8Array[] })
   | (CallOf<'whole', Finished> & { readonly run: (session: StoreSession) => Promise<void> });
@@ -54,7 +56,7 @@ export type CallResult = StoreSettlement | StoreSettlements | StoreVersions | Fi
 
 export const start = (call: Call, session: StoreSession, done: (result: CallResult) => void): void => {
   if (call.tag === 'one') session.request(call.command, done);
-  else if (call.tag === 'all') session.all(call.commands, call.expected, done);
+  else if (call.tag === 'all') session.all(call.commands, call.expected, done, call.options);
   else if (call.tag === 'versions') session.versions?.(call.keys, done);
   else void call.run(session).then(() => done({ tag: 'finished' }));
 };

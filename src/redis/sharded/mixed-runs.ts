@@ -86,7 +86,7 @@ export const executeMixedRun = (calls: readonly Call[], io: RunIo, done: (result
         commands,
         guesses,
         (ended) => (ended.tag === 'failed' && isRefusal(ended) ? giveUp() : done(ended)),
-        true,
+        { isOptional: true },
       );
   };
   const guess = (key: Uint8Array, value: Uint8Array | null): void => {

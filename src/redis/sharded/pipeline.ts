@@ -141,7 +141,8 @@ export class Pipeline {
     let [count, readsLeft] = [0, this.#readsMax];
     for (const call of this.#queue) {
       const isFree = this.#order === 'key' || (origin !== undefined && call.origin === origin);
-      if (call.tag !== 'one' || !isFree || count === countMax) break;
+      const isOnOneKey = call.tag === 'one' || (call.tag === 'versions' && call.keys.length === 1);
+      if (!isOnOneKey || !isFree || count === countMax) break;
       if (returnsValues(call) && (readsLeft-- <= 0 || !hasRoom(call))) break;
       count++;
     }
@@ -227,6 +228,9 @@ export class Pipeline {
       // A result that was already on its way can follow `#takeBackReads`.
       if (this.#isClosed || reads !== this.#reads) return;
       if (owner !== localOwner || this.#openTo !== localOwner || this.#queue.length > 0) this.#schedule();
+      if (result.tag === 'outcomes' && owner !== localOwner)
+        for (const one of result.outcomes ?? [])
+          if (one.tag === 'value') this.#owners.sizes.read(one.value?.length ?? 0);
       if (isRead) {
         if (result.tag === 'outcome' && returnsValues(call)) this.#owners.sizes.read(valueBytesIn(result));
         this.#repeatsReads ||= valueBytesIn(result) > freeValueBytes && !hasRoom(call);

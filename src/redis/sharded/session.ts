@@ -28,6 +28,11 @@ export class ShardedSession implements StoreSession {
     return shards.ownerOf(key) === localOwner ? undefined : sizes.likelyBytes;
   }
 
+  /** The presumed owner of a key. */
+  ownerOf(key: Uint8Array): number {
+    return this.#owners.shards.ownerOf(key);
+  }
+
   /** The failure for `commands` if the owner of any key is down. None should be sent then, so that none executes. */
   outageOf(commands: readonly Command[]): StoreFailure | undefined {
     const { ownerOf, outageAt } = this.#owners.shards;
@@ -51,8 +56,15 @@ export class ShardedSession implements StoreSession {
     });
   }
 
-  all(...[commands, expected, settled]: Parameters<StoreSession['all']>): void {
-    this.#calls.add({ tag: 'all', commands, expected, settled, ...this.#next((commands[0] ?? expected[0])?.key) });
+  all(...[commands, expected, settled, options]: Parameters<StoreSession['all']>): void {
+    this.#calls.add({
+      tag: 'all',
+      commands,
+      expected,
+      settled,
+      options,
+      ...this.#next((commands[0] ?? expected[0])?.key),
+    });
   }
 
   versions(...[keys, settled]: Parameters<NonNullable<StoreSession['versions']>>): void {

@@ -1,6 +1,6 @@
 /**
  * Freezes the files of all nodes in the states that they had at one moment. Each node pauses when it freezes its files,
- * and the command resumes them only after the last has paused. Without that, a host that froze early could acknowledge a
+ * and the command resumes them only after the last has paused. Otherwise a host that froze early could acknowledge a
  * write, and the client's next write could still reach the files of another host. No clock is involved: each node
  * reports whether it took a step before it was resumed, and the cut is then made again.
  */

@@ -181,8 +181,8 @@ export class KvStoreClient {
    * `{tag}` that is being moved, it waits for the move until its timeout. On an `ordered` client, a later request ends
    * that wait, because it must not execute first.
    *
-   * If a write fails, such as an increment of a non-integer, the call returns its error and changes nothing. A call with
-   * a write that can fail reads the keys first and retries if they change, so later requests may overtake it. An
+   * If a write fails, such as an increment of a non-integer, the call returns its error and changes nothing. A call
+   * with a write that can fail reads the keys first and retries if they change, so later requests may overtake it. An
    * `ordered` client must therefore choose: `strict: true` accepts that, and `strict: false` skips a failing write
    * without an error.
    */

@@ -9,6 +9,7 @@ import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/config/cluster-file.js';
 import { groupMembersOf } from '../../../src/system/config/groups.js';
 import type { RespStoreParts } from '../../../src/system/real-node/serve.js';
+import { bulkVersion } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
 import { groupSessionsOn } from './gateway.js';
 import { countKeys, type RangeCounter } from './key-count.js';
@@ -25,7 +26,10 @@ export const groupRespStore = async ({
   config,
   me,
   timeoutMs,
-}: Pick<RespStoreParts<HostTypes>, 'config' | 'me' | 'timeoutMs'>): Promise<E.Either<string, RespStore>> => {
+  activeVersion,
+}: Pick<RespStoreParts<HostTypes>, 'config' | 'me' | 'timeoutMs' | 'activeVersion'>): Promise<
+  E.Either<string, RespStore>
+> => {
   const groups = groupsOf(config.nodes);
   const own = groups.filter(({ nodes }) => nodes.some(({ address }) => address === me));
   // Skip other groups marked `joined`, which may not have been added yet. Replies reveal those that were.
@@ -38,5 +42,7 @@ export const groupRespStore = async ({
   const counted = (countIn: RangeCounter): Promise<number | undefined> =>
     countKeys(cluster, countKeysTimeoutMs, countIn);
   const tags = { probe: tagProbeOf(cluster), timeoutMs };
-  return E.right(withFills(groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted, tags }), config));
+  const hasBulk = (): boolean => (activeVersion?.() ?? 1) >= bulkVersion;
+  const store = groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted, tags, hasBulk });
+  return E.right(withFills(store, config));
 };

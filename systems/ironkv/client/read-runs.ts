@@ -158,6 +158,6 @@ export class ReadRuns {
   }
 }
 
-/** A page of keys has no known size, so it goes alone. */
+/** A page of keys or of values has no known size, so it goes alone. */
 const isUnsentRead = ({ asked, sentAtMs }: Pending): boolean =>
-  sentAtMs === undefined && isRead(asked) && asked.tag !== 'keys';
+  sentAtMs === undefined && isRead(asked) && asked.tag !== 'keys' && asked.tag !== 'readAll';

@@ -80,6 +80,7 @@ class HostRepeats {
   }
 
   #weightOf({ asked: command }: Pending): number {
+    if (command.tag === 'readAll') return Math.min(command.reads.length * this.#answerBytes, repeatBytesMax);
     return command.tag === 'get' ? this.#answerBytes : longestIn(command).valueBytes;
   }
 }

@@ -31,6 +31,8 @@ const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
   expire: 'done',
   together: 'done',
   togetherIf: 'done',
+  togetherCounted: 'number',
+  readAll: 'all',
   version: 'number',
   increment: 'number',
   append: 'number',
@@ -46,6 +48,8 @@ const fallible: ReadonlySet<Command['tag']> = new Set([
   'add',
   'together',
   'togetherIf',
+  'togetherCounted',
+  'readAll',
 ]);
 
 /** Commands that can fail only because of the memory quota. */
@@ -54,6 +58,7 @@ const storing: ReadonlySet<Command['tag']> = new Set(['set', 'setWithTtl', 'comp
 /** Whether this kind of outcome is possible for the command. */
 export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
   outcome.tag === outcomeTags[tag] ||
+  (tag === 'togetherCounted' && outcome.tag === 'done' && !outcome.done) ||
   (outcome.tag === 'failed' && (fallible.has(tag) || (storing.has(tag) && isOutOfMemory({ tag }, outcome))));
 
 const bytesProblem = (bytes: unknown): string | undefined => (bytes instanceof Uint8Array ? undefined : notBytesOrText);
@@ -69,6 +74,7 @@ const oneOf =
 const whenProblem = oneOf('when', ['always', 'absent', 'present']);
 const ttlWhenProblem = oneOf('when', ['always', 'endless', 'ending', 'longer', 'shorter']);
 const kindProblem = oneOf('kind', ['integer', 'decimal']);
+const readTagProblem = oneOf('tag', ['get', 'length']);
 const tagProblem = oneOf('tag', Object.keys(outcomeTags));
 
 const ttlProblem = (ttlMs: number | null): string | undefined =>
@@ -81,6 +87,8 @@ const operandProblem = (by: unknown): string | undefined =>
 
 const partProblem = (part: Command): string | undefined =>
   isRead(part) || isTogether(part) ? `a transaction takes only single-key writes, not "${part.tag}"` : problemOf(part);
+
+const readProblem = (part: Command): string | undefined => readTagProblem(part.tag) ?? bytesProblem(part.key);
 
 const togetherProblem = (together: Together): string | undefined => {
   const { expected, commands } = together;
@@ -123,6 +131,9 @@ export const problemOf = (command: Command): string | undefined => {
       return isInt(command.count, 1, wireMax.keys) ? undefined : `"count" must be an integer from 1 to ${wireMax.keys}`;
     case 'compareAndSet':
       return bytesProblem(command.value) ?? (command.old === null ? undefined : bytesProblem(command.old));
+    case 'readAll':
+      return command.reads.map(readProblem).find((one) => one !== undefined);
+    case 'togetherCounted':
     case 'together':
     case 'togetherIf':
       return togetherProblem(command);
@@ -131,16 +142,27 @@ export const problemOf = (command: Command): string | undefined => {
   }
 };
 
+const bytesOfKeys = (parts: readonly { readonly key: Uint8Array }[]): number =>
+  parts.reduce((sum, { key }) => sum + key.length, 0);
+
+/** With so many parts, their encoding counts too. */
+const partBytes = 32;
+
+const fitsBulk = (parts: number, bytes: number): boolean =>
+  parts <= wireMax.bulk && bytes + parts * partBytes <= 2 * wireMax.valueBytes;
+
 /** Whether `command` fits the wire format. A cluster's own limits are lower. */
 export const fitsMessages = (command: Command): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   if (keyBytes > wireMax.keyBytes || valueBytes > wireMax.valueBytes) return false;
+  if (command.tag === 'readAll') return fitsBulk(command.reads.length, bytesOfKeys(command.reads));
   if (!isTogether(command)) return true;
   const { expected, commands } = command;
   const versions = versionsIn(command);
-  const watched = versions.reduce((sum, { key }) => sum + key.length, 0);
+  const watched = bytesOfKeys(versions);
   const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), watched);
   const bytes = commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
+  if (command.tag === 'togetherCounted') return fitsBulk(expected.length + commands.length, bytes);
   // A message has room for two values of the maximum size, because `compareAndSet` needs that.
   return versions.length + expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
 };

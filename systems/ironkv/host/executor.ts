@@ -115,13 +115,14 @@ export class Executor {
     return outcome;
   }
 
-  /** Executes writes in order, until one exceeds `budget`. Returns whether it executed all. */
-  writeAll(commands: readonly KeyWrite[], budget: Budget): boolean {
+  /** Executes writes in order until one exceeds `budget`, and collects their `outcomes`. `false` if it ended early. */
+  writeAll(commands: readonly KeyWrite[], budget: Budget, outcomes?: WriteOutcome[]): boolean {
     for (const command of commands) {
       const key = textOfKey(command.key);
       this.#ttls.settle(key);
       if (!budget.charge(command, key, this.#table.get(key), this.#valueBytesMax)) return false;
-      this.write(command, key, budget.writerOf(key));
+      const outcome = this.write(command, key, budget.writerOf(key));
+      outcomes?.push(outcome);
     }
     return true;
   }

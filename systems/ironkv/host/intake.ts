@@ -10,8 +10,10 @@ import type { KvIo } from './step-scope.js';
 
 /** How many packets a message counts as. Each part of a `together` costs about as much as one packet. */
 const countOf = (message: KvMessage): number => {
-  if (message.tag !== 'request' || !isTogether(message.command)) return 1;
+  if (message.tag !== 'request') return 1;
   const { command } = message;
+  if (command.tag === 'readAll') return Math.max(command.reads.length, 1);
+  if (!isTogether(command)) return 1;
   return Math.max(versionsIn(command).length + command.expected.length + command.commands.length, 1);
 };
 

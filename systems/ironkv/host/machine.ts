@@ -156,6 +156,12 @@ export class KvMachine implements HostMachine<KvMessage> {
       const key = ttls.ends.size === 0 ? undefined : textOfKey(command.key);
       if (key !== undefined && (command.tag === 'keys' ? this.#passesExpired(key, command.count) : ttls.isOver(key)))
         return undefined;
+      if (
+        key !== undefined &&
+        command.tag === 'readAll' &&
+        command.reads.some((one) => ttls.isOver(textOfKey(one.key)))
+      )
+        return undefined;
     }
     this.#witness = null;
     this.#parts.consume(source, message);

@@ -12,9 +12,12 @@ import {
   type ReadOutcome,
   type Together,
   textOfKey,
+  type ValueOutcome,
+  type ValueRead,
   versionsIn,
   type Write,
   type WriteOutcome,
+  wireMax,
 } from '../shared/commands.js';
 import type { Cluster } from './cluster.js';
 import type { DelegationMap } from './delegation-map.js';
@@ -28,6 +31,8 @@ export interface Keys extends Contents {
   readonly loads: LoadSample;
   readonly memory: Memory;
 }
+
+const apart: Outcome = { tag: 'failed', error: 'KEYS_APART' };
 
 /** The keys of this host. */
 export class OwnedKeys {
@@ -48,6 +53,7 @@ export class OwnedKeys {
       this.#keys.ttls.settle(key);
       return { tag: 'number', number: this.#keys.versions.of(key) };
     }
+    if (command.tag === 'readAll') return this.#readAll(command.reads);
     return command.tag === 'keys' ? this.#from(key, command.count) : this.#executor.read(command, key);
   }
 
@@ -83,6 +89,23 @@ export class OwnedKeys {
     return { tag: 'keys', keys, next: next === null ? null : bytesOfKey(next) };
   }
 
+  #readAll(reads: readonly ValueRead[]): Outcome {
+    const { map, loads } = this.#keys;
+    const keys = reads.map(({ key }) => textOfKey(key));
+    for (const key of keys) if (map.hostAt(map.positionOf(key)) !== this.#cluster.myIndex) return apart;
+    const outcomes: ValueOutcome[] = [];
+    let room = wireMax.readAllBytes;
+    for (const [i, key] of keys.entries()) {
+      const found = this.#executor.read(reads[i] as ValueRead, key) as ValueOutcome;
+      if (found.tag === 'value' && found.value !== null) room -= found.value.length;
+      outcomes.push(found);
+    }
+    if (room < 0) return { tag: 'failed', error: 'OUT_OF_RANGE' };
+    // The request itself was already counted once.
+    for (const key of keys.slice(1)) loads.count(key);
+    return { tag: 'all', outcomes };
+  }
+
   /** Executes all commands, or none if a key is not owned, a condition fails, or a limit would be exceeded. */
   #together(command: Together, version: number): WriteOutcome {
     const { expected, commands } = command;
@@ -102,9 +125,11 @@ export class OwnedKeys {
     const ordered = isCostly
       ? [...positionsByKey(commands).values()].flat().map((i) => commands[i] as KeyWrite)
       : commands;
-    this.#executor.writeAll(ordered, new Budget(Infinity));
+    const outcomes: WriteOutcome[] = [];
+    this.#executor.writeAll(ordered, new Budget(Infinity), outcomes);
     // The request itself was already counted once.
     for (let i = 1; i < keys.length; i++) loads.count(keys[i] as string);
-    return { tag: 'done', done };
+    if (command.tag !== 'togetherCounted') return { tag: 'done', done };
+    return { tag: 'number', number: outcomes.filter((one) => one.tag === 'done' && one.done).length };
   }
 }

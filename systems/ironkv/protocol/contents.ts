@@ -18,7 +18,10 @@ import {
   partsOf,
   type Together,
   textOfKey,
+  type ValueOutcome,
+  type ValueRead,
   versionsIn,
+  wireMax,
 } from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
 import { type HostState, ttlTime, versionOf } from './state.js';
@@ -132,18 +135,27 @@ const versionAt = (s: HostState, key: Uint8Array, timeMs: number): Result => {
   return { state, contents: read.contents, outcome: { tag: 'number', number: version } };
 };
 
-/** Executes commands in order, until they exceed `budget`. */
-const onKeys = (s: HostState, commands: readonly KeyCommand[], timeMs: number, budget: Budget): Result => {
+/** Executes commands in order, until they exceed `budget`. `number` counts those whose outcome is done. */
+const onKeys = (
+  s: HostState,
+  commands: readonly KeyCommand[],
+  timeMs: number,
+  budget: Budget,
+): Result & { readonly number: number } => {
   let { ends, quota } = s;
+  let number = 0;
   let changed: readonly string[] | undefined;
   const table = s.table.withMutations((draft) => {
     const moment = new Moment(s, draft, timeMs, budget);
-    for (const command of commands) if (!budget.isExceeded) moment.execute(command, textOfKey(command.key));
+    for (const command of commands) {
+      const part = budget.isExceeded ? undefined : moment.execute(command, textOfKey(command.key));
+      if (part?.tag === 'done' && part.done) number++;
+    }
     ({ ends, quota, changed } = moment);
   });
   countWork(budget.spentBytes + commands.length * commandWorkBytes);
   const outcome: Outcome = { tag: 'done', done: true };
-  return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome };
+  return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome, number };
 };
 
 /** The result of a command that changes nothing, except that its expired keys are removed. */
@@ -190,9 +202,31 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
   const removals = read.filter(hasEnded).map((key): KeyCommand => ({ tag: 'length', key: bytesOfKey(key) }));
   const budget = new Budget();
   const result = onKeys(s, [...removals, ...commands], timeMs, budget);
-  if (!budget.isExceeded) return result;
+  if (!budget.isExceeded)
+    return command.tag === 'togetherCounted'
+      ? { ...result, outcome: { tag: 'number', number: result.number } }
+      : result;
   if (versionOf(s) < budgetVersion) return keyByKey(s, command, removals, timeMs);
   return withoutEffect(s, command, timeMs, overBudget);
+};
+
+/** Reads all keys or none. If this host owns them all, the expired ones are removed either way. */
+const readAll = (s: HostState, reads: readonly ValueRead[], timeMs: number): Result => {
+  const keys = reads.map(({ key }) => textOfKey(key));
+  const apart: Outcome = { tag: 'failed', error: 'KEYS_APART' };
+  if (keys.some((key) => ownerOf(s.map, key) !== s.index)) return { state: s, contents: s, outcome: apart };
+  const over = [...new Set(keys.filter((key) => isOver({ endsAtMs: endOf(s, key) }, timeMs)))];
+  const contents = over.length === 0 ? s : withoutKeys(s, over);
+  let bytes = 0;
+  const outcomes = reads.map(({ tag }, i): ValueOutcome => {
+    const value = contents.table.get(keys[i] as string) ?? null;
+    if (tag === 'length') return { tag, length: value?.length ?? null };
+    bytes += value?.length ?? 0;
+    return { tag: 'value', value };
+  });
+  const outcome: Outcome =
+    bytes > wireMax.readAllBytes ? { tag: 'failed', error: 'OUT_OF_RANGE' } : { tag: 'all', outcomes };
+  return { state: withoutVersions(s, over), contents, outcome };
 };
 
 /** Lists the first `count` keys of a range, and removes the expired keys that it passes. */
@@ -233,6 +267,9 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs:
       return keysIn(s, { lo: textOfKey(command.key), hi: range.hi }, command.count, timeMs);
     case 'version':
       return versionAt(s, command.key, timeMs);
+    case 'readAll':
+      return readAll(s, command.reads, timeMs);
+    case 'togetherCounted':
     case 'together':
     case 'togetherIf':
       return withinQuota(s, command, timeMs, together(s, command, timeMs));

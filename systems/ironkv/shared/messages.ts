@@ -506,7 +506,7 @@ export const protocolVersion = 5;
 export const kvSchemaOf = (version: number): Schema<KvMessage> =>
   schema((S) =>
     S.sum('tag')({
-      ...firstMessages(S, commands.commandSchema),
+      ...firstMessages(S, version < commands.bulkVersion ? commands.secondCommandSchema : commands.commandSchema),
       upgrade: withOptional(S, { tag: S.literal('upgrade'), version: S.int(2, version) }, 'quotaBytes', S.nat),
     }),
   );

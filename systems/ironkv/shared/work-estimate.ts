@@ -61,6 +61,9 @@ export class WorkEstimate {
         return this.#carry(command.value.length) + this.#long(command.old?.length ?? 0);
       case 'overwrite':
         return Math.max(this.#carry(command.at + command.value.length), this.#valueAt(command.key));
+      case 'readAll':
+        return command.reads.reduce((bytes, read) => bytes + this.#addCommand(read), 0);
+      case 'togetherCounted':
       case 'together':
       case 'togetherIf': {
         let bytes = 0;

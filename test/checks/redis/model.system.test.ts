@@ -30,10 +30,18 @@ test('the gateway and the application agree with their models', async () => {
 });
 
 const limits = { keyBytesMax: 9, valueBytesMax: 9 };
-const setting = { ...limits, slackMs: 0, isSharded: false, isContended: false, hasUsers: false };
+const setting = { ...limits, slackMs: 0, isSharded: false, hasUsers: false };
 
 test('clients draw every command, subcommand and option that the gateway serves', () => {
-  const scope = { ...setting, prefix: '', keys: ['k'], isAlone: true, hasVersions: () => true, dateMs: () => 1 };
+  const scope = {
+    ...setting,
+    prefix: '',
+    keys: ['k'],
+    isAlone: true,
+    isContended: false,
+    hasVersions: () => true,
+    dateMs: () => 1,
+  };
   const commands = new RedisCommands(new Random(1), { ...scope, hasDumps: true }, '');
   // A client sends QUIT itself, as one way to hang up.
   const drawn = new Set(['quit']);

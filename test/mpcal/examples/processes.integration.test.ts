@@ -92,6 +92,9 @@ describe('the Modular PlusCal examples as processes', () => {
     await redis.says(command('SET', 'b', '\xff\0') + command('GET', 'b'), '+OK\r\n$2\r\n\xff\0\r\n');
     await redis.says(command('SET', 'b', 'x', 'EX', '9'), '-ERR this store has no expiry; nothing was executed\r\n');
     await redis.says(command('KEYS', '*'), '-ERR this store cannot list its keys\r\n');
+    redis.socket.write(command('MSET', 'b', '1', 'c', '1') + command('MGET', 'b', 'c') + command('WATCH', 'b'));
+    for (const flag of ['--resp-split', '--resp-split', '--resp-watch-values'])
+      expect(await redis.line()).toMatch(new RegExp(`^-ERR .*nothing was executed.*${flag}`));
   });
 
   it('refuses a Redis gateway for a spec that is no key-value store', async () => {

@@ -281,11 +281,11 @@ describe('a commit', () => {
     expect(commits).toBeLessThan(31);
   });
 
-  it('needs all keys on one host of IronKV', async () => {
+  it('needs all keys on one host of IronKV, unless it only reads', async () => {
     const redis = (await start())();
     const both = "return redis.call('mset', KEYS[1], 1, KEYS[2], 1)";
     await expect(redis.eval(both, 2, 'a', 'z')).rejects.toThrow(/^ERR KEYS_APART/);
-    await expect(redis.eval("return redis.call('mget', 'a', 'z')", 0)).rejects.toThrow(/^ERR KEYS_APART/);
+    expect(await redis.eval("return redis.call('mget', 'a', 'z')", 0)).toEqual([null, null]);
     expect(await redis.exists('a', 'z')).toBe(0);
     expect(await redis.eval(both, 2, 'z', 'zz')).toBe('OK');
   });

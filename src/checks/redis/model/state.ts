@@ -7,8 +7,6 @@ export interface Setting {
   /** How far the store's clock may be from the model's. At 0, TTLs are compared exactly. */
   readonly slackMs: number;
   readonly isSharded: boolean;
-  /** Whether several connections use the keys at once. */
-  readonly isContended: boolean;
   readonly hasUsers: boolean;
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;

@@ -29,7 +29,10 @@ export const checkOutage = async (parts: ScriptParts, order: RespOrder, victim: 
   const connect = scriptedGateway(parts, order);
   const shared = connect();
   const served = { [`get ${healthy}`]: '$old', [`set ${healthy}1 new`]: '+OK' };
-  await expect('a write before an outage', shared, withinMs.recovery, { [`mset ${lost} old ${healthy} old`]: '+OK' });
+  await expect('a write before an outage', shared, withinMs.recovery, {
+    [`set ${lost} old`]: '+OK',
+    [`set ${healthy} old`]: '+OK',
+  });
 
   victim.setDown(true);
   const waiting = Array.from({ length: waitingConnections }, () => connect()([`get ${lost}`], withinMs.refusal));
@@ -39,7 +42,7 @@ export const checkOutage = async (parts: ScriptParts, order: RespOrder, victim: 
     expect('a shared connection in an outage', shared, withinMs.refusal, { [`get ${lost}`]: refused, ...served }),
     ...waiting,
   ]);
-  const writes = { [`set ${lost} new`]: refused, [`mset ${healthy} new ${lost} new`]: refused };
+  const writes = { [`set ${lost} new`]: refused, [`mget ${healthy} ${lost}`]: refused };
   await expect('a shared connection late in an outage', shared, withinMs.prompt, { ...writes, ...served });
 
   victim.setDown(false);

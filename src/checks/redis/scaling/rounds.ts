@@ -39,11 +39,19 @@ const pipelinesOn = (keys: readonly string[], where: string): readonly Case[] =>
   [`pipelined reads and writes to ${where}`, 3, keys.flatMap((key) => [`get ${key}`, `incr ${key}`])],
 ];
 
-const casesOf = (prefixes: readonly string[], order: RespOrder): readonly Case[] => {
+const onAll = (name: string, keys: readonly string[], where: string, roundsMax: number): Case => [
+  `${name} on ${where}`,
+  roundsMax,
+  [[name, ...keys.map((key) => (name === 'MSET' ? `${key} 1` : key))].join(' ')],
+];
+
+const multiKeyCommands = ['MSET', 'MGET', 'EXISTS', 'DEL'];
+
+const casesOf = (prefixes: readonly string[], order: RespOrder, readsAtOnce: boolean): readonly Case[] => {
   const [spread, together] = [keysOf(prefixes), keysOf(prefixes.slice(-1))];
   return [
-    ['MSET', 1, [`mset ${spread.join(' 1 ')} 1`]],
-    ...['MGET', 'EXISTS', 'DEL'].map((name): Case => [name, 1, [`${name} ${spread.join(' ')}`]]),
+    ...multiKeyCommands.map((name) => onAll(name, together, 'one owner', readsAtOnce ? 1 : 3)),
+    ...(readsAtOnce ? ['MGET', 'EXISTS'] : []).map((name) => onAll(name, spread, 'several owners', 4)),
     ...pipelinesOn(together, 'one owner'),
     ['MULTI of SETs', 1, ['multi', ...together.map((key) => `set ${key} 1`), 'exec']],
     ['MULTI of INCRs', 3, ['multi', ...together.map((key) => `incr ${key}`), 'exec']],
@@ -53,11 +61,24 @@ const casesOf = (prefixes: readonly string[], order: RespOrder): readonly Case[]
 
 /** Reports each case that fails or takes too many rounds. `counter` must see the store's requests and replies. */
 export const boundRounds = async (parts: ScriptParts, order: RespOrder, counter: RoundCounter): Promise<void> => {
+  const { prefixes } = parts;
+  const splitCases = multiKeyCommands.map((name) => onAll(name, keysOf(prefixes), 'several owners, key by key,', 1));
+  await boundCases(parts, order, counter, true, splitCases);
+  await boundCases(parts, order, counter, false, casesOf(prefixes, order, parts.store.readsAtOnce?.() === true));
+};
+
+const boundCases = async (
+  parts: ScriptParts,
+  order: RespOrder,
+  counter: RoundCounter,
+  splits: boolean,
+  cases: readonly Case[],
+): Promise<void> => {
   const { prefixes, fail } = parts;
-  const send = scriptedGateway(parts, order)();
+  const send = scriptedGateway(parts, order, splits)();
   // A new gateway has yet to learn the owners, their clocks and the size of values.
   for (const prefix of prefixes) await send([`set ${prefix} 1`, `get ${prefix}`], waitMs);
-  for (const [name, roundsMax, lines] of casesOf(prefixes, order)) {
+  for (const [name, roundsMax, lines] of cases) {
     counter.take();
     const replies = await send(lines, waitMs);
     const rounds = counter.take();

@@ -52,8 +52,8 @@ const connectionTo = (server: Server, loop: EventLoop): Connection => {
 };
 
 /** Starts a gateway that listens on no port. The result opens a connection to it. */
-export const scriptedGateway = ({ store, loop }: ScriptParts, order: RespOrder): (() => Connection) => {
+export const scriptedGateway = ({ store, loop }: ScriptParts, order: RespOrder, splits = false): (() => Connection) => {
   const server = new Server();
-  new RespPort(server, { ...connectionLimits, allHeldBytesMax }, { order }).serve(store);
+  new RespPort(server, { ...connectionLimits, allHeldBytesMax }, { order, relaxations: { splits } }).serve(store);
   return () => connectionTo(server, loop);
 };

@@ -8,7 +8,7 @@ import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import { E, O } from '../../../../src/spec/prelude.js';
 import { type HostState, ironkvProtocol, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
-import { isTogether, protocolVersionOf, textOfKey, versionsIn } from '../../shared/commands.js';
+import { isCommitted, isTogether, protocolVersionOf, textOfKey, versionsIn } from '../../shared/commands.js';
 import { tickPeriodMs } from '../../shared/configuration.js';
 import {
   type KvCounters,
@@ -58,9 +58,11 @@ const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, a
   return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
 };
 
-/** The keys that a request adds load to: its routing key, and the other keys of a successful `together`. */
+/** The keys that a request adds load to: its routing key, and the other keys of a successful multi-key command. */
 const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readonly string[] => {
-  const isDone = answer?.tag === 'reply' && answer.outcome.tag === 'done' && answer.outcome.done;
+  if (command.tag === 'readAll' && answer?.tag === 'reply' && answer.outcome.tag === 'all')
+    return [command, ...command.reads.slice(1)].map(({ key }) => textOfKey(key));
+  const isDone = answer?.tag === 'reply' && isCommitted(answer.outcome);
   const further =
     isTogether(command) && isDone ? [...command.commands, ...command.expected, ...versionsIn(command)].slice(1) : [];
   return [command, ...further].map(({ key }) => textOfKey(key));

@@ -21,7 +21,15 @@ import type { Packet } from '../../../../src/spec/packet.js';
 import type { Settlement } from '../../client/outcome.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { executedIn, type KvChange, replyIn } from '../../refinement/history/history.js';
-import { type Command, isTogether, type KeyCommand, type Outcome, partsOf, versionsIn } from '../../shared/commands.js';
+import {
+  type Command,
+  isCommitted,
+  isTogether,
+  type KeyCommand,
+  type Outcome,
+  partsOf,
+  versionsIn,
+} from '../../shared/commands.js';
 import { type KvMessage, type Message, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 
@@ -42,19 +50,17 @@ const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
   return partsOf(command).slice(isTogether(command) ? versionsIn(command).length : 0);
 };
 
-/** Whether a transaction succeeded. */
-const tookPlace = (outcome: Outcome): boolean => outcome.tag === 'done' && outcome.done;
-
 /**
  * The result of each part of a command, or `undefined` if the part did not take effect or need not have. The model
  * checks each key of a transaction separately.
  */
 const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undefined)[] => {
   if (isOutOfMemory(command, outcome)) return [];
-  if (!isTogether(command)) return outcome.tag === 'keys' ? [] : [resultOf(outcome)];
+  if (outcome.tag === 'all') return outcome.outcomes.map(resultOf);
+  if (!isTogether(command)) return outcome.tag === 'keys' || command.tag === 'readAll' ? [] : [resultOf(outcome)];
   const found = command.expected.map(({ value }) => (value === null ? null : textIn(value)));
   const made = command.commands.map((one) => (one.tag === 'set' && one.when === 'always' ? true : undefined));
-  return tookPlace(outcome) ? [...found, ...made] : judgedPartsOf(command).map(() => undefined);
+  return isCommitted(outcome) ? [...found, ...made] : judgedPartsOf(command).map(() => undefined);
 };
 
 /**
@@ -175,7 +181,8 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     if (request === undefined || outcome === undefined) return;
     const { source, message } = request;
     const { command } = message;
-    if (isOutOfMemory(command, outcome) || (isTogether(command) && !tookPlace(outcome))) return;
+    if (isOutOfMemory(command, outcome) || (isTogether(command) && !isCommitted(outcome))) return;
+    if (command.tag === 'readAll' && outcome.tag === 'failed') return;
     const results = resultsOf(command, outcome);
     for (const [i, part] of judgedPartsOf(command).entries())
       this.#effects.executed(seen(source, command, part), results[i]);

@@ -1,4 +1,4 @@
-/** Clients that use key versions under simulation. The spec judges the replies. */
+/** Simulated clients that use key versions and the commands on many keys. The spec judges the replies. */
 
 import type { ExpectedVersion } from '../../../../src/key-value/versions.js';
 import type { Random } from '../../../../src/platform/random.js';
@@ -7,13 +7,26 @@ import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { versionOf, watchedIn } from '../../protocol/protocol.js';
 import { executedIn, replyIn } from '../../refinement/history/history.js';
 import type { KvTypes } from '../../refinement/types.js';
-import { bytesOfKey, type Command, protocolVersionOf } from '../../shared/commands.js';
+import { bulkVersion, bytesOfKey, type Command, protocolVersionOf } from '../../shared/commands.js';
 
 /** The share of commands that use versions. */
 const versionShare = 0.3;
 
 /** How many issued versions the clients remember. Keeping only the latest few makes it likely that some are current. */
 const rememberedMax = 3;
+
+const bulkShare = 0.06;
+
+/** The history checks each key on its own, and knows only the results of plain sets. The Redis clients delete. */
+const drawBulk = (random: Random, keys: readonly string[]): Command => {
+  const named = [...new Set([random.pick(keys), random.pick(keys)])].map(bytesOfKey);
+  const key = named[0] as Uint8Array;
+  if (random.chance(0.6))
+    return { tag: 'readAll', key, reads: named.map((one) => ({ tag: random.pick(['get', 'length']), key: one })) };
+  const value = bytesOfKey(String(random.int(0, 9)));
+  const commands = named.map((one) => ({ tag: 'set', key: one, value, when: 'always' }) as const);
+  return { tag: 'togetherCounted', key, expected: [], commands };
+};
 
 /** The versions of one run, and the goals that a campaign must reach with them. */
 export class KeyVersions {
@@ -25,7 +38,8 @@ export class KeyVersions {
     'oldest version dropped': 0,
   };
   readonly #remembered: ExpectedVersion[] = [];
-  readonly #switched = new Set<EndPoint>();
+  /** The protocol version of each host. */
+  readonly #versions = new Map<EndPoint, number>();
 
   /**
    * Mixes version commands into `next` once any host has switched to protocol version 2. A gateway waits until its own
@@ -36,17 +50,21 @@ export class KeyVersions {
     keys: readonly string[],
     beside?: EndPoint,
   ): (random: Random) => Command {
-    const isSwitched = (): boolean => (beside === undefined ? this.#switched.size > 0 : this.#switched.has(beside));
-    return (random) => (isSwitched() && random.chance(versionShare) ? this.#draw(random, keys) : next(random));
+    return (random) => {
+      const version =
+        beside === undefined ? Math.max(1, ...this.#versions.values()) : (this.#versions.get(beside) ?? 1);
+      if (version >= bulkVersion && random.chance(bulkShare)) return drawBulk(random, keys);
+      return version >= 2 && random.chance(versionShare) ? this.#draw(random, keys) : next(random);
+    };
   }
 
   observe({ host, before, after, step, sends }: Transition<KvTypes>): void {
-    if (versionOf(after) >= 2) this.#switched.add(host);
+    this.#versions.set(host, Math.max(versionOf(after), this.#versions.get(host) ?? 1));
     const [was, is] = [watchedIn(before), watchedIn(after)];
     if (is.issued > was.issued) this.#counts['key version issued']++;
     if (step.tag === 'dropVersions') this.#counts['oldest version dropped']++;
     if (step.tag === 'delegate' && is.versions.size < was.versions.size) this.#counts['version dropped by a move']++;
-    if (step.tag !== 'request' || protocolVersionOf(step.packet.message.command) < 2) return;
+    if (step.tag !== 'request' || protocolVersionOf(step.packet.message.command) !== 2) return;
     if (executedIn({ before, after, consumed: step.packet, sends }) === undefined) return;
     const outcome = replyIn({ sends })?.outcome;
     if (outcome?.tag === 'done')

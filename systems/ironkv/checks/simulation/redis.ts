@@ -6,7 +6,7 @@ import { groupStoreOn, kvStoreOn } from '../../client/resp-store.js';
 import { ownerOf } from '../../protocol/delegation-map.js';
 import { type HostState, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
-import { type Command, textOfKey } from '../../shared/commands.js';
+import { bulkVersion, type Command, textOfKey } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { kvCodec, wireMax } from '../../shared/messages.js';
 
@@ -20,6 +20,8 @@ export const redisParameters = {
 export const redisSizes = { versionsKept: 128 };
 
 const isSwitched = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= 2;
+
+const hasBulk = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= bulkVersion;
 
 /** A real gateway asks the hosts through a second socket. */
 const keysIn = (states: ReadonlyMap<EndPoint, HostState>): number =>
@@ -35,7 +37,11 @@ export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters 
     const cluster = { hosts: [...new Set([me, ...all])], window: parameters.sessionWindowMax };
     const chosen = { ...retries, ...cluster, scales, nonce: () => random.int(0, wireMax.nonce) };
     const sessions = groupSessionsOn(transport, timeoutMs, chosen);
-    return groupStoreOn(sessions, { ...parameters, countKeys: async () => keysIn(states) });
+    return groupStoreOn(sessions, {
+      ...parameters,
+      hasBulk: () => hasBulk(states.get(me)),
+      countKeys: async () => keysIn(states),
+    });
   },
 });
 
@@ -64,6 +70,7 @@ export const redisBackend = (
       nearby: { owns, valueAt },
       sizeOf: (key) => (owns(key) ? (valueAt(textOfKey(key))?.length ?? 0) : undefined),
       hasVersions: () => isSwitched(states.get(me)),
+      hasBulk: () => hasBulk(states.get(me)),
       countKeys: async () => keysIn(states),
     });
   },

@@ -20,6 +20,7 @@ import {
   isTogether,
   type Outcome,
   partsOf,
+  type ValueOutcome,
   versionsIn,
 } from '../../shared/commands.js';
 import type { KvMessage } from '../../shared/messages.js';
@@ -29,7 +30,7 @@ const commandCodec = codecOf(commandSchema);
 
 /**
  * The outcome that the key-value model expects. Whatever depends on the host is taken from the actual outcome, `found`,
- * and left to the spec: quota failures, ownership, version numbers, and where a scan's page ends.
+ * and left to the spec: quota failures, ownership, size limits, version numbers, and where a scan's page ends.
  */
 const expectedOf = (
   table: TableModel,
@@ -43,16 +44,22 @@ const expectedOf = (
     const page = [...table.entries.keys()].filter((key) => next === null || key < latin1(next));
     return { tag: 'keys', keys: page.map((key) => Buffer.from(key, 'latin1')), next };
   }
-  if (!isTogether(command)) return table.execute(command);
+  if (command.tag !== 'readAll' && !isTogether(command)) return table.execute(command);
   if (found.tag === 'failed' && found.error === 'KEYS_APART') return found;
+  if (command.tag === 'readAll') {
+    const outcomes = command.reads.map((read) => table.execute(read) as ValueOutcome);
+    return found.tag === 'failed' ? found : { tag: 'all', outcomes };
+  }
   const versionAt = (key: string) =>
     ends.has(key) && !table.entries.has(key) ? undefined : watched?.versions.get(key);
   const isCurrent = versionsIn(command).every(({ key, version }) => versionAt(latin1(key)) === version);
   const done = isCurrent && command.expected.every((one) => table.holds(one));
   const earlier = new Map(table.entries);
   const work = table.executeAll(done ? command.commands : []);
-  if (protocolVersion < budgetVersion || !isBeyondBudget(work, isOverBudget(command, found)))
-    return { tag: 'done', done };
+  if (protocolVersion < budgetVersion || !isBeyondBudget(work, isOverBudget(command, found))) {
+    if (!done || command.tag !== 'togetherCounted') return { tag: 'done', done };
+    return { tag: 'number', number: work.outcomes.filter((part) => part.tag === 'done' && part.done).length };
+  }
   table.entries = earlier;
   return overBudget;
 };

@@ -11,6 +11,7 @@ import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import { defaultRetries } from '../../client/port.js';
+import { versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
 import { type KvMessage, kvCodec, type Message, textOfSession } from '../../shared/messages.js';
 
@@ -89,6 +90,18 @@ export class ScalingProbe implements ClientProgram<KvMessage> {
     };
   }
 
+  /** The gateway uses its own host's protocol version. That host has no keys, and switches only if it takes steps. */
+  async #awaitSwitch(socket: GatewaySocket<KvMessage>, loop: SimulatedLoop): Promise<void> {
+    const { beside } = this;
+    if (beside === undefined) return;
+    const highest = Math.max(1, ...[...this.#states.values()].map(versionOf));
+    const isBehind = (state: KvTypes['state'] | undefined): boolean => (state ? versionOf(state) : 1) < highest;
+    while (isBehind(this.#states.get(beside))) {
+      socket.io.send(beside, { tag: 'statusRequest', nonce: 0, from: new Uint8Array() });
+      await new Promise<void>((resolve) => loop.setTimeout(resolve, 1));
+    }
+  }
+
   async #script(socket: GatewaySocket<KvMessage>, loop: SimulatedLoop): Promise<void> {
     const { backend, owners, cutOff } = this.#parts;
     const { random } = socket.io;
@@ -96,6 +109,7 @@ export class ScalingProbe implements ClientProgram<KvMessage> {
     const io = { ...socket.linksAt(backend.hosts[0] as EndPoint), timeoutMs, random, retries };
     const fail = (excess: string): void => void this.#excesses.push(excess);
     const parts = { store: backend.open(io, this.#states), loop, prefixes: Object.keys(owners), fail };
+    await this.#awaitSwitch(socket, loop);
     for (const order of ['connection', 'key'] as const) await boundRounds(parts, order, this.#rounds);
     let isByKey = random.chance(0.5);
     for (const [prefix, owner] of Object.entries(owners)) {
