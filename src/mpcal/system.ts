@@ -31,7 +31,7 @@ const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> =>
   };
 };
 
-/** Version 2 remembers evicted clients. It only adds a field, but release 0.7.0 must not read files that may have it. */
+/** Version 2 remembers evicted clients. It only adds a field, but release 0.7.0 must not read files with it. */
 const sessionVersions = { current: 2, earlier: { 1: { migrate: (state: never): unknown => state } } };
 
 /** The parts of the system. Throws a `TlaError`. */

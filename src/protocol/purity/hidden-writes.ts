@@ -46,7 +46,7 @@ export const asRequest = <A extends readonly unknown[]>(
 const isWritable = (value: unknown): value is object =>
   (Array.isArray(value) || isPlainObject(value as object)) && !Object.isFrozen(value);
 
-/** Copies the parts of `value` that are not frozen, because an extra run must not change them. `rest` gets the others. */
+/** Copies the parts of `value` that are not frozen, which an extra run must not change. `rest` gets the others. */
 const withOwnParts = (value: unknown, rest: (part: unknown) => unknown): unknown => {
   const converted = rest(value);
   if (converted !== value || typeof value !== 'object' || value === null || !isWritable(value)) return converted;
@@ -69,7 +69,7 @@ export const writesBytes = <A extends readonly unknown[]>(args: A, run: Run<A>):
 /** `bytes` and `bytes in maps` differ in what a copy must cover. An `ignored` write is one that changes the result. */
 export type HiddenWrite = 'bytes' | 'bytes in maps' | 'ignored';
 
-/** The hidden write that `given` makes, if any. It must have no effects, and return all that a real call would effect. */
+/** The hidden write that `given` makes. It must have no effects, and return all that a real call would effect. */
 export const hiddenWriteOf = <A extends readonly unknown[]>(args: A, given: Run<A>): HiddenWrite | undefined => {
   // A checker's states are small, so `watchWrites` reports their writes to bytes.
   const watchesBytes = mayHoldBytes() && mayWriteState();

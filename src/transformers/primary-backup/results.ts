@@ -1,4 +1,4 @@
-/** One node's result for an entry, and what replaces it if the other node's differs (README.md, "Confirmed results"). */
+/** One node's result for an entry, and what replaces it if the other's differs (README.md, "Confirmed results"). */
 import type { LimitedMachine } from '../state-machine/limits.js';
 import { type Copy, copyAfter } from './copy.js';
 import type { Entry } from './messages.js';
