@@ -1,7 +1,7 @@
 /**
- * The operations drill: fills a store behind emulated links, and upgrades, kills, replaces, backs up and restores its
- * nodes while a client writes. It fails if an acknowledged write is lost, or if a healthy leader is replaced
- * (docs/performance.md, "The drill"): `npm run bench -- drill --store raft --values 5000`.
+ * The operations drill: fills a store behind emulated links, and upgrades, kills, unplugs, replaces, backs up and
+ * restores its nodes while a client writes. It fails if an acknowledged write is lost, or if a healthy leader is
+ * replaced (docs/performance.md, "The drill"): `npm run bench -- drill --store raft --values 5000`.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
 import { electionsIn, needlessElections } from './drill/elections.js';
 import { probed, startMeter } from './drill/meter.js';
 import { fillReplyCache } from './drill/replies.js';
-import { allReady, backUp, killLeader, replace, restore, rollBack, timeoutMs, upgrade } from './drill/steps.js';
+import { allReady, backUp, killLeader, replace, restore, rollBack, timeoutMs, unplug, upgrade } from './drill/steps.js';
 import { stores, upperHalf } from './drill/stores.js';
 import { Writes } from './drill/writes.js';
 import { LinkedCluster } from './links/cluster.js';
@@ -131,6 +131,9 @@ try {
   if (earlierBin !== undefined) await step('upgrade', () => upgrade(cluster), writes);
   await cacheReplies('links', writes);
   await step('kill the leader', () => killLeader(cluster), writes);
+  const writeSome = (): Promise<void> => writes.fill(Math.ceil(10_000 / store.valueBytes));
+  await step('unplug a follower', () => unplug(cluster, 'follower', writeSome), writes);
+  await step('unplug the leader', () => unplug(cluster, 'leader', writeSome), writes);
   await step('replace a node', () => replace(cluster), writes);
   for (const side of ['sender', 'receiver'] as const)
     await step(

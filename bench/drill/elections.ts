@@ -21,7 +21,15 @@ export const electionsIn = ({ nodes, options }: LinkedCluster): number => {
 };
 
 /** These steps start a cluster, or may stop its leader. */
-const electingSteps = ['fill', 'roll back', 'upgrade', 'kill the leader', 'kill the sender', 'restore'];
+const electingSteps = [
+  'fill',
+  'roll back',
+  'upgrade',
+  'kill the leader',
+  'unplug the leader',
+  'kill the sender',
+  'restore',
+];
 
 /** The drill's failure if a step had elections although its leader kept running; otherwise nothing. */
 export const needlessElections = (step: string, elections: number): readonly string[] =>

@@ -1,4 +1,5 @@
 /** What an operator does in the drill, with the documented commands. Failures hit the first three nodes. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { binFile } from '../../src/system/modules/package-root.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import { type LinkedNode, until } from '../links/node.js';
@@ -37,6 +38,28 @@ export const rollBack = async (cluster: LinkedCluster, bin: string): Promise<voi
 
 export const killLeader = async (cluster: LinkedCluster): Promise<void> => {
   await crash(await cluster.leader(replicasOf(cluster)));
+  await allReady(cluster);
+};
+
+/** Three rounds of unanswered ARP requests. */
+const unpluggedMs = 9000;
+
+/** Takes the power from a node's machine, and calls `write` ten times a second until the machine returns. */
+export const unplug = async (
+  cluster: LinkedCluster,
+  role: 'leader' | 'follower',
+  write: () => Promise<void>,
+): Promise<void> => {
+  const replicas = replicasOf(cluster);
+  const leader = await cluster.leader(replicas);
+  const victim = role === 'leader' ? leader : (replicas.findLast((node) => node !== leader) as LinkedNode);
+  const others = cluster.nodes.filter((node) => node !== victim).map(({ host }) => host);
+  await victim.stop('SIGKILL');
+  const plugIn = await cluster.network.unplug(victim.host, others);
+  for (const untilMs = performance.now() + unpluggedMs; performance.now() < untilMs; )
+    await Promise.all([write(), sleep(100)]);
+  await plugIn();
+  victim.start();
   await allReady(cluster);
 };
 

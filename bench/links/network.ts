@@ -105,6 +105,19 @@ export class EmulatedNetwork {
     await this.#ask('site', host, site);
   }
 
+  /**
+   * Makes `others` treat a host as a machine without power on their own subnet: their kernels hold its packets, and ask
+   * for it by ARP in vain. Returns a function that plugs it in again.
+   */
+  async unplug(host: number, others: readonly number[]): Promise<() => Promise<void>> {
+    const onEach = async (script: string): Promise<void> => {
+      await Promise.all(others.map((other) => this.run(other, ['sh', '-ec', script]).succeeded()));
+    };
+    await onEach(`ip link add near${host} up type veth peer name far${host}; ip link set far${host} up
+      ip route add ${addressOf(host)}/32 dev near${host}`);
+    return () => onEach(`ip link delete near${host}`);
+  }
+
   traffic(): Promise<Traffic> {
     return this.#ask('count');
   }

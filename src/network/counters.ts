@@ -110,8 +110,8 @@ type Other =
   | 'datagramsSent'
   | 'bytesSent'
   /**
-   * Sends that failed: the operating system refused a datagram, the target has no address, or the transport was
-   * silenced.
+   * Sends that failed: the operating system refused a datagram, the target has no address, a silent machine has a
+   * backlog, or the transport was silenced.
    */
   | 'sendFailures'
   /** Messages that were not sent because they were empty or above `messageBytesMax`. */

@@ -9,9 +9,14 @@ import { E } from '../spec/prelude.js';
 import { type Corkable, corkableOf, machineDgram, type Shield, shieldOf } from './direct/direct.js';
 import type { Place } from './direct/socket-address.js';
 import { errorCode } from './names/resolver.js';
+import { sendBacklogOf } from './send-backlog.js';
+import { SilentMachines } from './silent-machines.js';
 
-/** The default buffer overflows if the receiver stalls briefly. The kernel may grant less than this. */
-const recvBufferBytes = 4 * 1024 * 1024;
+/**
+ * The default receive buffer overflows if the receiver stalls briefly, and one machine without power fills the default
+ * send buffer (silent-machines.ts). The kernel may grant less than this.
+ */
+const bufferSizes = { recvBufferSize: 4 * 1024 * 1024, sendBufferSize: 4 * 1024 * 1024 } as const;
 
 /**
  * Replaces Node's DNS lookup, which costs a trip through the event loop per datagram. Targets are always IP addresses.
@@ -24,8 +29,8 @@ export const familyOf = (address: string): 4 | 6 => (address.includes(':') ? 6 :
 /** The options of a socket for the local IP address `address`. */
 export const socketOptionsFor = (address: string): dgram.SocketOptions =>
   familyOf(address) === 4
-    ? { type: 'udp4', reuseAddr: false, recvBufferSize: recvBufferBytes, lookup }
-    : { type: 'udp6', ipv6Only: true, reuseAddr: false, recvBufferSize: recvBufferBytes, lookup };
+    ? { type: 'udp4', reuseAddr: false, ...bufferSizes, lookup }
+    : { type: 'udp6', ipv6Only: true, reuseAddr: false, ...bufferSizes, lookup };
 
 /** A socket and its local IP address. */
 export interface BoundSocket extends Place {
@@ -61,6 +66,7 @@ export interface SocketsParts {
   /** Whether to open further sockets, at any free port, for targets that the present ones cannot reach. */
   readonly opensMore: boolean;
   readonly dgram: typeof dgram | undefined;
+  readonly nowMs: () => number;
   readonly onMessage: (datagram: Uint8Array, from: Place) => void;
   readonly onError: () => void;
   readonly onSent: (error: Error | null) => void;
@@ -68,9 +74,13 @@ export interface SocketsParts {
 
 interface Entry extends BoundSocket {
   readonly corkable: Corkable | undefined;
+  readonly silent: SilentMachines;
+  readonly onMessage: SocketsParts['onMessage'];
 }
 
 const noRoute = Object.assign(new Error('no socket of that address family'), { code: 'EAFNOSUPPORT' });
+
+const noAnswer = Object.assign(new Error('a silent machine has a backlog'), { code: 'EHOSTUNREACH' });
 
 /** Owns the sockets, and picks one for each target. */
 export class Sockets {
@@ -118,6 +128,10 @@ export class Sockets {
 
   /** The socket from which `target` is reached, if it is open. */
   from(target: string): BoundSocket | undefined {
+    return this.#entryFor(target);
+  }
+
+  #entryFor(target: string): Entry | undefined {
     const wanted = this.#parts.opensMore ? localAddressFor(target) : undefined;
     const family = familyOf(target);
     for (const entry of this.#entries) {
@@ -130,8 +144,9 @@ export class Sockets {
 
   /** Sends to an IP address. The outcome goes to `onSent`. */
   send(datagram: Buffer, port: number, address: string): void {
-    const from = this.from(address) ?? (this.reaches(address) ? this.#open(localAddressFor(address)) : undefined);
+    const from = this.#entryFor(address) ?? (this.reaches(address) ? this.#open(localAddressFor(address)) : undefined);
     if (from === undefined) this.#parts.onSent(noRoute);
+    else if (!from.silent.admits(address, datagram.length)) this.#parts.onSent(noAnswer);
     else from.socket.socket.send(datagram, port, address, this.#parts.onSent);
   }
 
@@ -157,8 +172,8 @@ export class Sockets {
   release(): readonly BoundSocket[] {
     const entries = this.#entries;
     this.#entries = [];
-    for (const { socket } of entries)
-      socket.socket.off('message', this.#parts.onMessage).off('error', this.#parts.onError);
+    for (const { socket, onMessage } of entries)
+      socket.socket.off('message', onMessage).off('error', this.#parts.onError);
     return entries;
   }
 
@@ -167,8 +182,13 @@ export class Sockets {
   }
 
   #add({ socket, address, port }: BoundSocket): Entry {
-    const entry = { socket, address, port, corkable: corkableOf(socket.socket) };
-    socket.socket.on('message', this.#parts.onMessage).on('error', this.#parts.onError);
+    const silent = new SilentMachines(this.#parts.nowMs, () => sendBacklogOf(socket.socket));
+    const onMessage: Entry['onMessage'] = (datagram, from) => {
+      silent.onDatagram(from.address);
+      this.#parts.onMessage(datagram, from);
+    };
+    const entry = { socket, address, port, corkable: corkableOf(socket.socket), silent, onMessage };
+    socket.socket.on('message', onMessage).on('error', this.#parts.onError);
     this.#entries = [...this.#entries, entry];
     return entry;
   }

@@ -163,6 +163,7 @@ export class Transport<M> {
     this.#sockets = new Sockets(bound ?? [{ socket, address: addressOf(me), port: portOf(me) }], {
       opensMore: options.opensMoreSockets === true,
       dgram: options.dgram,
+      nowMs: options.nowMs,
       onMessage: this.receive,
       onError: this.#onError,
       onSent: this.#onSent,

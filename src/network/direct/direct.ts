@@ -8,6 +8,7 @@ import { EventEmitter } from 'node:events';
 import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
+import type { Gauged, SendBacklog } from '../send-backlog.js';
 import { slots } from './message-headers.js';
 import { serveAfterPoll } from './ready-sockets.js';
 import { ReceiveArea } from './receive-area.js';
@@ -15,6 +16,7 @@ import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
 import { ipv4, ipv6, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
 import { machineCalls, type Poll, type SystemCalls } from './system-calls.js';
+import { UnsentQueues } from './unsent-queues.js';
 
 /** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
 const socketType = 2 | 0o4000 | 0o2000000;
@@ -22,10 +24,16 @@ const socketType = 2 | 0o4000 | 0o2000000;
 /** `SOL_SOCKET` and `SO_RCVBUF`. */
 const receiveBuffer = [1, 8] as const;
 
+/** `SOL_SOCKET` and `SO_SNDBUF`. */
+const sendBuffer = [1, 7] as const;
+
+/** `SOL_SOCKET` and `SO_MEMINFO`. Its third and fourth values are the send buffer's contents and its size. */
+const memoryInfo = [1, 55] as const;
+
 /** `IPPROTO_IPV6` and `IPV6_V6ONLY`. */
 const ipv6Only = [41, 26] as const;
 
-/** The most datagrams queued while the kernel's send buffer is full. Further sends fail. */
+/** The most datagrams queued while the kernel's send buffer is full. Beyond it, the longest queue loses one. */
 export const unsentMax = 4096;
 
 /**
@@ -43,6 +51,8 @@ const systemError = (call: string, errno: number): Error => {
 
 type Sent = (error: Error | null) => void;
 
+type Unsent = readonly [datagram: Uint8Array, port: number, address: string, sent: Sent];
+
 /** Datagrams to the same destination that can be sent as one buffer. `sent` is called for each. */
 interface Gathered extends Place {
   readonly datagrams: Uint8Array[];
@@ -50,15 +60,16 @@ interface Gathered extends Place {
 }
 
 /** The part of dgram's Socket that a transport and dgram-as-promised call. */
-class DirectSocket extends EventEmitter implements Shield, Corkable {
+class DirectSocket extends EventEmitter implements Shield, Corkable, Gauged {
   readonly #calls: SystemCalls;
   readonly #area: ReceiveArea;
   readonly #sendArea: SendArea;
   readonly #receiveBytes: number | undefined;
+  readonly #sendBytes: number | undefined;
   readonly #family: 4 | 6;
   readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
-  readonly #unsent: (readonly [datagram: Uint8Array, port: number, address: string, sent: Sent])[] = [];
+  readonly #unsent = new UnsentQueues<Unsent>(unsentMax);
   /** -1 unless the socket is open, because the kernel may reuse a closed descriptor for another file. */
   #fd = -1;
   #poll: Poll | undefined;
@@ -75,6 +86,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     this.#area = area;
     this.#sendArea = sendArea;
     this.#receiveBytes = options.recvBufferSize;
+    this.#sendBytes = options.sendBufferSize;
     this.#family = options.type === 'udp6' ? 6 : 4;
   }
 
@@ -105,6 +117,12 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     if (this.#calls.getsockname(this.#fd, this.#place, Int32Array.of(socketAddressBytes)) < 0)
       throw systemError('getsockname', this.#calls.errno());
     return placeAt(this.#place, 0);
+  }
+
+  sendBacklog(): SendBacklog | undefined {
+    const info = new Int32Array(4);
+    if (this.#calls.getsockopt(this.#fd, ...memoryInfo, info, Int32Array.of(info.byteLength)) < 0) return undefined;
+    return { queuedBytes: info[2] as number, bufferBytes: info[3] as number };
   }
 
   cork(): void {
@@ -141,7 +159,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     // Reset first, because a callback may send more.
     this.#gathered = [];
     const isOne = all.length === 1 && all[0]?.datagrams.length === 1;
-    const left = isOne || this.#unsent.length > 0 ? 0 : this.#sendArea.send(this.#fd, all);
+    const left = isOne || this.#unsent.size > 0 ? 0 : this.#sendArea.send(this.#fd, all);
     for (let at = 0; at < all.length; at++) {
       const { address, port, datagrams, sent } = all[at] as Gathered;
       // A batch also fails if the route lacks segmentation or its MTU is too small. Single sends may still work.
@@ -153,9 +171,12 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 
   #sendAlone(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
-    if (this.#unsent.length === 0 && this.#handOver(datagram, port, address, sent)) return;
-    if (this.#unsent.length >= unsentMax) sent(systemError('send', ENOBUFS));
-    else if (this.#unsent.push([datagram, port, address, sent]) === 1) this.#watch();
+    const isFirst = this.#unsent.size === 0;
+    const mayTry = isFirst || !this.#unsent.has(`${address} ${port}`);
+    if (mayTry && this.#handOver(datagram, port, address, sent)) return;
+    const dropped = this.#unsent.push(`${address} ${port}`, [datagram, port, address, sent]);
+    dropped?.[3](systemError('send', ENOBUFS));
+    if (isFirst) this.#watch();
   }
 
   close(): this {
@@ -165,7 +186,10 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     this.#poll = undefined;
     if (this.#fd >= 0) this.#calls.close(this.#fd);
     this.#fd = -1;
-    for (const [, , , sent] of this.#unsent.splice(0)) sent(systemError('send', EBADF));
+    this.#unsent.drain(([, , , sent]) => {
+      sent(systemError('send', EBADF));
+      return true;
+    });
     queueMicrotask(() => this.emit('close'));
     return this;
   }
@@ -180,6 +204,8 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     // Best effort: the kernel may grant a smaller buffer.
     if (this.#receiveBytes !== undefined)
       calls.setsockopt(this.#fd, ...receiveBuffer, Int32Array.of(this.#receiveBytes), Int32Array.BYTES_PER_ELEMENT);
+    if (this.#sendBytes !== undefined)
+      calls.setsockopt(this.#fd, ...sendBuffer, Int32Array.of(this.#sendBytes), Int32Array.BYTES_PER_ELEMENT);
     writePlace(this.#place, address, port);
     if (calls.bind(this.#fd, this.#place, socketAddressBytes) < 0) return calls.errno();
     this.#knowsSegments = knowsSegments(calls, this.#fd);
@@ -196,7 +222,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 
   #watch(): void {
-    this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
+    this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.size > 0 }, this.#onReady);
   }
 
   readonly #onReady = (status: number): void => {
@@ -209,7 +235,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
 
   #turn(): void {
     if (this.#fd < 0) return;
-    if (this.#unsent.length > 0) this.#sendUnsent();
+    if (this.#unsent.size > 0) this.#sendUnsent();
     this.#receive();
   }
 
@@ -225,9 +251,8 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 
   #sendUnsent(): void {
-    const waiting = this.#unsent.findIndex((unsent) => !this.#handOver(...unsent));
-    this.#unsent.splice(0, waiting < 0 ? Infinity : waiting);
-    if (waiting < 0) this.#watch();
+    this.#unsent.drain((unsent) => this.#handOver(...unsent));
+    if (this.#unsent.size === 0) this.#watch();
   }
 
   #receive(): void {
@@ -267,7 +292,7 @@ export interface Shield {
 export const shieldOf = (socket: dgram.Socket): Shield | undefined =>
   socket instanceof DirectSocket ? socket : undefined;
 
-/** As with Node's streams, datagrams sent after `cork` may be buffered until `uncork`. Their order is preserved. */
+/** As with Node's streams, datagrams sent after `cork` may be buffered until `uncork`. Each destination's stay in order. */
 export interface Corkable {
   cork(): void;
   uncork(): void;

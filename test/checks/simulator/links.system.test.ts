@@ -7,6 +7,7 @@ import { SimulatedLinks } from '../../../src/checks/simulator/links/simulated-li
 import { linkFlag, linkText } from '../../../src/cli/commands/simulate/link-flag.js';
 import { planSimulation, type SimulateFlags } from '../../../src/cli/commands/simulate.js';
 import { Inbox } from '../../../src/network/inbox.js';
+import { SilentMachines } from '../../../src/network/silent-machines.js';
 import { systemNamed } from '../../../src/registry/systems.js';
 import { SupplyScale } from '../../../src/replication/host/supply-scale.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -43,6 +44,16 @@ it('wormpaxos sends no more than the two copies of its protocol', async () => {
   const { found, linkCosts } = await runOnLink('wormpaxos', 'rtt=150', { seed: 5 });
   expect(found).toBeUndefined();
   expect(linkCosts?.wirePerByte).toBeLessThan(2);
+});
+
+it('fails if the datagrams for an unplugged follower may fill the send buffer', async () => {
+  const run = () => runOnLink('ironrsm', 'rtt=2,bytes=100');
+  expect((await run()).found).toBeUndefined();
+  vi.spyOn(SilentMachines.prototype, 'admits').mockReturnValue(true);
+  const { found } = await run();
+  expect(found).toMatchObject({
+    evidence: { excesses: expect.arrayContaining([expect.stringContaining('without a follower')]) },
+  });
 });
 
 it('stalls a pipeline on a reordering link, unless the nodes hold early requests', async () => {

@@ -50,6 +50,13 @@ export const onceEach = (
   };
 };
 
+/** `progress` with the deadlines for disks that stay slow. */
+export const onSlowDisks = (progress: Progress): Progress => ({
+  ...progress,
+  withinSteps: 10 * progress.withinSteps,
+  withinMs: 10 * progress.withinMs,
+});
+
 /** The violation of a run that missed its liveness goal. `nodeLines` follow it in the report. */
 export const noProgress = (
   progress: Progress,

@@ -7,6 +7,7 @@ import type { NodeHealth } from '../../../refinement/health.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Progress } from '../checkers/progress.js';
+import { resolutionMs } from '../machine/send-buffer.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
 import type { BulkSession, BulkStore } from './bulk-workload.js';
 import { type Link, type LinkCosts, tcpMs } from './link.js';
@@ -29,6 +30,11 @@ type Task = Generator<void, void>;
 const pollMs = 5;
 const smallBytes = 100;
 const smallPauseMs = 200;
+
+/** Their datagrams to one follower would fill a send buffer. */
+const quickWritesMax = 200;
+/** The allowance for catching up with one of them. */
+const smallEntryBytes = 400;
 
 /** The keys of the large values. The first phase writes half of them. */
 const keys = ['v0', 'v1', 'v2', 'v3'];
@@ -133,15 +139,38 @@ export class BulkScript {
 
   *#outage(leader: EndPoint, follower: EndPoint): Task {
     const { links, link, time } = this.#parts;
-    links.isolated = [follower];
+    links.isolate([follower]);
     // Such a follower elects itself. On its return, it may be deposed by a peer that still suspects it.
     if (this.#store.lacksPreVote) this.#electionsMax = 3;
     yield* this.#measured('large writes without a follower', keys.length, this.#each(keys, link.valueBytes));
     // Outlast the transport's own retransmissions, so that the engine has to repair the gap.
-    yield* this.#sleep(pacingDefaults.giveUpMs + 1000);
-    links.isolated = [];
-    yield* this.#measured('the return of a follower', keys.length, this.#caughtUp(leader, follower, time.nowMs));
+    const returnMs = time.nowMs + pacingDefaults.giveUpMs + 1000;
+    yield* this.#sleep(resolutionMs);
+    const missedBytes = (yield* this.#writeQuickly()) * smallEntryBytes;
+    yield* this.#sleep(returnMs - time.nowMs);
+    links.isolate([]);
+    const caughtUp = this.#caughtUp(leader, follower, time.nowMs);
+    yield* this.#measured('the return of a follower', keys.length, caughtUp, missedBytes);
     this.#electionsMax = 0;
+  }
+
+  /**
+   * The kernel now holds the leader's datagrams for the unplugged follower, which must not delay the others. Returns
+   * the number of writes.
+   */
+  *#writeQuickly(): Generator<void, number> {
+    const { link, time, elections } = this.#parts;
+    const untilMs = time.nowMs + resolutionMs;
+    const electionsBefore = elections();
+    this.#phase = 'small writes without a follower';
+    let count = 0;
+    for (; count < quickWritesMax && time.nowMs < untilMs; count++) {
+      const sinceMs = time.nowMs;
+      yield* this.#call(this.#store.sessions[0] as BulkSession, 'k', smallBytes);
+      if (link.lossPercent === 0) this.#bound('ms', Math.round(time.nowMs - sinceMs), 1000 + 12 * link.rttMs);
+    }
+    this.#bound('elections', elections() - electionsBefore, this.#electionsMax);
+    return count;
   }
 
   *#caughtUp(leader: EndPoint, follower: EndPoint, sinceMs: number): Task {
@@ -162,7 +191,7 @@ export class BulkScript {
   }
 
   /** Runs a phase in which a machine needs to receive at most `values` large values, beside small writes. */
-  *#measured(phase: string, values: number, task: Task): Task {
+  *#measured(phase: string, values: number, task: Task, otherBytes = 0): Task {
     const { links, link, time, elections } = this.#parts;
     const [sinceMs, electionsBefore, lossesBefore] = [time.nowMs, elections(), links.smallLosses];
     this.#phase = phase;
@@ -172,6 +201,7 @@ export class BulkScript {
     const [bytes, payloadBytes] = [links.takeBusiestBytes(), values * link.valueBytes];
     const allowedBytes = Math.round(
       (wirePerByteMax + (this.#store.extraCopies ?? 0)) * payloadBytes +
+        otherBytes +
         backgroundBytes +
         backgroundBytesPerMs * (time.nowMs - sinceMs),
     );

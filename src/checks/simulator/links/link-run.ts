@@ -45,7 +45,7 @@ export class LinkRun {
     this.#nodes = nodes;
     const cutOff = (hosts: readonly EndPoint[]): void => {
       this.#finalCosts = this.costs();
-      links.isolated = hosts;
+      links.isolate(hosts);
     };
     this.workload = {
       cutOff: !hasFaults && isClean(link) ? cutOff : undefined,

@@ -2,6 +2,7 @@
 
 import type { Random } from '../../../platform/random.js';
 import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
+import { type Neighbors, resolutionMs } from '../machine/send-buffer.js';
 import type { SimulatedDatagram } from '../machine/simulated-network.js';
 import type { VirtualTime } from '../machine/virtual-time.js';
 import type { Link } from './link.js';
@@ -11,15 +12,15 @@ const headerBytes = 28;
 const reorderMs = 2;
 
 /** One link in each direction between any two IP addresses. */
-export class SimulatedLinks {
+export class SimulatedLinks implements Neighbors {
   wireBytes = 0;
   overflows = 0;
   /** The number of datagrams above 1,000 bytes, which grows while bulk data flows. */
   fullDatagrams = 0;
   /** The lost datagrams of at most that size. The transport does not repeat a small message. */
   smallLosses = 0;
-  /** The nodes whose links are down. */
-  isolated: readonly EndPoint[] = [];
+  #isolated: readonly EndPoint[] = [];
+  #isolatedAtMs = 0;
   readonly #link: Link;
   readonly #time: VirtualTime;
   readonly #random: Random;
@@ -35,8 +36,22 @@ export class SimulatedLinks {
     this.#deliver = deliver;
   }
 
+  nowMs(): number {
+    return this.#time.nowMs;
+  }
+
+  isUnplugged(target: EndPoint): boolean {
+    return this.#isolated.includes(target) && this.#time.nowMs - this.#isolatedAtMs >= resolutionMs;
+  }
+
+  /** Unplugs the machines of `hosts`, and restores all others. */
+  isolate(hosts: readonly EndPoint[]): void {
+    this.#isolated = hosts;
+    this.#isolatedAtMs = this.#time.nowMs;
+  }
+
   send(datagram: SimulatedDatagram): void {
-    if (this.isolated.includes(datagram.source) || this.isolated.includes(datagram.target)) return;
+    if (this.#isolated.includes(datagram.source) || this.#isolated.includes(datagram.target)) return;
     const [from, to] = [addressOf(datagram.source), addressOf(datagram.target)];
     const atMs = from === to ? this.#time.nowMs : this.#arrivalMs(from, to, datagram.bytes.length + headerBytes);
     if (atMs !== undefined) this.#time.at(atMs, () => this.#deliver(datagram));

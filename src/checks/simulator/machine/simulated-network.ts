@@ -4,9 +4,11 @@
  */
 import type * as dgram from 'node:dgram';
 import { EventEmitter } from 'node:events';
+import type { Gauged, SendBacklog } from '../../../network/send-backlog.js';
 import { openTransport, type Transport, type TransportOptions } from '../../../network/transport.js';
 import { addressOf, type EndPoint, endPoint, joinAddress, portOf } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
+import { type Neighbors, SendBuffer } from './send-buffer.js';
 
 /** A datagram in flight. Do not modify `bytes`: all deliveries share them. */
 export interface SimulatedDatagram {
@@ -30,14 +32,16 @@ const systemError = (code: string, what: string): Error => Object.assign(new Err
 type SendCallback = (error: Error | null, bytes: number) => void;
 
 /** The part of dgram's Socket that a transport and dgram-as-promised call. */
-class SimulatedSocket extends EventEmitter {
+class SimulatedSocket extends EventEmitter implements Gauged {
   readonly #network: SimulatedNetwork;
+  readonly #buffer: SendBuffer | undefined;
   #bound: EndPoint | undefined;
   #closed = false;
 
   constructor(network: SimulatedNetwork) {
     super();
     this.#network = network;
+    this.#buffer = network.neighbors && new SendBuffer(network.neighbors);
   }
 
   bind(options: dgram.BindOptions): this {
@@ -62,8 +66,14 @@ class SimulatedSocket extends EventEmitter {
 
   /** Calls back at once, so that a simulation that never awaits piles up nothing. */
   send(bytes: Uint8Array, port: number, address: string, callback?: SendCallback): void {
-    this.#network.onSend({ source: this.#running(), target: endPoint(joinAddress(address, port)), bytes });
+    const datagram = { source: this.#running(), target: endPoint(joinAddress(address, port)), bytes };
+    // A real socket would delay the datagram by seconds, which does as much harm as losing it.
+    if (this.#buffer?.takes(datagram.target, bytes.length) !== false) this.#network.onSend(datagram);
     callback?.(null, bytes.length);
+  }
+
+  sendBacklog(): SendBacklog | undefined {
+    return this.#buffer?.backlog;
   }
 
   close(): this {
@@ -84,11 +94,14 @@ class SimulatedSocket extends EventEmitter {
 export class SimulatedNetwork {
   /** Called with each sent datagram. The simulator decides whether and when to `deliver` it. */
   readonly onSend: (datagram: SimulatedDatagram) => void;
+  /** Without it, no send buffer ever fills. */
+  readonly neighbors: Neighbors | undefined;
   readonly #bound = new Map<EndPoint, EventEmitter>();
   #nextEphemeralPort = ephemeralPortMin;
 
-  constructor(onSend: (datagram: SimulatedDatagram) => void) {
+  constructor(onSend: (datagram: SimulatedDatagram) => void, neighbors?: Neighbors) {
     this.onSend = onSend;
+    this.neighbors = neighbors;
   }
 
   /** A replacement for a transport's `dgram` module. It implements only `createSocket`. */
