@@ -21,12 +21,14 @@ export abstract class NestedIo<M, OM> implements StepIo<M, ActionRecord> {
   protected readonly outer: StepIo<OM, ActionRecord>;
   readonly me: EndPoint;
   readonly links?: Links | undefined;
+  readonly syncMs?: (() => number) | undefined;
   #origins: Origin[] = [];
 
   constructor(outer: StepIo<OM, ActionRecord>) {
     this.outer = outer;
     this.me = outer.me;
     this.links = outer.links;
+    this.syncMs = outer.syncMs;
   }
 
   /** Must call `delivered` for the packet that it returns. */

@@ -36,6 +36,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   readonly hints: string[] = [];
   readonly links: Links | undefined;
   readonly durability: StepIo<M, W>['durability'];
+  readonly syncMs: StepIo<M, W>['syncMs'];
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
 
@@ -44,6 +45,7 @@ class WatchingIo<M, W> implements StepIo<M, W> {
     this.#io = io;
     this.#codec = codec;
     this.durability = io.durability;
+    this.syncMs = io.syncMs;
     this.links = io.links && recordingLinks(io.links, this.hints);
   }
 

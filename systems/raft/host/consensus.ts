@@ -143,8 +143,8 @@ export class Consensus {
   }
 
   get #quorumCheckMs(): number {
-    const { heardMs, parameters, busyUntilMs } = this.server;
-    return Math.max(heardMs + parameters.electionTimeoutMs, busyUntilMs);
+    const { timeouts, parameters } = this.server;
+    return timeouts.dueMs(parameters.electionTimeoutMs);
   }
 
   /** Whether a quorum has `index`, counting the leader, whose copy the caller knows to be synced. */
@@ -179,6 +179,7 @@ export class Consensus {
         return;
       default:
     }
+    if (m.tag === 'voted' && m.candidateLife === s.life) s.timeouts.onVote(m.sentMs);
     if (m.term < s.term) {
       if (m.tag === 'append' || m.tag === 'snapshot' || m.tag === 'requestVote')
         s.send(source, { tag: 'outdated', term: s.term });
@@ -195,6 +196,7 @@ export class Consensus {
   #processAnswer(source: EndPoint, m: Peered<'appended' | 'rejected' | 'pull'>): void {
     const peer = this.server.follower(source);
     if (peer === undefined) return;
+    this.server.timeouts.onAnswer(source);
     if (m.tag === 'appended') this.replication.onAppended(peer, m);
     else if (m.tag === 'rejected') this.replication.onRejected(peer, m);
     else this.#snapshots.onPull(peer, m);

@@ -18,7 +18,7 @@ export class Elections {
   /** When a server that does not lead has to act next. */
   get dueMs(): number {
     const s = this.#server;
-    return Math.min(Math.max(s.heardMs + s.waitMs, s.busyUntilMs), this.#canvasses ? s.beatMs : Infinity);
+    return Math.min(s.timeouts.dueMs(s.waitMs), this.#canvasses ? s.beatMs : Infinity);
   }
 
   get #canvasses(): boolean {
@@ -97,7 +97,7 @@ export class Elections {
   act(): void {
     const s = this.#server;
     this.#advance();
-    if (s.lead === null && s.now >= Math.max(s.heardMs + s.waitMs, s.busyUntilMs)) {
+    if (s.lead === null && s.now >= s.timeouts.dueMs(s.waitMs)) {
       this.#timeOut();
       this.#advance();
     }
@@ -144,6 +144,7 @@ export class Elections {
   #lead(): void {
     const s = this.#server;
     s.record(actions.becomeLeader);
+    s.timeouts.onElected();
     s.role = 'leader';
     s.leader = s.me;
     s.votes = [];

@@ -7,6 +7,7 @@ import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shar
 import { EarlyMessages } from './early.js';
 import { Log } from './log.js';
 import { RepeatedHeartbeats } from './repeated-heartbeats.js';
+import { Timeouts } from './timeouts.js';
 
 /** A generous estimate of the time that a busy server needs to store and apply `bytes`. */
 export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
@@ -14,7 +15,7 @@ export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
 /** What the core does with the I/O of a step. */
 export type PeerIo = Pick<
   StepIo<PeerMessage, ActionRecord>,
-  'send' | 'record' | 'touch' | 'links' | 'durability' | 'early'
+  'send' | 'record' | 'touch' | 'links' | 'durability' | 'early' | 'syncMs'
 >;
 
 /** What a server knows from its cluster configuration. */
@@ -131,6 +132,7 @@ export class Server {
   /** The time of the last message to a peer. */
   sentMs = -1;
   readonly early = new EarlyMessages(this);
+  readonly timeouts = new Timeouts(this);
   readonly #repeated = new RepeatedHeartbeats();
   /** The transport's hints, if there are any. */
   links?: PeerIo['links'];

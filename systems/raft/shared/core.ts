@@ -33,6 +33,19 @@ export const coreMistakes = ({ electionTimeoutMs, heartbeatPeriodMs }: CoreParam
         `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatPeriodMs (${heartbeatPeriodMs}), so that one lost heartbeat does not start an election`,
       ];
 
+/** On slow disks, a host stretches the election timeout to these multiples of a delay. */
+export const stretchFactors = {
+  /** Of its own sync, while it follows a leader, whose heartbeats leave once per sync. */
+  following: 2,
+  /** Of its own sync otherwise. A request and its answer each wait for a sync in progress, and then for their own. */
+  electing: 5,
+  /** Of the time that a peer has needed to answer. */
+  lag: 3,
+} as const;
+
+/** A delay of more than this many election timeouts is an outage, and stretches nothing further. */
+export const lagTimeoutsMax = 20;
+
 /** A learner that is at most this many entries behind the commit index has caught up. */
 export const caughtUpEntries = 16;
 

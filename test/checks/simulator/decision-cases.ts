@@ -40,7 +40,7 @@ export const overdueAt = <D>(mode: TemporaryMode<D>, step: D, readings: readonly
 const boundsUntilReport = <D extends { readonly after: unknown }>(mode: TemporaryMode<D>, step: D): number => {
   const nothing = { action: 'none', sent: [], received: undefined, source: undefined, hearsMajority: false };
   const idle = edited(step, { ...nothing, before: step.after });
-  const boundMs = mode.periodMs(idle) * (mode.periods?.(idle) ?? 1);
+  const boundMs = mode.periodMs(idle, 0) * (mode.periods?.(idle) ?? 1);
   // Each period tolerates a few late steps, so a bound of many periods needs more readings.
   const perBound = Math.max(200, 40 * (mode.periods?.(idle) ?? 1));
   const readings = Array.from({ length: 2 * perBound }, (_, i) => (i * boundMs) / perBound);

@@ -12,6 +12,7 @@ export const delegating = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
   me: io.me,
   links: io.links,
   durability: io.durability,
+  syncMs: io.syncMs,
   receiveAll: (countMax) => io.receiveAll(countMax),
   receive: () => io.receive(),
   clock: () => io.clock(),

@@ -67,6 +67,8 @@ export interface RaftStep {
   readonly waitingReads: number;
   /** Whether the step completes a majority of `responders`. */
   readonly hearsMajority: boolean;
+  /** The longest that a vote has taken so far, or that one follower has been silent twice. */
+  readonly peerDelayMs: number;
 }
 
 /** Whether the server itself and the others that `agrees` accepts are a majority of the voters of `r`. */
@@ -127,12 +129,30 @@ export interface CoreStep<S> {
   readonly sends: readonly Packet<Tagged>[];
 }
 
+/** A late vote shows a delay in any term. An answer of another term ends no silence. */
+const isMeasured = (m: PeerMessage, term: number): boolean => m.tag === 'voted' || ('term' in m && m.term === term);
+
+/** Measures `RaftStep.peerDelayMs`. */
+class PeerDelays {
+  longestMs = 0;
+  readonly #followers = new Map<EndPoint, { readonly atMs: number; readonly longestGapMs: number }>();
+
+  note(source: EndPoint, m: PeerMessage, nowMs: number): void {
+    if (m.tag === 'voted') this.longestMs = Math.max(this.longestMs, nowMs - m.sentMs);
+    if (m.tag !== 'appended' && m.tag !== 'rejected' && m.tag !== 'pull') return;
+    const { atMs = nowMs, longestGapMs = 0 } = this.#followers.get(source) ?? {};
+    this.longestMs = Math.max(this.longestMs, Math.min(nowMs - atMs, longestGapMs));
+    this.#followers.set(source, { atMs: nowMs, longestGapMs: Math.max(longestGapMs, nowMs - atMs) });
+  }
+}
+
 const noReads = { first: 0, next: 0 };
 
 /** Starts the journal of one incarnation. */
 export const raftJournal = <S extends WithRaft>(front: FrontView<S>): ((transition: CoreStep<S>) => RaftStep) => {
   let journal = new TermJournal();
   let nowMs = 0;
+  const delays = new PeerDelays();
   return ({ host, before, step: { tag: action, packet, timeMs, witness }, after, sends }) => {
     const me = { address: host, life: after.life };
     const previous = journal;
@@ -140,6 +160,7 @@ export const raftJournal = <S extends WithRaft>(front: FrontView<S>): ((transiti
     nowMs = timeMs ?? nowMs;
     const received = packet !== undefined && isPeerMessage(packet.message) ? packet.message : undefined;
     if (packet && received) noteReceived(journal, me, after.raft.term, packet.source, received);
+    if (packet && received && isMeasured(received, after.raft.term)) delays.note(packet.source, received, nowMs);
     const { arrivals, responders, sentRound } = journal;
     const hearsMajority = after.raft.role === 'leader' && isMajority(after.raft, me, (_, at) => responders.has(at));
     if (hearsMajority) responders.clear();
@@ -165,6 +186,7 @@ export const raftJournal = <S extends WithRaft>(front: FrontView<S>): ((transiti
       answered,
       waitingReads: is.next - is.first,
       hearsMajority,
+      peerDelayMs: delays.longestMs,
     };
     noteStep(step);
     return step;

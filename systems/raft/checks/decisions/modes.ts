@@ -2,11 +2,16 @@
 
 import type { TemporaryMode } from '../../../../src/checks/index.js';
 import { votersIn } from '../../refinement/history.js';
-import { snapshotIdleTimeouts } from '../../shared/core.js';
+import { lagTimeoutsMax, snapshotIdleTimeouts, stretchFactors } from '../../shared/core.js';
 import { hearsLeader, type RaftStep, sentOf } from './journal.js';
 
-/** A host extends its timeouts by 1 ms per 2 KiB of a large entry (README.md, "What the host adds"). */
-const timeoutMs = ({ parameters, after }: RaftStep): number => parameters.electionTimeoutMs + (after.log.bytes >> 11);
+/** A host extends its timeouts for large entries, slow syncs and slow peers (README.md, "What the host adds"). */
+const timeoutMs = ({ parameters, after, peerDelayMs }: RaftStep, slowestSyncMs: number): number => {
+  const { electionTimeoutMs } = parameters;
+  const counted = (ms: number): number => Math.min(ms, lagTimeoutsMax * electionTimeoutMs);
+  const ofDisk = stretchFactors.electing * counted(slowestSyncMs);
+  return Math.max(electionTimeoutMs, ofDisk, stretchFactors.lag * counted(peerDelayMs)) + (after.log.bytes >> 11);
+};
 
 const heartbeatMs = ({ parameters }: RaftStep): number => parameters.heartbeatPeriodMs;
 
@@ -35,14 +40,14 @@ export const raftModes: readonly TemporaryMode<RaftStep>[] = [
     name: 'a candidacy ends within two election timeouts',
     isActiveAfter: ({ after }) => after.role === 'candidate',
     isRenewedBy: ({ before, after }) => before.term !== after.term,
-    periodMs: (step) => 2 * timeoutMs(step),
+    periodMs: (step, slowestSyncMs) => 2 * timeoutMs(step, slowestSyncMs),
   },
   {
     name: 'a server that hears no leader and grants no vote times out within two election timeouts',
     isActiveAfter: ({ after }) => after.role === 'follower' || after.role === 'preCandidate',
     isRenewedBy: (step) =>
       step.action === 'timeout' || step.action === 'reboot' || hearsLeader(step) || sentOf(step, 'voted') !== undefined,
-    periodMs: (step) => 2 * timeoutMs(step),
+    periodMs: (step, slowestSyncMs) => 2 * timeoutMs(step, slowestSyncMs),
   },
   {
     name: 'a leader that hears no majority steps down within two election timeouts',

@@ -134,6 +134,7 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     const packets = io.receiveAll(server.parameters.receiveMax);
     this.#io = io;
     this.#peerIo.early = io.early;
+    this.#peerIo.syncMs = io.syncMs;
     consensus.begin(this.#peerIo, io.clock(), io.links);
     for (let i = 0; i < packets.length; i++) this.#process(io, packets[i] as Packet<ReplicatedMessage>, i);
     if (this.#referred.size > 0) this.#referred.clear();
