@@ -56,10 +56,12 @@ const stricterRules = [
 it.each([
   ['ironkv', 'K2'],
   ['vard', 'V8'],
+  ['ironrsm', 'EA5'],
   ...campaignOnly<readonly [string, string]>(
     ...['K1', 'K10', 'K22', 'K23', 'KV1'].map((id) => ['ironkv', id] as const),
     ...['V1', 'V6', 'V16'].map((id) => ['vard', id] as const),
-    ...['VE1', 'VE2', 'VE3', 'VE4'].map((id) => ['raft', id] as const),
+    ...['VE1', 'VE2', 'VE3', 'VE4', 'VE5', 'VE6', 'VE7', 'VE8', 'VE9'].map((id) => ['raft', id] as const),
+    ...['EA2', 'EA6', 'EA7'].map((id) => ['ironrsm', id] as const),
     ['ironkv-replicated', 'G1'],
   ),
 ])('the monitor of %s refuses the plant %s', async (name, id) => {

@@ -13,6 +13,17 @@ const outages: Hunt = {
 
 const inEarly = (find: string, replace: string): Patch => ({ file: 'systems/raft/host/early.js', find, replace });
 
+/** A bug in the host that lets a packet rest on an unsynced variable of the module. The monitor must refuse it. */
+const unsynced = (id: string, title: string, patch: Patch, hunt: Partial<Hunt> = {}): Plant => ({
+  id,
+  title,
+  seenIn: 'no known case; a risk of packets that leave during a sync',
+  planted: 'the host',
+  checks: ['REF'],
+  patches: [patch],
+  hunt: { ...outages, monitored: true, ...hunt },
+});
+
 export const earlyPlants: readonly Plant[] = [
   {
     id: 'VE1',
@@ -61,4 +72,32 @@ export const earlyPlants: readonly Plant[] = [
     patches: [inEarly(', log.config.index);', ');')],
     hunt: { runs: 2000, steps: 1000, mixed: true },
   },
+  // One plant for each variable that `Crash` keeps. VE3 has `matched`.
+  unsynced(
+    'VE5',
+    'a follower confirms a read round before its term is on disk',
+    inEarly('return match <= this.#durableIndex(disk) &&', 'return match <= (this.#durable?.index ?? -1) &&'),
+  ),
+  unsynced('VE6', 'a vote leaves before the request and the vote are on disk', {
+    file: 'systems/raft/host/elections.js',
+    find: 'time: s.logTime, });',
+    replace: 'time: s.logTime, }, s.io?.early !== undefined);',
+  }),
+  unsynced('VE7', 'a leader sends its first heartbeat before the votes that elected it are on disk', {
+    file: 'systems/raft/host/replication.js',
+    find: 'this.#appendAt(peer.next, 0));',
+    replace: 'this.#appendAt(peer.next, 0), this.#server.early.streams && this.#server.log.last === this.#lead.start);',
+  }),
+  unsynced('VE8', 'a follower acknowledges at once an append that has replaced entries', {
+    file: 'systems/raft/host/appends.js',
+    find: 'log.truncateFrom(match);',
+    replace: `{ log.truncateFrom(match); const send = s.send;
+      s.send = (to, ack) => { delete s.send; send.call(s, to, ack, true); }; }`,
+  }),
+  unsynced(
+    'VE9',
+    'a follower acknowledges a snapshot before that is on disk',
+    { file: 'systems/raft/host/snapshots.js', find: 'match, round: 0 });', replace: 'match, round: 0 }, true);' },
+    { parameters: { retainOpsMax: 1 } },
+  ),
 ];
