@@ -2,7 +2,8 @@
 FROM node:24-bookworm-slim
 COPY ironkeel-*.tgz /tmp/
 RUN npm install --global --omit=dev /tmp/ironkeel-*.tgz && rm /tmp/ironkeel-*.tgz
-RUN mkdir -p /data && chown node:node /data
+# Compose runs a node as the owner of its secret files, who may be any user. The node keeps its own files private.
+RUN mkdir -p /data && chown node:node /data && chmod 1777 /data
 USER node
 WORKDIR /data
 VOLUME /data

@@ -1,33 +1,14 @@
-# Three replicas of the key-value store in the namespace "ironkeel", each with a Redis gateway.
-# Build the Dockerfile, push the image, set "image" below, and run: kubectl apply -f kubernetes.yaml
-# Then, once: kubectl -n ironkeel exec ironkeel-0 -- ironkeel init --config /etc/ironkeel/cluster.yaml --data-dir /data/node
-# The nodes have no keys and no users, so they rely on the NetworkPolicy. See docs/guides/secure.md to add both.
+# Three replicas of the key-value store, each with a Redis gateway. Do not apply this file itself.
+# This command writes a copy with your names, and the ConfigMap and the Secret that it needs:
+#   ironkeel config new my-cluster --kubernetes --image IMAGE
 apiVersion: v1
 kind: Namespace
-metadata: { name: ironkeel }
----
-apiVersion: v1
-kind: ConfigMap
-metadata: { name: ironkeel, namespace: ironkeel }
-data:
-  cluster.yaml: |
-    cluster: kubernetes
-    system: ironrsm
-    application: kv
-    nodes:
-      - { id: ironkeel-0, address: "ironkeel-0.peers.ironkeel.svc.cluster.local:7001" }
-      - { id: ironkeel-1, address: "ironkeel-1.peers.ironkeel.svc.cluster.local:7001" }
-      - { id: ironkeel-2, address: "ironkeel-2.peers.ironkeel.svc.cluster.local:7001" }
-    # Run admin commands in one of these pods, with kubectl exec.
-    administrators:
-      - ironkeel-0.peers.ironkeel.svc.cluster.local:7100
-      - ironkeel-1.peers.ironkeel.svc.cluster.local:7100
-      - ironkeel-2.peers.ironkeel.svc.cluster.local:7100
+metadata: { name: my-cluster }
 ---
 # Gives each pod its name. A pod becomes ready only after it has reached its peers, so names must not wait for that.
 apiVersion: v1
 kind: Service
-metadata: { name: peers, namespace: ironkeel }
+metadata: { name: peers, namespace: my-cluster }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -35,10 +16,10 @@ spec:
   ports:
     - { name: peer, port: 7001, protocol: UDP }
 ---
-# Redis clients connect to redis.ironkeel:6379. Every gateway reaches every key.
+# Redis clients connect to redis.my-cluster:6379. Every gateway reaches every key.
 apiVersion: v1
 kind: Service
-metadata: { name: redis, namespace: ironkeel }
+metadata: { name: redis, namespace: my-cluster }
 spec:
   selector: { app: ironkeel }
   ports:
@@ -46,7 +27,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: { name: ironkeel, namespace: ironkeel }
+metadata: { name: ironkeel, namespace: my-cluster }
 spec:
   serviceName: peers
   replicas: 3
@@ -74,11 +55,13 @@ spec:
             - serve
             - --config=/etc/ironkeel/cluster.yaml
             - --node=$(POD_NAME)
+            - --key=/run/secrets/ironkeel/$(POD_NAME).key
             - --data-dir=/data/node
             - --auto-join
             - --resp=0.0.0.0:6379
+            - --resp-cert=/run/secrets/ironkeel/server-cert.pem
+            - --resp-key=/run/secrets/ironkeel/server-key.pem
             - --metrics=0.0.0.0:9464
-            - --trust-network
           # The store's quota follows this limit. docs/guides/deploy.md says how to choose it.
           resources: { limits: { memory: 1Gi } }
           env:
@@ -103,10 +86,14 @@ spec:
             periodSeconds: 2
           volumeMounts:
             - { name: config, mountPath: /etc/ironkeel, readOnly: true }
+            - { name: secrets, mountPath: /run/secrets/ironkeel, readOnly: true }
             - { name: data, mountPath: /data }
       volumes:
         - name: config
           configMap: { name: ironkeel }
+        - name: secrets
+          # 288 is mode 0440, which lets the fsGroup read the files.
+          secret: { secretName: ironkeel, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
@@ -116,7 +103,7 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: { name: ironkeel, namespace: ironkeel }
+metadata: { name: ironkeel, namespace: my-cluster }
 spec:
   maxUnavailable: 1
   selector:
@@ -125,7 +112,7 @@ spec:
 # Only the nodes reach each other's UDP ports. Redis and metrics are open to pods labeled ironkeel-client=true.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: { name: ironkeel, namespace: ironkeel }
+metadata: { name: ironkeel, namespace: my-cluster }
 spec:
   podSelector:
     matchLabels: { app: ironkeel }

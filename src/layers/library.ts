@@ -46,8 +46,9 @@ const heldMax = 4096;
 
 const socketRetryMs = 500;
 
-const warn = ({ code, rule, evidence }: Violation): void =>
-  process.emitWarning(`a library stopped after the violation ${code} (${rule}): ${JSON.stringify(evidence)}`);
+/** The evidence may quote stored data, and a warning ends up in the program's log. */
+const warn = ({ code, rule }: Violation): void =>
+  process.emitWarning(`a library stopped after the violation ${code} (${rule}); pass onViolation to see the evidence`);
 
 const differs: Violation = {
   code: 'CONFIGURATION_DIFFERS',

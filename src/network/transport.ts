@@ -298,8 +298,8 @@ export class Transport<M> {
   }
 
   /**
-   * Why datagrams may not be leaving, as a sentence without a full stop: a name that does not resolve, a refused key, or a
-   * failed send after which nothing arrived. `undefined` if no reason is known.
+   * Why datagrams may not be leaving, as a sentence without a full stop: a name that does not resolve, a refused key,
+   * or a failed send after which nothing arrived. `undefined` if no reason is known.
    */
   get obstacle(): string | undefined {
     const failed = this.#sendError?.datagramsBefore === this.counters.datagramsReceived ? this.#sendError : undefined;

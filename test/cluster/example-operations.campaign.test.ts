@@ -1,23 +1,19 @@
 /** The steps of the operations guides, on the cluster configurations of examples/deploy. */
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { placeOfFile } from '../../src/storage/wal-recovery.js';
 import type { Running } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
-import { compose, deploy, kubernetes } from './example-deployment.js';
+import { deploy } from './example-deployment.js';
 import { hasNamespaces } from './private-network.js';
 
-it.skipIf(!hasNamespaces()).each([
-  ['Compose', compose],
-  ['Kubernetes', kubernetes],
-])(
+it.skipIf(!hasNamespaces()).each(['compose', 'kubernetes'] as const)(
   'the %s example can be monitored, changed, repaired, backed up and restored',
   { timeout: 600_000 },
-  async (_, load) => {
-    const example = load();
-    const { id, host } = example;
-    const { bench, machines, at, run, serve, serveAll } = await deploy(example);
+  async (platform) => {
+    const { id, addFourth, bench, config, machines, at, run, serve, serveAll } = await deploy(platform);
+    const initial = readFileSync(config, 'utf8');
     const ok = async (i: number, ...words: readonly string[]): Promise<string> => {
       const { code, stdout, stderr } = await run(i, ...words);
       expect(code, `${words.join(' ')}: ${stderr}`).toBe(0);
@@ -48,8 +44,7 @@ it.skipIf(!hasNamespaces()).each([
     await restart(2, (directory) => rmSync(directory, { recursive: true }));
 
     await end([node(2)], 'SIGKILL');
-    const entry = `  - { id: ${id(3)}, address: "${host(3)}:7001", joined: true }\n`;
-    bench.file('cluster.yaml', example.config.replace(`${host(2)}:7001" }\n`, `$&${entry}`));
+    await addFourth();
     nodes[3] = serve(3);
     await expect.poll(() => node(3).stderr, { timeout: 60_000 }).toMatch(/"event":"(returning|waiting)"/);
     await ok(0, 'member', 'replace', id(2), id(3));
@@ -62,10 +57,11 @@ it.skipIf(!hasNamespaces()).each([
     expect(await bench.run('snapshot', 'check', at('backup'))).toMatchObject({ code: 0 });
 
     await end(nodes, 'SIGKILL');
-    bench.file('cluster.yaml', example.config.replace(/^cluster: .*/m, 'cluster: restored'));
+    bench.file('cluster.yaml', initial.replace(/^cluster: .*/m, 'cluster: restored'));
     for (const i of [0, 1, 2]) {
       rmSync(at(id(i)), { recursive: true });
-      await ok(i, 'snapshot', 'restore', '--node', id(i), '--data-dir', at(id(i)), at('backup'));
+      const place = ['--config', config, '--node', id(i), '--data-dir', at(id(i))];
+      expect(await bench.run('snapshot', 'restore', ...place, at('backup'))).toMatchObject({ code: 0 });
     }
     await serveAll();
     expect(await ok(2, 'client', 'get', 'greeting')).toBe('hello\n');

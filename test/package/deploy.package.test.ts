@@ -9,10 +9,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { RawClient } from '../redis/raw-client.js';
 import { type Ended, Outside } from './outside.js';
 
 const deploy = fileURLToPath(new URL('../../examples/deploy/', import.meta.url));
@@ -23,9 +23,6 @@ interface Composed {
 }
 
 const compose = parse(read('compose.yaml'), { merge: true }) as Composed;
-const cluster = parse(read('cluster.yaml')) as {
-  readonly nodes: readonly { readonly id: string; readonly address: string }[];
-};
 
 /** What follows a word of the Dockerfile, for each line that begins with it. */
 const linesOf = (word: string): readonly string[] =>
@@ -80,24 +77,23 @@ describe('examples/deploy', () => {
   });
 
   it('composes three nodes that are healthy, serve clients of Redis, and stop', { timeout: 300_000 }, async () => {
-    const ids = cluster.nodes.map(({ id }) => id);
-    expect(Object.keys(compose.services)).toEqual(ids);
-    let file = read('cluster.yaml');
+    const bin = join(outside.folder, 'image', 'usr', 'bin', 'ironkeel');
+    expect(await runIn(`${bin} config new my-cluster --compose`)).toMatchObject({ code: 0 });
+    const generated = (name: string): string => readFileSync(join(outside.folder, 'image', name), 'utf8');
+    const ids = Object.keys(compose.services);
+    let file = generated('cluster.yaml');
     const lines = ids.map((id, i) => {
       const { command } = compose.services[id] as Composed['services'][string];
-      const address = cluster.nodes[i]?.address ?? '';
-      expect(address.split(':')[0]).toBe(id);
-      file = file.replace(address, `localhost:${ports[i]}`);
+      file = file.replace(`${id}:7001`, `localhost:${ports[i]}`);
       const [metrics, resp] = [tcpPorts[i], tcpPorts[3 + i]];
       return command
-        .replace('/cluster.yaml', join(outside.folder, 'image', 'cluster.yaml'))
-        .replace('/data/', `${join(outside.folder, 'image', 'data')}/`)
+        .replaceAll(/\/(etc|run\/secrets)\/ironkeel/g, join(outside.folder, 'image'))
+        .replace('/data/node', join(outside.folder, 'image', 'data', id))
         .replace('--metrics 9464', `--metrics ${metrics}`)
         .replace('0.0.0.0:6379', `127.0.0.1:${resp}`);
     });
     writeFileSync(join(outside.folder, 'image', 'cluster.yaml'), file);
     const healthcheck = linesOf('HEALTHCHECK')[0]?.replace(/^.* CMD /, '') ?? '';
-    const bin = join(outside.folder, 'image', 'usr', 'bin', 'ironkeel');
     await outside.follow(
       [`${bin} init --config cluster.yaml --data-dir data/a`, ...lines.map((line) => `exec ${bin} ${line}`)],
       'image',
@@ -107,11 +103,16 @@ describe('examples/deploy', () => {
           expect(await runIn(checked)).toEqual({ code: 0, said: '' });
         }
         expect((await runIn(healthcheck.replace('9464', '1'))).code).toBe(1);
-        const client = new RawClient(tcpPorts[3] as number);
-        await vi.waitFor(() => client.says('SET greeting hello\r\n', '+OK\r\n'), { timeout: 60_000 });
-        client.socket.destroy();
-        await new RawClient(tcpPorts[4] as number).says('GET greeting\r\n', '$5\r\nhello\r\n');
-        expect((await runIn(`${bin} status --config cluster.yaml`)).code).toBe(0);
+        const secured = { host: '127.0.0.1', password: generated('redis.password'), tls: { ca: generated('ca.pem') } };
+        const writer = new Redis({ ...secured, port: tcpPorts[3] });
+        const reader = new Redis({ ...secured, port: tcpPorts[4] });
+        try {
+          await vi.waitFor(() => writer.set('greeting', 'hello'), { timeout: 60_000 });
+          expect(await reader.get('greeting')).toBe('hello');
+        } finally {
+          for (const client of [writer, reader]) client.disconnect();
+        }
+        expect((await runIn(`${bin} status --config cluster.yaml --key client.key`)).code).toBe(0);
       },
     );
   });

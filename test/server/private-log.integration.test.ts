@@ -53,7 +53,9 @@ it.each([
   await node.printed(`"event":"${event}"`);
   const line = logLines(node.stderr).find((one) => one.event === event);
   expect(line?.message).toMatch(place);
-  expect(node.stderr).not.toContain('secret');
-  expect(readFileSync(String(line?.details), 'utf8')).toContain('secret');
+  // A difference in the state may show first in a digest.
+  const data = /secret|the host has .+ and the protocol/;
+  expect(node.stderr).not.toMatch(data);
+  expect(readFileSync(String(line?.details), 'utf8')).toMatch(data);
   expect(statSync(String(line?.details)).mode & 0o777).toBe(0o600);
 });

@@ -9,6 +9,7 @@ import { nodeKeyFile, readersOf } from '../../system/config/key-file.js';
 import { pastedSecrets } from '../../system/config/pasted-secrets.js';
 import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
+import { registerConfigWriters } from './config/register.js';
 import { registerConfigParameters } from './config-parameters.js';
 
 interface ConfigFlags {
@@ -63,5 +64,6 @@ export const registerConfig = (program: Command): void => {
       };
       conclude({ command: 'config check', exitCode: exitCodes.ok, json, fields });
     });
+  registerConfigWriters(config);
   registerConfigParameters(config);
 };

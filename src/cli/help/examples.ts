@@ -136,6 +136,14 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel compile LockNode.tla --monitor',
   ],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
+  'ironkeel config new': [
+    'ironkeel config new shop a=db1:7001 b=db2:7001 c=db3:7001 --dir shop',
+    'ironkeel config new locks --application etcd --kubernetes --dir locks',
+  ],
+  'ironkeel config add': [
+    '# With the files from "ironkeel config new --help"',
+    'ironkeel config add d=db4:7001 --config shop/cluster.yaml',
+  ],
   'ironkeel config parameters': ['ironkeel config parameters raft'],
   'ironkeel new': ['ironkeel new tickets', 'ironkeel new bank --template replicated'],
   'ironkeel maelstrom': [

@@ -1,0 +1,123 @@
+/** Turns the arguments of `config new` into the nodes, groups and administrators of a cluster. */
+import {
+  addressOf,
+  type EndPoint,
+  isHostName,
+  isLoopback,
+  joinAddress,
+  parseAddress,
+  parseEndPoint,
+} from '../../../spec/endpoint.js';
+import { E } from '../../../spec/prelude.js';
+import { nameText } from '../../../system/config/schema.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+
+/** A node of a new configuration. */
+export interface PlannedNode {
+  readonly id: string;
+  readonly address: EndPoint;
+  readonly group?: string;
+}
+
+/** Where the nodes will run. */
+export type Platform = 'machines' | 'kubernetes' | 'compose';
+
+/** The protocol of the cluster's TCP port, as in the flags of `serve`. */
+export type Gateway = 'resp' | 'etcd';
+
+/** The usual port of each gateway. */
+export const gatewayPorts: Readonly<Record<Gateway, number>> = { resp: 6379, etcd: 2379 };
+
+/** What `config new` has decided. */
+export interface Plan {
+  readonly cluster: string;
+  readonly nodes: readonly PlannedNode[];
+  readonly platform: Platform;
+  readonly gateway: Gateway | undefined;
+  readonly hasAdministrators: boolean;
+}
+
+const peerPort = 7001;
+const firstAdministratorPort = 7100;
+
+/** Parses `ID=HOST:PORT`, or `ID=HOST` for port 7001. */
+export const nodeIn = (word: string): PlannedNode => {
+  const [, id, written] = /^([^=]*)=(.+)$/s.exec(word) ?? [];
+  if (id === undefined || written === undefined)
+    throw new UsageError(`"${word}" is not a node. Write ID=HOST:PORT, such as a=db1:7001.`);
+  if (!nameText.is(id) || /^[.-]/.test(id))
+    throw new UsageError(`The ID in "${word}" must have 1 to 64 letters, digits, "_", or inner "-" or ".".`);
+  const address = parseEndPoint(/^([^:]+|\[.*\])$/.test(written) ? `${written}:${peerPort}` : written);
+  if (E.isLeft(address)) throw new UsageError(`The address of node ${id} is not valid: ${address.left}.`);
+  return { id, address: address.right };
+};
+
+/** Parses a value of `--tls-name`, and adds it to the earlier ones. */
+export const tlsNamesIn = (text: string, earlier: readonly string[] = []): readonly string[] => {
+  const host = parseAddress(text);
+  if (E.isLeft(host)) throw new UsageError(`--tls-name takes a host name or an IP address, not "${text}".`);
+  return [...earlier, host.right];
+};
+
+/** The names of a node's certificate. Loopback is for clients on its machine, and for forwarded ports. */
+export const tlsNamesOf = (hosts: readonly string[]): readonly string[] => [...hosts, 'localhost', '127.0.0.1', '::1'];
+
+/** The domain of a cluster's services on Kubernetes. */
+export const serviceDomainOf = (cluster: string): string => `${cluster}.svc.cluster.local`;
+
+const pods = (cluster: string, count: number): readonly PlannedNode[] => {
+  if (!/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(cluster))
+    throw new UsageError(
+      `"${cluster}" cannot name a Kubernetes namespace. Use lowercase letters, digits and inner "-".`,
+    );
+  const ids = Array.from({ length: count }, (_, i) => `ironkeel-${i}`);
+  return ids.map((id) => nodeIn(`${id}=${id}.peers.${serviceDomainOf(cluster)}`));
+};
+
+const containers = (given: readonly PlannedNode[], count: number): readonly PlannedNode[] => {
+  const ids = Array.from({ length: count }, (_, i) => String.fromCharCode('a'.charCodeAt(0) + i));
+  if (given.length === 0) return ids.map((id) => nodeIn(`${id}=${id}`));
+  const hosts = given.map(({ address }) => addressOf(address));
+  const unfit = hosts.find((host, i) => !isHostName(host) || isLoopback(host) || hosts.indexOf(host) < i);
+  if (unfit === undefined) return given;
+  throw new UsageError(`Each container needs a host name of its own, and ${unfit} is not one. Write a=a:7001.`);
+};
+
+/** The nodes of `words`. Containers need none, and Kubernetes names its pods itself. */
+export const nodesOf = (
+  cluster: string,
+  words: readonly string[],
+  platform: Platform,
+  replicas: number | undefined,
+): readonly PlannedNode[] => {
+  const given = words.map(nodeIn);
+  if (replicas !== undefined && (given.length > 0 || platform === 'machines'))
+    throw new UsageError('--replicas requires --kubernetes or --compose, and replaces the list of nodes.');
+  const repeated = given.find(({ id }, i) => given.findIndex((other) => other.id === id) < i);
+  if (repeated !== undefined) throw new UsageError(`The ID ${repeated.id} is given twice. Give each node its own.`);
+  const count = given.length || (replicas ?? 3);
+  if (platform === 'kubernetes') return pods(cluster, count);
+  if (platform === 'compose') return containers(given, count);
+  if (given.length > 0) return given;
+  throw new UsageError(`List the nodes, as in: ironkeel config new ${cluster} a=db1:7001 b=db2:7001 c=db3:7001`);
+};
+
+/** Forms groups of three neighbors in the list. The nodes that remain join the last group. */
+export const inGroups = (nodes: readonly PlannedNode[]): readonly PlannedNode[] => {
+  const groups = Math.max(1, Math.floor(nodes.length / 3));
+  return nodes.map((node, i) => ({ ...node, group: `g${Math.min(groups, Math.floor(i / 3) + 1)}` }));
+};
+
+/** One free address on each node's machine, so that admin commands still work after the loss of one. */
+export const administratorsOf = (nodes: readonly PlannedNode[]): readonly string[] =>
+  [...new Set(nodes.map(({ address }) => addressOf(address)))].map((host) => {
+    let port = firstAdministratorPort;
+    while (nodes.some(({ address }) => address === joinAddress(host, port))) port++;
+    return joinAddress(host, port);
+  });
+
+/** A node's line in the configuration. */
+export const entryOf = ({ id, address, group }: PlannedNode, key: string, joined = false): string => {
+  const fields = [`id: ${id}`, `address: "${address}"`, group && `group: ${group}`, joined && 'joined: true'];
+  return `{ ${[...fields, `key: "${key}"`].filter(Boolean).join(', ')} }`;
+};
