@@ -48,6 +48,8 @@ export interface NodeEvents {
   readonly onStorageRolledBack?: (finding: string) => void;
   /** The store that the node is about to copy exceeds its memory limit. Called once. */
   readonly onStoreTooLarge?: (usedBytes: number, limitBytes: number) => void;
+  /** The node has not installed a copy of the state that `from` sent. It may not have joined its cluster yet. */
+  readonly onCopyDiscarded?: (from: EndPoint, reason: 'differs' | 'refused') => void;
   /** The node was removed from the cluster, which can do without it now. Called once. */
   readonly onLeft?: () => void;
   /** The parameters that the nodes agree on while they run: at first, and whenever one has changed. */

@@ -67,6 +67,12 @@ export interface NodeHealth {
     /** What precedes the application's state, such as the cached replies. */
     readonly headBytes?: number;
   }[];
+  /** The last few copies of the state that the node received and did not install. `number` counts them from 1. */
+  readonly discardedCopies?: readonly {
+    readonly number: number;
+    readonly from: EndPoint;
+    readonly reason: 'differs' | 'refused';
+  }[];
   /** The number of accepted requests that this node has not answered yet. */
   readonly owed: number;
   /** The number of requests that arrived for a session that had already ended. */

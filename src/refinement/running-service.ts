@@ -1,4 +1,5 @@
 /** What a node's runtime does for a user's service, outside the steps of its protocol. */
+import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 
 /** A replica's state after `position` requests. `state` and `timeMs` are the same on every replica at that position. */
@@ -6,6 +7,11 @@ export interface ReplicaState {
   readonly position: number;
   readonly timeMs: number;
   readonly state: unknown;
+}
+
+/** A member of a group, and the other voters, with which it compares its state. */
+export interface GroupReplica extends ReplicaState {
+  readonly peers: readonly EndPoint[];
 }
 
 /** A service in a node's current state. */

@@ -20,6 +20,7 @@ import type { Log, NodeEvents } from '../system/monitoring/events.js';
 import { monitorWords } from '../system/monitoring/monitor-words.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
 import { logStoreTooLarge } from '../system/monitoring/quota-watch.js';
+import { logDiscardedCopy } from '../system/monitoring/transfer-watch.js';
 import { violationWords } from '../system/monitoring/violation-words.js';
 import { exceptionWithoutData, violationWithoutData } from '../system/monitoring/withheld.js';
 import {
@@ -219,6 +220,7 @@ export class NodeServer {
         updateGateway();
       },
       onStoreTooLarge: logStoreTooLarge(this.#log),
+      onCopyDiscarded: logDiscardedCopy(this.#log, this.#flags.node, (at) => this.#observer?.nameOf(at) ?? at),
       autoJoin: this.#flags.autoJoin === true,
       onAutoJoin: () => {
         joinProgress.autoJoins();

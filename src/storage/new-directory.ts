@@ -7,7 +7,7 @@ import { E } from '../spec/prelude.js';
 import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
 import { contentsOf } from './init-mark.js';
 import { type OriginHead, originFile, restoredFrom } from './origin.js';
-import { writeSnapshot } from './state-file.js';
+import { writeVerifiable } from './state-file.js';
 import { firstPlace, placeOfFile, type StateHead, stateFile } from './wal-recovery.js';
 
 const removeFiles = (disk: Disk, directory: string): void => {
@@ -34,9 +34,9 @@ const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew
     name,
     ...versionField(protocolVersion),
   };
-  writeSnapshot(disk, join(directory, name), head, state, isNew);
+  writeVerifiable(disk, join(directory, name), head, state, isNew);
   const originHead: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
-  if (origin !== undefined) writeSnapshot(disk, join(directory, originFile), originHead, origin, isNew);
+  if (origin !== undefined) writeVerifiable(disk, join(directory, originFile), originHead, origin, isNew);
   writeOtherFiles?.();
   disk.syncFolder(directory);
   // Write the identity last. A directory without it is refused, so no node can start from a partial state.

@@ -24,6 +24,11 @@ const hunt: Hunt = { runs: 50, steps: 1000, nodes: 2, faults: ['delay'], systemO
 
 const outages: Hunt = { ...hunt, slowSyncMsMax: 25, faults: ['power', 'loss'], systemOptions: plain };
 
+/** The log is truncated at once, and a piece holds one key. */
+const copying: Hunt = { runs: 200, steps: 1000, nodes: 2, parameters: { retainOpsMax: 1, pieceBytesMax: 16 } };
+
+const imageFile = 'systems/ironkv/shared/image.js';
+
 const followerSends = inProtocol(
   'front',
   'this.#engine.leads(s) ? this.#sent(s, state, sends) : silently(state)',
@@ -133,6 +138,24 @@ export const plants: readonly Plant[] = [
     checks: ['REF'],
     patches: [{ file: 'systems/ironkv/refinement/nodes.js', find: 'since: 3', replace: 'since: Infinity' }],
     hunt: { runs: 100, steps: 1000 },
+  },
+  {
+    id: 'G6',
+    title: "the encoder of a group's snapshot skips one key after each piece",
+    seenIn: 'folklore: a cursor that is off by one',
+    planted: 'code that host and protocol share',
+    checks: ['REF'],
+    patches: [{ file: imageFile, find: 'next: bytesOfKey(key) };', replace: "next: bytesOfKey(key + '\\0') };" }],
+    hunt: copying,
+  },
+  {
+    id: 'G7',
+    title: "the receiver of a group's snapshot drops the keys' expiry times",
+    seenIn: 'folklore: a field that the decoder forgets',
+    planted: 'code that host and protocol share',
+    checks: ['REF'],
+    patches: [{ file: imageFile, find: 'value, endsAtMs ?? undefined]', replace: 'value, undefined]' }],
+    hunt: copying,
   },
   {
     id: 'GE1',

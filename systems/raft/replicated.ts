@@ -185,6 +185,7 @@ const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): In
     isRead: options.isRead ?? (() => false),
     firstInputs: (seed) => (protocol.boot === undefined ? upgrades : [protocol.boot(seed), ...upgrades]),
     image: options.image ?? wholeImage(storedInner(parts)),
+    strip: storedInner(parts).strip,
     ...((options.image ?? options.machine) === undefined && { plain: { ...storedInner(parts), wholeImageOf } }),
     first: options.first ?? [],
     chosen: options.chosen ?? [],

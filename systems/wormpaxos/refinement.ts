@@ -61,6 +61,7 @@ export const health = ({ control, executor, transfer, members, queue, slots, rea
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
     inboundOpn: transfer.inbound?.opn,
     outbound: transfer.outbound,
+    discardedCopies: transfer.discarded.recent,
     isStarting: executor.opsComplete < (readyOpn ?? Infinity) && control.peers.length > 1,
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,

@@ -37,16 +37,36 @@ describe('replicated(system)', () => {
     expect(found).toMatchObject({ code: 'INVARIANT', rule: 'no epoch is above 2' });
   });
 
-  it('reports a state transfer that does not transfer the state', async () => {
+  it.each([
+    ['a copy of the state equals its original', 1],
+    ['StateMachineCorrect', Infinity],
+  ])('reports a state transfer that does not transfer the state: %s', async (rule, verifiedCopiesSince) => {
     const image = {
       capture: () => ({ head: new Uint8Array(), app: null }),
       piece: () => ({ bytes: new Uint8Array(), next: null }),
       restore: <S>(own: S) => own,
     };
-    const forgetful = replicated(lock, { image });
+    const versions = { current: 1, inGroups: { startVersion: 1, verifiedCopiesSince } };
+    const forgetful = replicated(systemOf({ ...lock.parts, versions }), { image });
     const rules = new Set<string | undefined>();
-    for (let seed = 1; seed <= 10 && !rules.has('StateMachineCorrect'); seed++)
+    for (let seed = 1; seed <= 10 && !rules.has(rule); seed++)
       rules.add((await run(forgetful, seed, ['pause', 'partition'], { retainOpsMax: 1 })).found?.rule);
-    expect(rules).toContain('StateMachineCorrect');
+    expect(rules).toContain(rule);
+  });
+
+  it('stops a member that differs from the others in their periodic comparison', async () => {
+    const group = replicated(lock);
+    const host = async () => {
+      const hosted = await group.parts.host();
+      const groupReplica = (s) => {
+        const { position, timeMs, state, peers } = hosted.groupReplica(s);
+        return { position, timeMs, peers, state: s.me === s.group.founders[0] ? 'something else' : state };
+      };
+      return { ...hosted, groupReplica };
+    };
+    const differing = systemOf({ ...group.parts, host });
+    let found: RunResult['found'];
+    for (let seed = 1; seed <= 10 && found === undefined; seed++) ({ found } = await run(differing, seed, faultNames));
+    expect(found?.evidence.message).toContain('STATE_DIFFERS');
   });
 });

@@ -64,7 +64,7 @@ describe.each([
     run(500);
     expect(health(leader)?.transfers?.[0]?.doneBytes).toBeGreaterThan(0);
     run(2000);
-    expect(pieces().filter(({ at }) => at.tag === 'head')).toHaveLength(1);
+    expect(pieces().filter(({ at, bytes }) => at.tag === 'head' && bytes.length > 0)).toEqual([]);
     expect(Math.max(...pieces().map(({ bytes }) => bytes.length))).toBeLessThan(2 * pieceBytesMax);
     expect(machines().map((machine) => equalValues(machine, machines()[0]))).toEqual([true, true, true]);
   });

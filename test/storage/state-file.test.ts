@@ -1,5 +1,6 @@
 /** States in files: what is read is what was written, or nothing. */
 
+import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +18,7 @@ import {
   readSnapshot,
   SnapshotWriter,
   writeSnapshot,
+  writeVerifiable,
 } from '../../src/storage/state-file.js';
 import { sized } from '../campaign-size.js';
 
@@ -37,6 +39,22 @@ const stateOf = (entries: number) => ({
   ]),
   nested: { maps: PersistentMap.of([['x', PersistentMap.of([[1, null]])]]), none: PersistentMap.empty() },
   list: [1, -1.5, 'two', undefined, null],
+});
+
+it('refuses a backup whose encoder has left out an entry, although its bytes are intact', () => {
+  const path = join(folder, 'state');
+  const rewrite = (isKept: (line: string) => boolean): void => {
+    writeVerifiable(systemDisk, path, {}, stateOf(3));
+    const text = `${readFileSync(path, 'utf8').split('\n').slice(0, -2).filter(isKept).join('\n')}\n`;
+    writeFileSync(path, `${text}${createHash('sha256').update(text).digest('hex')}\n`);
+  };
+  rewrite(() => true);
+  expect(E.isRight(readSnapshot(systemDisk, path))).toBe(true);
+  expect(E.isRight(readSnapshot(systemDisk, path, undefined, undefined, [['votes']]))).toBe(true);
+  rewrite((line) => !line.startsWith('[0,1,'));
+  expect(readSnapshot(systemDisk, path)).toEqual(
+    E.left(expect.stringContaining('differs from the state that was saved')),
+  );
 });
 
 it('round-trips states, including large states', () => {

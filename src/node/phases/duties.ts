@@ -1,7 +1,7 @@
 /** What a running node does beside its steps: it agrees on a quota, switches a service's code, and compares states. */
 import { thrown } from '../../host/main-loop.js';
 import type { NodeHealth } from '../../refinement/health.js';
-import type { RunningService } from '../../refinement/running-service.js';
+import type { GroupReplica, ReplicaState, RunningService } from '../../refinement/running-service.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { every } from '../environment.js';
@@ -44,6 +44,8 @@ export class Duties<T extends HostTypes> {
     this.#keepQuota();
     this.#startService();
     this.#guardService();
+    this.#compareGroup();
+    this.#reportDiscardedCopies();
   }
 
   close(): void {
@@ -95,9 +97,8 @@ export class Duties<T extends HostTypes> {
   }
 
   #guardService(): void {
-    const { definition, judge, environment, me, contacts, isStopped, refused } = this.#context;
-    const { transport, timers, askPeriodMs, shortStart, probes, control } = environment;
-    const { birth, onStep } = this.#parts;
+    const { definition, judge, environment, me, contacts } = this.#context;
+    const { transport, shortStart, probes } = environment;
     const inState = definition.versions?.switchover?.runningService;
     if (inState === undefined || shortStart !== undefined) return;
     const service = (): RunningService<T['message']> | undefined =>
@@ -109,9 +110,47 @@ export class Duties<T extends HostTypes> {
       return { packet, bytes: definition.refinement.codec.encode(packet.message) };
     };
     const peers = contacts.filter((contact) => contact !== me);
-    if (peers.length === 0) return;
-    const send = (target: EndPoint, message: Uint8Array): void => transport.sendAside(target, message);
-    const comparison = new StateComparison({ birth, peers, send, replica: () => service()?.replica });
+    if (peers.length > 0)
+      this.#compare(
+        () => service()?.replica,
+        () => peers,
+      );
+  }
+
+  #reportDiscardedCopies(): void {
+    const { timers, askPeriodMs } = this.#context.environment;
+    const { onCopyDiscarded } = this.#context.listener;
+    if (onCopyDiscarded === undefined) return;
+    let reported = 0;
+    const report = (): void => {
+      for (const { number, from, reason } of this.#parts.health()?.discardedCopies ?? []) {
+        if (number > reported) onCopyDiscarded(from, reason);
+        reported = Math.max(reported, number);
+      }
+    };
+    this.#stops.push(every(timers, askPeriodMs, report));
+  }
+
+  #compareGroup(): void {
+    const { definition, judge, environment } = this.#context;
+    const { groupReplica } = definition;
+    if (groupReplica === undefined || environment.shortStart !== undefined) return;
+    const replica = (): GroupReplica | undefined => (judge.state === undefined ? undefined : groupReplica(judge.state));
+    this.#compare(replica, () => replica()?.peers ?? []);
+  }
+
+  #compare(replica: () => ReplicaState | undefined, peersNow: () => readonly EndPoint[]): void {
+    const { environment, isStopped, refused } = this.#context;
+    const { transport, timers, askPeriodMs, control } = environment;
+    const { birth, onStep } = this.#parts;
+    const comparison = new StateComparison({
+      birth,
+      get peers() {
+        return peersNow();
+      },
+      send: (target, message) => transport.sendAside(target, message),
+      replica,
+    });
     control.set('comparison', comparison);
     onStep(() => comparison.stepped());
     const compare = (): void => {

@@ -8,10 +8,10 @@ import { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';
 
 /** Digests are integers below this, so the sum of two is a safe integer. */
-const range = 2 ** 52;
+export const digestRange = 2 ** 52;
 
 /** Combines two digests. The order does not matter. */
-export const bothDigests = (a: number, b: number): number => (a + b < range ? a + b : a + b - range);
+export const bothDigests = (a: number, b: number): number => (a + b < digestRange ? a + b : a + b - digestRange);
 
 const number = new Float64Array(1);
 const halves = new Uint32Array(number.buffer);
@@ -135,7 +135,7 @@ export const leafDigest = (value: unknown, salt: number, turn: number): number =
 };
 
 /** The `leafDigest` of the bytes that a `BytesMap` stores as `text`. They always fit in one window. */
-const storedTextDigest = (text: string, salt: number): number => {
+export const storedTextDigest = (text: string, salt: number): number => {
   lanes.start(salt, 3);
   lanes.feed(text.length);
   const wordsEnd = text.length - (text.length % 4);

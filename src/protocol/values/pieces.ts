@@ -125,8 +125,8 @@ export const joinPiece = (state: unknown, bytes: Uint8Array): E.Either<string, u
 };
 
 /**
- * Like `pieceOf`, for a peer of an earlier release that may not understand pieces. The value is sent whole, as
- * `plainText`, if that text has at most `wholeBytesMax` bytes.
+ * Like `pieceOf`, for the first protocol versions, whose WALs hold the pieces that were sent and must still replay. The
+ * value is sent whole, as `plainText`, if that text has at most `wholeBytesMax` bytes.
  */
 export const wholeOrPieceOf =
   (wholeBytesMax: number): typeof pieceOf =>

@@ -9,7 +9,10 @@ import { ComparisonSchedule } from './comparison-schedule.js';
 import { Provenance } from './provenance.js';
 import { majorityVerdictOn, type Report, verdictOn } from './verdict.js';
 
-/** The first protocol version in which comparisons follow the load. */
+/**
+ * The first protocol version in which comparisons follow the load. Below it, a peer of release 0.7.0 samples other
+ * parts of the state, and a cluster that is held there would stop healthy replicas during a rolling upgrade.
+ */
 const quietVersion = 7;
 
 /** After this long without a batch, a replica compares the batches since the last comparison. */

@@ -1,6 +1,7 @@
 /** An incoming state transfer, and the validation of its pieces (README.md, "The state on the wire"). */
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { SessionTables } from '../shared/copy-digest.js';
 import { type Cursor, type SessionsRecord, wireMax } from '../shared/messages.js';
 import { executeKey } from './keys.js';
 
@@ -67,6 +68,18 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   }
   return Number.isSafeInteger(first + ended.length);
 };
+
+/** The tables that decoded sessions will fill, for the digest of a copy. */
+export const tablesIn = (record: SessionsRecord, window: number): SessionTables => ({
+  time: record.time,
+  membership: record.membership,
+  uses: record.uses,
+  nextSession: record.nextSession,
+  live: new Map(record.sessions.map(({ id, ...session }) => [id, session])),
+  done: new Map(record.done.map((one) => [executeKey(one.session, one.seqno, window), one])),
+  ended: new Map(record.ended.map((one, i) => [record.first + i, one])),
+  firstEnded: record.first,
+});
 
 /** Whether `next` is a valid cursor after a piece of `length` bytes at `at`. This bounds the received sessions. */
 export const isFollowedBy = (at: Cursor, length: number, next: Cursor | null): boolean => {

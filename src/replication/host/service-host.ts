@@ -113,7 +113,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
         this.transfer.onStateRequest(source, message, scale);
         return false;
       case 'statePiece': {
-        const state = this.transfer.onStatePiece(source, message);
+        const state = scale === 0 ? undefined : this.transfer.onStatePiece(source, message);
         if (state !== undefined) this.executor.install(state);
         return state !== undefined;
       }

@@ -3,6 +3,7 @@
 import { TurnoverMap } from '../../host/turnover-map.js';
 import { successor } from '../../spec/nat.js';
 import type { Limits } from '../shared/configuration.js';
+import type { SessionTables } from '../shared/copy-digest.js';
 import {
   type DoneRecord,
   type EndedRecord,
@@ -144,6 +145,15 @@ export class Sessions {
   /** The bytes of `encode`, without a copy of the long replies. */
   encodeParts(time: number, membership: Membership): ByteParts {
     return sessionParts(this.#record(time, membership));
+  }
+
+  /** What `encodeParts` encodes, for the digest of a copy. It is valid until the sessions change. */
+  tables(time: number, membership: Membership): SessionTables {
+    const { uses, nextId: nextSession, live, done } = this;
+    const { first: firstEnded, next } = this.ended;
+    const ended = new Map<number, EndedRecord>();
+    for (let at = firstEnded; at < next; at++) ended.set(at, this.ended.at(at) as EndedRecord);
+    return { time, membership, uses, nextSession, live, done, ended, firstEnded };
   }
 
   #record(time: number, membership: Membership): SessionsRecord {

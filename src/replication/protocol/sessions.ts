@@ -3,6 +3,7 @@
 import { type MapDraft, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
+import type { SessionTables } from '../shared/copy-digest.js';
 import {
   type DoneRecord,
   type EndedRecord,
@@ -129,6 +130,12 @@ export const encodeSessions = (state: Encoded, window: number): Uint8Array =>
 
 /** The bytes of `encodeSessions`, without a copy of the long replies. Read them with `sliceOfParts`. */
 export const encodeSessionParts = (state: Encoded, window: number): ByteParts => sessionParts(recordOf(state, window));
+
+/** What `encodeSessions` encodes, for the digest of a copy. */
+export const sessionTablesOf = ({ time, membership, sessions }: Encoded): SessionTables => {
+  const { uses, nextSession, live, done, ended } = sessions;
+  return { time, membership, uses, nextSession, live, done, ended: ended.items, firstEnded: ended.first };
+};
 
 // Not simulated: only IronRSM calls this.
 /** Whether the table has a free slot or an idle session at `time`. Takes linear time if it is full. */

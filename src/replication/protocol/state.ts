@@ -51,6 +51,8 @@ export interface Outbound {
   readonly sessions: Uint8Array;
   /** The rest of the encoded sessions, if they have long replies. */
   readonly tail?: readonly Uint8Array[];
+  /** From protocol version 8 on: the `headDigestOf` the session tables. */
+  readonly headDigest?: number;
   readonly fresh: boolean;
   /** From protocol version 5 on. It replaces `fresh`. */
   readonly stream?: Stream;

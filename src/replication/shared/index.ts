@@ -1,5 +1,6 @@
 /** `ironkeel/replication/shared`: the messages, requests and parameters that an engine's host and protocol share. */
 
+export { hashWhileAssembling, hashWhileSending } from '../../protocol/maps/content-digest.js';
 export { valuePieces } from '../../protocol/values/pieces.js';
 export {
   type Configuration,
@@ -8,6 +9,7 @@ export {
   type ServiceParameters,
   serviceParameterTable,
 } from './configuration.js';
+export { copyDigest, headDigestOf, isCopyOf, verifiedCopiesVersion } from './copy-digest.js';
 export { type Measurement, measuredSince, measuredVersion, measurementBytes, type SeenBatch } from './measured-time.js';
 export {
   type AdmittedMessage,

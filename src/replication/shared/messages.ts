@@ -88,6 +88,8 @@ export type ServiceMessage =
       readonly digest: Uint8Array;
       /** Only in a streamed transfer: the bytes of the pieces before this one. */
       readonly offset?: number;
+      /** Only in the last piece, from protocol version 8 on: the `copyDigest` of the sender's state. */
+      readonly stateDigest?: number;
     }
   | {
       readonly tag: 'stateDigest';
@@ -161,6 +163,21 @@ const cursorOf = <S>(S: IronSchemable<S>) =>
     app: S.struct({ tag: S.literal('app'), after: S.nullable(S.bytes(wireMax.cursorBytes)) }),
   });
 
+const statePieceOf = <S>(S: IronSchemable<S>): HKT<S, Message<'statePiece'>> => {
+  const at = cursorOf(S);
+  const fields = {
+    tag: S.literal('statePiece'),
+    opn: S.nat,
+    at,
+    bytes: S.bytes(wireMax.pieceBytes),
+    next: S.nullable(at),
+    digest: S.bytes(digestBytes),
+  };
+  const earlier = withOptional(S, fields, 'offset', S.nat);
+  const last = S.struct({ ...fields, offset: S.nat, stateDigest: S.nat });
+  return S.extended?.<Message<'statePiece'>>(earlier, last, 'stateDigest') ?? earlier;
+};
+
 const statusOf = <S>(S: IronSchemable<S>) => {
   const awaited = S.struct<Awaited>(awaitedFields(S));
   return S.struct({
@@ -210,7 +227,6 @@ const otherMessages = <S>(S: IronSchemable<S>) => {
   const { value } = replyFields(S);
   const batch = S.bytes(wireMax.batchBytes);
   const at = cursorOf(S);
-  const digest = S.bytes(digestBytes);
   const awaited = S.struct<Awaited>(awaitedFields(S));
   return {
     catchUpRequest: S.struct({ tag: S.literal('catchUpRequest'), opn: S.nat }),
@@ -221,19 +237,7 @@ const otherMessages = <S>(S: IronSchemable<S>) => {
       opsComplete: S.nat,
     }),
     stateRequest: withOptional(S, { tag: S.literal('stateRequest'), opn: S.nat, at }, 'offset', S.nat),
-    statePiece: withOptional(
-      S,
-      {
-        tag: S.literal('statePiece'),
-        opn: S.nat,
-        at,
-        bytes: S.bytes(wireMax.pieceBytes),
-        next: S.nullable(at),
-        digest,
-      },
-      'offset',
-      S.nat,
-    ),
+    statePiece: statePieceOf(S),
     stateDigest: withOptional(
       S,
       { tag: S.literal('stateDigest'), opn: S.nat, digest: S.nat },

@@ -8,7 +8,7 @@ import { systemDisk } from '../../host/disk.js';
 import type { MachineTime } from '../../host/real-time.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { writeSnapshot } from '../../storage/state-file.js';
+import { writeVerifiable } from '../../storage/state-file.js';
 import type { ReportSocket } from '../admin/reports/report-client.js';
 import type { ClusterConfig } from '../config/cluster-file.js';
 import { handlePendingSignals } from './draft-directory.js';
@@ -139,7 +139,7 @@ export class BackupAttempt {
     const holder = [...this.#files.values()].find((file) => covers(file, log, this.#parts.replicas));
     if (holder === undefined) return;
     const dataIn = { file: basename(holder.path), digest: holder.digest };
-    writeSnapshot(systemDisk, this.#pathOf(node), headWith({ ...log.facts, dataIn }), log.state, true);
+    writeVerifiable(systemDisk, this.#pathOf(node), headWith({ ...log.facts, dataIn }), log.state, true);
     const read = readSnapshotFile(this.#pathOf(node));
     if (E.isRight(read)) this.#files.set(node, read.right);
     else this.skipped.push({ node: node.id, why: read.left });

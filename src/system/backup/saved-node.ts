@@ -14,7 +14,7 @@ import { type Identity, readIdentity, versionsIn } from '../../storage/identity.
 import { replayFor } from '../../storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { editAdvice } from '../../storage/state-digests.js';
-import { writeSnapshot } from '../../storage/state-file.js';
+import { writeVerifiable } from '../../storage/state-file.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
 import { noteWalExtent } from '../../storage/wal-extent.js';
@@ -182,7 +182,7 @@ export const saveNode = async <T extends HostTypes>(
   const facts = { ...factsOf(read.right, parts, state), ...versionField(version) };
   try {
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
-    const write = (file: string): number => writeSnapshot(disk, file, headWith(facts), stored, true);
+    const write = (file: string): number => writeVerifiable(disk, file, headWith(facts), stored, true);
     // The files of a cluster's backup are in a draft already.
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));

@@ -90,6 +90,7 @@ export interface EventFields {
   storageSetAside: Described & { cause: string; directory: string };
   storeTooLarge: Described & { usedBytes: number; limitBytes: number };
   tls: Described;
+  copyDiscarded: Described & { peer: string; reason: 'differs' | 'refused' };
   transfer: Described & { peer: string; doneBytes: number; totalBytes: number | undefined };
   trustNetwork: Described;
   unlocked: Described;

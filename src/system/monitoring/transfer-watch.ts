@@ -1,4 +1,4 @@
-/** Reports the state transfers that a node sends. */
+/** Reports the state transfers that a node sends, and the copies that it discards. */
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { byteWords } from './byte-words.js';
@@ -46,3 +46,14 @@ export const watchTransfers = (log: Log, nameOf: (address: EndPoint) => string):
     }
   };
 };
+
+const discardWords = { differs: 'it differs from the original', refused: 'it could not be assembled' } as const;
+
+/** Returns the listener `onCopyDiscarded` of the node `id`. */
+export const logDiscardedCopy =
+  (log: Log, id: string, nameOf: (address: EndPoint) => string) =>
+  (from: EndPoint, reason: keyof typeof discardWords): void => {
+    const peer = nameOf(from);
+    const message = `node ${id} has discarded a copy of the state of node ${peer}, because ${discardWords[reason]}. It tries again after a pause, with another sender if there is one`;
+    log('warn', 'copyDiscarded', { peer, reason, message });
+  };

@@ -4,8 +4,8 @@ import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import {
   actionRepeatsMax,
+  type CapturedImage,
   type HostMachine,
-  type Image,
   type LoggedAction,
   type MachineIo,
   type Plan,
@@ -207,15 +207,17 @@ export class KvMachine implements HostMachine<KvMessage> {
     return Math.min(mover.wakeAtMs(), deliveries.wakeAtMs(this.#resendsFromMs), this.#sweep.dueMs, this.#tickDueMs);
   }
 
-  capture(): Image {
+  capture(): CapturedImage {
     return imageOf(this.host);
   }
 
-  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean {
+  install(head: Uint8Array, pieces: readonly Uint8Array[], verifies?: (copy: CapturedImage) => boolean): boolean {
     const past = pastStateIn(head, pieces);
     if (past === undefined) return false;
-    this.host = new KvHost(this.#configuration, this.#parts.cluster.me);
-    this.host.resume(past);
+    const host = new KvHost(this.#configuration, this.#parts.cluster.me);
+    host.resume(past);
+    if (verifies?.(imageOf(host)) === false) return false;
+    this.host = host;
     this.#parts = this.host.parts();
     this.#sweep = new ExpirySweep(this.host.ends, this.#parts.cluster.sizes.lookedAtMax);
     this.#mayOwePeers = true;

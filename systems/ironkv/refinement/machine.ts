@@ -5,7 +5,6 @@
 import { projectedComponent } from '../../../src/compose/refinement.js';
 import type { HostedMachine } from '../../raft/public/transformer.js';
 import type { KvHost } from '../host/host.js';
-import type { FrozenKeys } from '../host/image.js';
 import { KvMachine } from '../host/machine.js';
 import type { HostState } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
@@ -19,10 +18,6 @@ export const kvMachine: HostedMachine<Configuration, HostState, KvMessage, KvMac
   create: (configuration, me, io) => new KvMachine(configuration, me, io),
   components: components.map((component) => projectedComponent(component, hostOf, (s: HostState) => s)),
   restore: ({ host }, state) => restore(host, state),
-  restoreImage: (app): FrozenKeys => {
-    const { table, ends } = app as Pick<HostState, 'table' | 'ends'>;
-    return { from: (lo) => table.entriesFrom(lo), ends };
-  },
   health: ({ host }) => health(host),
   counters: ({ host }) => counters(host),
 };

@@ -86,7 +86,12 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
     current: protocolVersion,
     // The fields of later versions are absent until the switch, so there is nothing to migrate or revert.
     earlier: { 1: {}, 2: {}, 3: {}, 4: {} },
-    inGroups: { startVersion: 2, clockChange: { action: 'tick', since: 3 }, earlyAppendsSince: 4 },
+    inGroups: {
+      startVersion: 2,
+      clockChange: { action: 'tick', since: 3 },
+      earlyAppendsSince: 4,
+      verifiedCopiesSince: 5,
+    },
     switchover: {
       message: (version) => ({ tag: 'upgrade', version }),
       active: versionOf,

@@ -41,6 +41,7 @@ export const health = ({
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
     inboundOpn: transfer.inbound?.opn,
     outbound: transfer.outbound,
+    discardedCopies: transfer.discarded.recent,
     isStarting: executor.opsComplete < (firstQuorum.checkpoint ?? Infinity),
     ...{ uses: executor.sessions.uses, sessions: executor.sessions.live.size },
     sessionsMissed: executor.endedAsked,

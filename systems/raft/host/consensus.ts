@@ -3,6 +3,7 @@
  * `begin`, `receive` for each packet, `decide`, its own actions, and then `flush`.
  */
 import { type Boot, bootSource, type EndPoint, type Packet, successor } from '../../../src/host/index.js';
+import type { DiscardedCopies } from '../../../src/replication/host/index.js';
 import { type Entry, isPeerMessage, type Peered, type PeerMessage } from '../shared/messages.js';
 import { actions, consuming } from './actions.js';
 import { acceptAppend } from './appends.js';
@@ -42,7 +43,8 @@ export class Consensus {
   receive({ source, message }: Packet<{ readonly tag: string }>, index: number): boolean {
     const s = this.server;
     if (isPeerMessage(message)) {
-      const witness = message.tag === 'pull' ? this.#snapshots.choosePieces(source, message) : undefined;
+      let witness = message.tag === 'pull' ? this.#snapshots.choosePieces(source, message) : undefined;
+      if (message.tag === 'snapshot') witness = this.#snapshots.chooseToPause(source);
       s.record(witness === undefined ? receiving(index) : { ...receiving(index), witness });
       if (source !== s.me && (s.contacts.includes(source) || s.known().has(source))) this.#process(source, message);
       return true;
@@ -64,6 +66,11 @@ export class Consensus {
   /** The snapshots that the server is sending, for its health report. */
   get transfers(): readonly { readonly to: EndPoint; readonly doneBytes: number; readonly isOutrun: boolean }[] {
     return this.#snapshots.transfers;
+  }
+
+  /** The snapshots that the server has discarded, for its health report. */
+  get discardedCopies(): DiscardedCopies['recent'] {
+    return this.#snapshots.discarded.recent;
   }
 
   /** The next entry for the state machine; `undefined` if all committed entries are applied. */
@@ -120,7 +127,7 @@ export class Consensus {
   /** Sends what the step has produced, and compacts the log. */
   flush(): void {
     const s = this.server;
-    if (this.#isStopping) this.#handOver();
+    if (this.#isStopping || this.#snapshots.failed.needsOtherSender) this.#handOver();
     if (s.lead !== null) this.membership.abdicate();
     if (s.lead !== null && s.now >= this.#quorumCheckMs) this.replication.checkQuorum(this.#snapshots.awaited);
     this.#snapshots.compact();
@@ -157,6 +164,7 @@ export class Consensus {
 
   #handOver(): void {
     this.#isStopping = false;
+    this.#snapshots.failed.needsOtherSender = false;
     const to = this.membership.bestSuccessor();
     if (to !== undefined && this.membership.beginHandover(to)) this.server.record({ action: 'handOver', witness: to });
   }

@@ -9,7 +9,7 @@ import {
   StopNode,
   versionSource,
 } from '../../../src/host/index.js';
-import type { Image, MemberChange } from '../shared/core.js';
+import type { Image, MemberChange, Verifier } from '../shared/core.js';
 import {
   type AppliedCodec,
   type AppliedRecord,
@@ -71,7 +71,7 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
         life: () => this.life,
         capture: () => imageOfRecord(codec, this.#record()),
         plainState: () => this.#record(),
-        install: (_, image) => this.#install(image),
+        install: (_, image, verifies) => this.#install(image, verifies),
       },
     );
   }
@@ -179,8 +179,8 @@ export class MachineHost implements Host<MachineMessage, ActionRecord> {
     return { app, time, count, replies, ...(usage && { usage }) };
   }
 
-  #install(image: Image): boolean {
-    const record = recordIn(this.#codec, image);
+  #install(image: Image, verifies: Verifier | undefined): boolean {
+    const record = recordIn(this.#codec, image, verifies);
     if (record === undefined) return false;
     this.app = record.app;
     this.usage = record.usage;

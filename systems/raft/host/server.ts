@@ -2,7 +2,14 @@
 
 import { type ActionRecord, drawInt, type EndPoint, largeMessageBytes, type StepIo } from '../../../src/host/index.js';
 import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
-import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
+import {
+  type CapturedImage,
+  type CoreParameters,
+  clockLagPeriodMs,
+  type Image,
+  type Pieces,
+  type Verifier,
+} from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
 import { EarlyMessages } from './early.js';
 import { Log } from './log.js';
@@ -32,11 +39,13 @@ export interface HostFront {
   readonly pieces: Pieces;
   /** The node's incarnation ID. */
   life(): number;
-  capture(): Image;
+  capture(): CapturedImage;
   /** The applied state as one immutable value, if `capture` would encode all of it in one step. */
   plainState?(): unknown;
-  /** Takes over the state after `index` entries. Returns false, and changes nothing, if the image is malformed. */
-  install(index: number, image: Image): boolean;
+  /** Takes over the state after `index` entries. Returns false, and changes nothing, if the image is wrong. */
+  install(index: number, image: Image, verifies?: Verifier): boolean;
+  /** Whether a leader may send the digest of a snapshot; by default it may. */
+  maySendDigest?(): boolean;
   /** The data of a new leader's first entry; by default empty. */
   firstEntry?(): Uint8Array;
   /** Whether a leader may keep several pieces of a snapshot in flight; by default it may. */
@@ -82,13 +91,18 @@ interface SnapshotPosition {
 }
 
 /** A snapshot that is being sent. */
-export interface SentSnapshot extends SnapshotPosition, Image {}
+export interface SentSnapshot extends SnapshotPosition, Image {
+  /** Present if its receivers get a digest: the `headDigestOf` the state in `head`. */
+  readonly headDigest?: number;
+}
 
 /** A snapshot that is being received. It is replaced for each piece, so the judge compares only what is new. */
 export interface ReceivedSnapshot extends SnapshotPosition {
   readonly at: Cursor | null;
   readonly head: readonly Uint8Array[];
   readonly app: unknown;
+  /** The digest of the sender's state, which comes with the last piece. */
+  readonly digest?: number;
 }
 
 /** One server. */

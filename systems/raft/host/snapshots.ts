@@ -1,7 +1,8 @@
 /** Log compaction and snapshot transfer (README.md, "Compaction and snapshots"). */
 
 import { E, type EndPoint } from '../../../src/host/index.js';
-import { sliceOfParts } from '../../../src/replication/shared/index.js';
+import { DiscardedCopies } from '../../../src/replication/host/index.js';
+import { headDigestOf, sliceOfParts } from '../../../src/replication/shared/index.js';
 import { catchUpFactor, compactionEntries, joinedHead, snapshotIdleTimeouts } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
 import {
@@ -12,7 +13,9 @@ import {
   splitImage,
   splitPieceAt,
 } from '../shared/split-image.js';
+import { digestAt, hashAssembled, pieceWithDigest, verifierOf } from '../shared/verified-image.js';
 import { actions } from './actions.js';
+import { FailedCopies } from './failed-copies.js';
 import type { Replication } from './replication.js';
 import type { Follower, ReceivedSnapshot, SentSnapshot, Server } from './server.js';
 import { isExpected, type Piece, SnapshotStream } from './snapshot-stream.js';
@@ -22,15 +25,20 @@ const installTimeouts = 10 * snapshotIdleTimeouts;
 
 /** Both sides of a snapshot transfer, and the compaction that makes one necessary. */
 export class Snapshots {
+  readonly discarded: DiscardedCopies;
+  readonly failed = new FailedCopies();
   readonly #server: Server;
   readonly #replication: Replication;
   /** The applied index at the last look for entries to compact. */
   #lookedAt = 0;
   readonly #streams = new WeakMap<Follower, SnapshotStream>();
+  /** The sender of the last piece that was taken. */
+  #sender: EndPoint | undefined;
   /** The result of `choosePieces` for the pull that is being consumed. */
   #chosen: readonly Piece[] | undefined;
 
   constructor(server: Server, replication: Replication) {
+    this.discarded = new DiscardedCopies(server.me);
     this.#server = server;
     this.#replication = replication;
   }
@@ -61,10 +69,14 @@ export class Snapshots {
     if (!peers.some(({ mode }) => mode === 'snapshot')) return;
     const state = s.front.plainState?.();
     const splits = isWorthSplitting(state);
-    s.record(splits ? { ...actions.takeSnapshot, witness: true } : actions.takeSnapshot);
-    const { head, tail, app } = splits ? splitImage(state) : s.front.capture();
+    const { head, tail, app, headState } = splits ? splitImage(state) : s.front.capture();
+    const hasDigest = headState !== undefined && s.front.maySendDigest?.() !== false;
+    s.record(
+      hasDigest || splits ? { ...actions.takeSnapshot, witness: hasDigest ? { splits } : true } : actions.takeSnapshot,
+    );
     const lastTerm = s.log.termAt(s.applied) as number;
     s.outbound = { index: s.applied, lastTerm, config: s.log.configs[0] as Config, head, ...(tail && { tail }), app };
+    if (hasDigest) s.outbound = { ...s.outbound, headDigest: headDigestOf(headState) };
     for (const { mode, address } of peers) if (mode === 'snapshot') this.#replication.offer(address);
   }
 
@@ -125,14 +137,20 @@ export class Snapshots {
     const s = this.#server;
     peer.active = true;
     if (s.outbound === null || s.outbound.index !== index) return;
+    this.failed.pulled(peer, s.term, index, at);
     for (const piece of this.#chosen ?? [this.#pieceAt(at)])
       if (piece !== undefined) s.send(peer.address, { tag: 'piece', term: s.term, index, ...piece });
     this.#chosen = undefined;
   }
 
   #pieceAt(at: Cursor): Piece | undefined {
-    const { parameters, front } = this.#server;
     const outbound = this.#server.outbound as SentSnapshot;
+    const piece = pieceWithDigest(outbound, at, () => this.#dataAt(outbound, at));
+    return piece && { at, bytes: piece.bytes, next: piece.next };
+  }
+
+  #dataAt(outbound: SentSnapshot, at: Cursor): Piece | undefined {
+    const { parameters, front } = this.#server;
     if (isSplit(outbound)) {
       const piece = splitPieceAt(front.pieces, outbound, at, parameters.pieceBytesMax);
       return piece && { at, ...piece };
@@ -180,12 +198,18 @@ export class Snapshots {
     return false;
   }
 
+  /** The witness of an offer: no pieces, while the follower pauses after a copy from this leader. */
+  chooseToPause(leader: EndPoint): readonly Cursor[] | undefined {
+    return this.discarded.isPaused(leader, this.#server.now) ? [] : undefined;
+  }
+
   onSnapshot(leader: EndPoint, { index, lastTerm, config }: Peered<'snapshot'>): void {
     const s = this.#server;
     if (s.log.matches(index, lastTerm)) {
       this.#acknowledge(leader, index);
       return;
     }
+    if (this.discarded.isPaused(leader, s.now)) return;
     if (s.inbound === null || s.inbound.index < index)
       s.inbound = { index, lastTerm, config, at: { tag: 'head', offset: 0 }, head: [], app: s.front.pieces.initial };
     this.#pull(leader, s.inbound);
@@ -195,27 +219,37 @@ export class Snapshots {
     const s = this.#server;
     const { inbound } = s;
     if (inbound === null || inbound.index !== index || !isExpected(inbound.at, at)) return;
-    if (at.tag === 'head')
+    const digest = digestAt(at);
+    this.#sender = leader;
+    if (digest !== undefined) s.inbound = { ...inbound, at: null, digest };
+    else if (at.tag === 'head')
       s.inbound = { ...inbound, at: preferredCursor(next), head: [...inbound.head, new Uint8Array(bytes)] };
     else {
       const joined = joinedApp(s.front.pieces, inbound, bytes);
       // Not simulated: only a faulty peer fails this check.
       s.inbound = E.isLeft(joined) ? null : { ...inbound, at: next, app: joined.right };
+      if (E.isLeft(joined)) this.discarded.add(leader, 'refused', s.now);
+      else hashAssembled(s.front.pieces, inbound, joined.right, bytes);
     }
     if (s.inbound !== null) this.#pull(leader, s.inbound);
   }
 
-  /** Action `install`. */
+  /** Action `install`. Throws `CopyDiffers`. */
   install(): void {
     const s = this.#server;
     if (s.inbound === null || s.inbound.at !== null) return;
     s.record(actions.install);
     const { index, lastTerm, config, head, app } = s.inbound;
+    const verifies = verifierOf(s.inbound);
     s.inbound = null;
     // Not simulated: rare; delayed appends must reach the snapshot's index during its transfer.
     if (s.log.matches(index, lastTerm)) return;
-    // Not simulated: only a faulty peer fails this check.
-    if (!s.front.install(index, { head: joinedHead(head), app })) return;
+    const image = { head: joinedHead(head), app };
+    if ((isSplit(image) && verifies?.(splitImage(app)) === false) || !s.front.install(index, image, verifies)) {
+      if (this.#sender !== undefined) this.discarded.add(this.#sender, verifies ? 'differs' : 'refused', s.now);
+      return;
+    }
+    this.discarded.installed();
     s.log.resetTo(index, lastTerm, config);
     s.commit = index;
     s.applied = index;

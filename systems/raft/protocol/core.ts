@@ -11,9 +11,11 @@ import {
   type Next,
   type Packet,
 } from '../../../src/protocol/index.js';
-import type { Image, Pieces } from '../shared/core.js';
+import { headDigestOf } from '../../../src/replication/shared/index.js';
+import type { CapturedImage, Image, Pieces, Verifier } from '../shared/core.js';
 import { type Cursor, type Peered, type PeerMessage, peerTags } from '../shared/messages.js';
-import { isWorthSplitting, splitImage } from '../shared/split-image.js';
+import { isSplit, isWorthSplitting, splitImage } from '../shared/split-image.js';
+import { type SnapshotForm, verifierOf } from '../shared/verified-image.js';
 import {
   campaignBegun,
   campaigning,
@@ -61,11 +63,13 @@ export interface Front<S extends WithRaft> {
   readonly withRaft: (s: S, raft: Raft) => S;
   readonly piecesOf: (s: S) => Pieces;
   /** The applied state. Equal states must give equal bytes. */
-  readonly capture: (s: S) => Image;
+  readonly capture: (s: S) => CapturedImage;
   /** The applied state as one value, if a leader may send it as a split image. */
   readonly plainState?: (s: S) => unknown;
-  /** `s` with the state after `index` entries; `undefined` if the image is malformed. */
-  readonly install: (s: S, index: number, image: Image) => S | undefined;
+  /** `s` with the state after `index` entries; `undefined` if the image is malformed or fails `verifies`. */
+  readonly install: (s: S, index: number, image: Image, verifies?: Verifier) => S | undefined;
+  /** Whether a leader sends the digest of a snapshot; by default it does. */
+  readonly sendsDigest?: (s: S) => boolean;
   /** The applied entries up to this index must not be sent to another server, which could not execute them. */
   readonly baseMin?: (s: S) => number;
   /** Drops what does not survive a restart. */
@@ -92,7 +96,8 @@ const receivedInTerm = (
     return m.tag === 'pull' ? onPull(c, r, source, m, pieces, cursors) : silent(r);
   }
   if (m.tag === 'append') return onAppend(c, following(c, r, source, nowMs), source, m, nowMs);
-  if (m.tag === 'snapshot') return onSnapshot(c, following(c, r, source, nowMs), source, m, pieces);
+  if (m.tag === 'snapshot')
+    return onSnapshot(c, following(c, r, source, nowMs), source, m, pieces, cursors?.length === 0);
   if (m.tag === 'piece') return onPiece(c, following(c, r, source, nowMs), source, m, pieces);
   return silent(m.tag === 'timeoutNow' && isVoter(r, c.me, c.life) ? campaigning(c, r, true, nowMs) : r);
 };
@@ -136,25 +141,31 @@ const installing = <S extends WithRaft>(front: Front<S>, s: S): Next<S, PeerMess
   const { inbound } = s.raft;
   if (inbound?.at !== null) return undefined;
   const image = imageToInstall(s.raft, inbound);
-  const taken = image && front.install(s, inbound.index, image);
+  const verifies = verifierOf(inbound);
+  const differs = image !== undefined && isSplit(image) && verifies?.(splitImage(image.app)) === false;
+  const taken = image === undefined || differs ? undefined : front.install(s, inbound.index, image, verifies);
   // Not simulated: rare; delayed appends must reach the snapshot's index during its transfer.
   if (taken === undefined) return { state: front.withRaft(s, { ...s.raft, inbound: null }), sends: [] };
   const { state, sends } = installed(front.contextOf(s), s.raft, inbound);
   return { state: front.withRaft(taken, state), sends };
 };
 
-/** Its witness says that the state is sent as a split image. */
-const takingSnapshot = <S extends WithRaft>(front: Front<S>): Action<S, PeerMessage, boolean | undefined> => ({
+const formFor = <S extends WithRaft>(front: Front<S>, s: S): SnapshotForm => {
+  const splits = needsSnapshot(s.raft) && isWorthSplitting(front.plainState?.(s));
+  return front.sendsDigest?.(s) === false ? splits || undefined : { splits };
+};
+
+const takingSnapshot = <S extends WithRaft>(front: Front<S>): Action<S, PeerMessage, SnapshotForm> => ({
   isWitnessOptional: true,
   ...actionsOf<S, PeerMessage>()
-    .choosing<boolean | undefined>((s) => [
-      needsSnapshot(s.raft) && isWorthSplitting(front.plainState?.(s)) ? true : undefined,
-    ])
-    .when((s, splits) => {
+    .choosing<SnapshotForm>((s) => [formFor(front, s)])
+    .when((s, form) => {
       if (!needsSnapshot(s.raft)) return undefined;
-      const plain = splits === true ? front.plainState?.(s) : undefined;
+      const hasDigest = typeof form === 'object' && form !== null;
+      const plain = (hasDigest ? form.splits : form) === true ? front.plainState?.(s) : undefined;
       const image = plain === undefined ? front.capture(s) : splitImage(plain);
-      const { state, sends } = snapshotTaken(front.contextOf(s), s.raft, image);
+      const headDigest = hasDigest ? headDigestOf(image.headState) : undefined;
+      const { state, sends } = snapshotTaken(front.contextOf(s), s.raft, image, headDigest);
       return { state: front.withRaft(s, state), sends };
     }),
 });

@@ -91,8 +91,8 @@ const frontOf = (codec: AppliedCodec, pieces: Pieces): Front<Server> => ({
   piecesOf: () => pieces,
   capture: (s) => imageOfRecord(codec, recordOf(s)),
   plainState: recordOf,
-  install: (s, _, image) => {
-    const record = recordIn(codec, image);
+  install: (s, _, image, verifies) => {
+    const record = recordIn(codec, image, verifies);
     return record && { ...s, machine: { ...record, replies: PersistentMap.of(record.replies) } };
   },
 });

@@ -15,8 +15,15 @@ import {
   queueOf,
   type Read,
   type ServiceReplica,
+  sessionTablesOf,
 } from '../../../src/replication/protocol/index.js';
-import { type Request, type View, versionOf, viewOf } from '../../../src/replication/shared/index.js';
+import {
+  type Request,
+  type View,
+  verifiedCopiesVersion,
+  versionOf,
+  viewOf,
+} from '../../../src/replication/shared/index.js';
 import { type Parameters, type RaftConfiguration, type RaftMessage, VersionedPieces } from '../shared/replica.js';
 import type { Front } from './core.js';
 import { type Context, initRaft, type RaftWithTail } from './state.js';
@@ -91,10 +98,12 @@ export const serviceFront: Front<Replica> = {
   capture: ({ constants, executor: { machine } }) => ({
     ...encodeSessionParts(machine, constants.configuration.parameters.sessionWindow),
     app: machine.app,
+    headState: sessionTablesOf(machine),
   }),
-  install: (s, index, { head, app }) => {
+  sendsDigest: (s) => versionOf(membershipOf(s)) >= verifiedCopiesVersion,
+  install: (s, index, { head, app }, verifies) => {
     const decoded = decodeSessions(head, s.constants.configuration);
-    if (E.isLeft(decoded)) return undefined;
+    if (E.isLeft(decoded) || verifies?.({ headState: sessionTablesOf(decoded.right), app }) === false) return undefined;
     const { time, sessions, membership } = decoded.right;
     const machine = { time, app, sessions, membership };
     return withParts(s, {

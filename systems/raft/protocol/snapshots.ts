@@ -5,6 +5,7 @@ import { sliceOfParts } from '../../../src/replication/shared/index.js';
 import { catchUpFactor, compactionEntries, type Image, joinedHead, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
 import { isSplit, joinedApp, preferredCursor, splitPieceAt } from '../shared/split-image.js';
+import { digestAt, hashAssembled, pieceWithDigest } from '../shared/verified-image.js';
 import { hasEntry } from './follower.js';
 import { offersTo, stableIndex, withoutCompacted } from './leader.js';
 import { compactedTo, emptyLogAt, termAt } from './log.js';
@@ -59,11 +60,19 @@ export const needsSnapshot = (r: Raft): r is Leader =>
   isLeader(r) && r.lead.peers.some(({ mode }) => mode === 'snapshot') && (r.outbound?.index ?? -1) < r.log.base;
 
 /** The leader captures its applied state, and offers it. */
-export const snapshotTaken = (c: Context, r: Leader, { head, tail, app }: Image): Effect => {
+export const snapshotTaken = (c: Context, r: Leader, { head, tail, app }: Image, headDigest?: number): Effect => {
   const lastTerm = termAt(r.log, r.applied) as number;
   const state = {
     ...r,
-    outbound: { index: r.applied, lastTerm, config: r.configs[0] as Config, head, ...(tail && { tail }), app },
+    outbound: {
+      index: r.applied,
+      lastTerm,
+      config: r.configs[0] as Config,
+      head,
+      ...(tail && { tail }),
+      app,
+      ...(headDigest !== undefined && { headDigest }),
+    },
   };
   const waiting = r.lead.peers.filter(({ mode }) => mode === 'snapshot');
   return { state, sends: waiting.flatMap(({ address }) => offersTo(c, state, address)) };
@@ -78,16 +87,27 @@ const pulling = (c: Context, r: Raft, leader: EndPoint, inbound: Inbound): Effec
   return at === null ? silent(state) : replying(c, state, leader, { tag: 'pull', term: r.term, index, at });
 };
 
-/** The leader repeats its offer with every heartbeat, and the follower then repeats its last request. */
-export const onSnapshot = (c: Context, r: Raft, source: EndPoint, m: Peered<'snapshot'>, pieces: Pieces): Effect => {
+/**
+ * The leader repeats its offer with every heartbeat, and the follower then repeats its last request. It may put
+ * off a transfer, which it does after it has discarded a copy.
+ */
+export const onSnapshot = (
+  c: Context,
+  r: Raft,
+  source: EndPoint,
+  m: Peered<'snapshot'>,
+  pieces: Pieces,
+  isPutOff = false,
+): Effect => {
   const { index, lastTerm, config } = m;
   if (hasEntry(r, index, lastTerm)) return acknowledging(c, r, source, index);
+  if (isPutOff) return silent(r);
   if (r.inbound !== null && r.inbound.index >= index) return pulling(c, r, source, r.inbound);
   const at: Cursor = { tag: 'head', offset: 0 };
   return pulling(c, r, source, { index, lastTerm, config, at, head: [], app: pieces.initial });
 };
 
-const pieceAt = (
+const dataAt = (
   outbound: Outbound,
   at: Cursor,
   bytesMax: number,
@@ -101,6 +121,9 @@ const pieceAt = (
   const piece = pieces.piece(outbound.app, at.after, bytesMax);
   return piece && { bytes: piece.bytes, next: piece.next && { tag: 'app', after: piece.next } };
 };
+
+const pieceAt: typeof dataAt = (outbound, at, bytesMax, pieces) =>
+  pieceWithDigest(outbound, at, () => dataAt(outbound, at, bytesMax, pieces));
 
 /** A leader may answer with the pieces at any `cursors`, because a follower takes only the one that it expects. */
 export const onPull = (
@@ -130,11 +153,14 @@ const isSameCursor = (a: Cursor, b: Cursor): boolean => {
 export const onPiece = (c: Context, r: Raft, source: EndPoint, m: Peered<'piece'>, pieces: Pieces): Effect => {
   const { inbound } = r;
   if (inbound?.index !== m.index || inbound.at === null || !isSameCursor(inbound.at, m.at)) return silent(r);
+  const digest = digestAt(m.at);
+  if (digest !== undefined) return pulling(c, r, source, { ...inbound, at: null, digest });
   if (m.at.tag === 'head')
     return pulling(c, r, source, { ...inbound, at: preferredCursor(m.next), head: [...inbound.head, m.bytes] });
   const app = joinedApp(pieces, inbound, m.bytes);
   // Not simulated: only a faulty peer fails this check.
   if (E.isLeft(app)) return silent({ ...r, inbound: null });
+  hashAssembled(pieces, inbound, app.right, m.bytes);
   return pulling(c, r, source, { ...inbound, at: m.next, app: app.right });
 };
 

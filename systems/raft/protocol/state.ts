@@ -57,7 +57,10 @@ interface SnapshotPosition {
 }
 
 /** The snapshot that a leader is sending. */
-export interface Outbound extends SnapshotPosition, Pick<Image, 'head' | 'app'> {}
+export interface Outbound extends SnapshotPosition, Pick<Image, 'head' | 'app'> {
+  /** Present if its receivers get a digest: the `headDigestOf` the state in `head`. */
+  readonly headDigest?: number;
+}
 
 /** A server whose front captures images with a `tail`. Only the replicated service does. */
 export interface RaftWithTail extends Raft {
@@ -70,6 +73,8 @@ export interface Inbound extends SnapshotPosition {
   readonly at: Cursor | null;
   readonly head: readonly Uint8Array[];
   readonly app: unknown;
+  /** The digest of the sender's state, which comes with the last piece. */
+  readonly digest?: number;
 }
 
 /** A time of the log, and the server's own clock when it learned of that time. */

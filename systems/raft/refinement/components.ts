@@ -69,7 +69,14 @@ const outboundComponents = <H extends WithConsensus, S extends WithRaft>(
   app: PersistentComponent<H, S> | undefined,
 ): readonly Component<H, S>[] => {
   const positionOf = (outbound: RaftWithTail['outbound']) =>
-    outbound && [outbound.index, outbound.lastTerm, outbound.config, outbound.head, outbound.tail ?? null];
+    outbound && [
+      outbound.index,
+      outbound.lastTerm,
+      outbound.config,
+      outbound.head,
+      outbound.tail ?? null,
+      outbound.headDigest ?? null,
+    ];
   const positionIn = memoized(positionOf);
   const tableOf = memoized(
     (outbound: Raft['outbound']): Table => (outbound === null ? noEntries : PersistentMap.of([[0, outbound.app]])),

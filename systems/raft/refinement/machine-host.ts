@@ -68,13 +68,14 @@ export const hostedMachine = (executable: Executable<unknown>, codec: AppliedCod
     hasLeft: () => false,
     newcomers: () => noNewcomers,
   },
-  health: ({ consensus: { server, transfers }, count, usage }: MachineHost) => ({
+  health: ({ consensus: { server, transfers, discardedCopies }, count, usage }: MachineHost) => ({
     ...coreHealth(server, server.log.config, server.reportedCommit),
     ...incarnationsUnder(server.log.config, server.life),
     isStarting: server.lead === null && server.reportedCommit < 0,
     requests: count,
     ...(transfers.length > 0 && { transfers }),
     ...memoryHealth(executable, usage),
+    ...(discardedCopies.length > 0 && { discardedCopies }),
   }),
   activeVersion: ({ usage }: MachineHost) => (usage === undefined ? 1 : (usage.version ?? 2)),
   runningService: (host: MachineHost) => host.usage && runningService(executable, host, host.consensus.server),

@@ -69,13 +69,14 @@ export const members: KnownMembers<ReplicaHost> = {
 };
 
 export const health = ({
-  consensus: { server, transfers },
+  consensus: { server, transfers, discardedCopies },
   executor,
   requests,
   reads,
   readyIndex,
 }: ReplicaHost): NodeHealth => ({
   ...(transfers.length > 0 && { transfers }),
+  ...(discardedCopies.length > 0 && { discardedCopies }),
   ...replicaHealth(server, server.lead === null ? server.reportedCommit : 0, {
     membership: executor.members.current,
     life: server.life,

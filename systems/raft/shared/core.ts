@@ -69,6 +69,18 @@ export interface Image {
   readonly app: unknown;
 }
 
+/** An image that was just captured. */
+export interface CapturedImage extends Image {
+  /**
+   * All of the state that is not in `app`, before it was encoded. It is read at once, so it may change later. Without
+   * it, a receiver cannot verify its copy.
+   */
+  readonly headState?: unknown;
+}
+
+/** Whether a state that was assembled from a snapshot has the digest of its original. */
+export type Verifier = (copy: Pick<CapturedImage, 'headState' | 'app'>) => boolean;
+
 /** The `head` of a received image, from its pieces. It copies them once. */
 export const joinedHead = (pieces: readonly Uint8Array[]): Uint8Array =>
   sliceOfParts({ head: new Uint8Array(), tail: pieces }, 0, Infinity).bytes;
@@ -82,6 +94,8 @@ export interface Pieces {
     bytesMax: number,
   ): { readonly bytes: Uint8Array; readonly next: Uint8Array | null } | undefined;
   join(app: unknown, bytes: Uint8Array): E.Either<string, unknown>;
+  /** Whether `join` only collects the bytes, which are decoded when the snapshot is installed. */
+  readonly isCollected?: boolean;
   /** Converts the state of a split image (split-image.ts) to the image that a follower of release 0.4.0 reads. */
   unsplit?(state: unknown): Image;
 }

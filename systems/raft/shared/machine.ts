@@ -13,7 +13,7 @@ import {
   schema,
   type TypeOf,
 } from '../../../src/host/index.js';
-import { coreParameterTable, type Image, type Pieces } from './core.js';
+import { type CapturedImage, coreParameterTable, type Image, type Pieces, type Verifier } from './core.js';
 import { type PeerMessage, peerFields } from './messages.js';
 import { isSplit } from './split-image.js';
 
@@ -114,17 +114,23 @@ export const noPieces: Pieces = {
   join: () => E.right(null),
 };
 
-/** The state follows the head in pieces, but only from protocol version 2 on, when it has a `usage`. */
-export const imageOfRecord = (codec: AppliedCodec, record: AppliedRecord): Image =>
+const partsOf = (record: AppliedRecord): { readonly headState: AppliedRecord; readonly app: unknown } =>
   record.usage === undefined
-    ? { head: codec.encode(record), app: null }
-    : { head: codec.encode({ ...record, app: null }), app: record.app };
+    ? { headState: record, app: null }
+    : { headState: { ...record, app: null }, app: record.app };
 
-/** The applied state in a received image; `undefined` if it is malformed. */
-export const recordIn = (codec: AppliedCodec, image: Image): AppliedRecord | undefined => {
+/** The state follows the head in pieces, but only from protocol version 2 on, when it has a `usage`. */
+export const imageOfRecord = (codec: AppliedCodec, record: AppliedRecord): CapturedImage => {
+  const { headState, app } = partsOf(record);
+  return { head: codec.encode(headState), app, headState };
+};
+
+/** The applied state in a received image; `undefined` if it is malformed, or differs from its original. */
+export const recordIn = (codec: AppliedCodec, image: Image, verifies?: Verifier): AppliedRecord | undefined => {
   if (isSplit(image)) return image.app as AppliedRecord;
-  const record = codec.decode(image.head);
-  return record?.usage === undefined ? record : { ...record, app: image.app };
+  const decoded = codec.decode(image.head);
+  const record = decoded?.usage === undefined ? decoded : { ...decoded, app: image.app };
+  return record === undefined || verifies?.(partsOf(record)) === false ? undefined : record;
 };
 
 export const piecesOf = ({ serviceLimits: limits }: Executable<unknown>, codec: AppliedCodec): Pieces => ({

@@ -2,11 +2,12 @@
  * Sends a large state that has no piece format of its own (README.md, "Compaction and snapshots"). Release 0.4.0 reads
  * such a state only as one JSON text in the head, and encoding that stalls the leader. These systems have no protocol
  * version to switch on, so the receiver chooses: the first piece is empty, and points to the text. An old follower
- * pulls that cursor, and a new one pulls the value in pieces instead.
+ * pulls that cursor, and a new one pulls the value in pieces instead. Such followers are no longer supported, but a WAL
+ * holds the pieces that a leader sent to one, and its replay must produce them again.
  */
 import type { E } from '../../../src/host/index.js';
 import { sliceOfParts, valuePieces } from '../../../src/replication/shared/index.js';
-import type { Image, Pieces } from './core.js';
+import type { CapturedImage, Image, Pieces } from './core.js';
 import type { Cursor, Peered } from './messages.js';
 
 type Piece = Pick<Peered<'piece'>, 'bytes' | 'next'>;
@@ -28,9 +29,12 @@ const valueCursor = (position: Iterable<number>): Cursor => ({
 export const isWorthSplitting = (state: unknown): boolean => valuePieces.bytesOf(state, wholeBytesMax) > wholeBytesMax;
 
 /** An image whose `app` is the whole applied state. Every other image has a head. */
-export const splitImage = (state: unknown): Image => ({ head: new Uint8Array(), app: state });
+export const splitImage = (state: unknown): CapturedImage => ({ head: new Uint8Array(), app: state, headState: null });
 
 export const isSplit = ({ head }: Image): boolean => head.length === 0;
+
+/** Whether the pieces of a head that were received so far are those of a split image. */
+export const hasSplitHead = (head: readonly Uint8Array[]): boolean => head.length === 1 && head[0]?.length === 0;
 
 /** The cursor that a follower of this release pulls when a piece points to `next`. */
 export const preferredCursor = (next: Cursor | null): Cursor | null =>
@@ -41,7 +45,7 @@ export const joinedApp = (
   pieces: Pieces,
   { head, app }: { readonly head: readonly Uint8Array[]; readonly app: unknown },
   bytes: Uint8Array,
-): E.Either<string, unknown> => (head.length === 1 && head[0]?.length === 0 ? valuePieces : pieces).join(app, bytes);
+): E.Either<string, unknown> => (hasSplitHead(head) ? valuePieces : pieces).join(app, bytes);
 
 const wholeImages = new WeakMap<Image, Image>();
 

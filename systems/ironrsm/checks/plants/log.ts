@@ -10,6 +10,7 @@ import {
   protocol,
   type RsmPlant,
   smallPieces,
+  unverifiedCopies,
   withoutFolds,
 } from './places.js';
 
@@ -180,6 +181,7 @@ const stateTransfer: readonly RsmPlant[] = [
         replace: 'const done = [];',
       },
       { file: library('host/sessions'), find: 'done.push(this.done.get(key));', replace: '{}' },
+      unverifiedCopies,
     ],
     hunt: { ...long, parameters: smallPieces, systemOptions: counterOnly, ...withoutFolds },
   },
@@ -200,6 +202,7 @@ const stateTransfer: readonly RsmPlant[] = [
         find: 'inbound === undefined || inbound.supplier !== sender || inbound.opn !== opn',
         replace: 'inbound === undefined',
       },
+      unverifiedCopies,
     ],
     hunt: {
       ...long,

@@ -1,5 +1,5 @@
 /** The files that plants patch, and the simulation settings that search for them. */
-import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
+import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
 import type { RsmSteering } from '../../../../src/replication/checks/simulation/steering.js';
 import type { Parameters } from '../../shared/configuration.js';
 
@@ -38,6 +38,13 @@ export const shortEpochs = {
 
 /** The log is truncated at once and states have small pieces, so a lagging replica needs a multi-datagram transfer. */
 export const smallPieces = { retainOpsMax: 1, pieceBytesMax: { oneOf: [24, 200] } } satisfies RsmHunt['parameters'];
+
+/** Turns off the verification of copies, which would discard a wrong one before the check under test sees it. */
+export const unverifiedCopies: Patch = {
+  file: library('shared/copy-digest'),
+  find: 'copyDigest(headDigestOf(headState), app) === digest',
+  replace: 'true',
+};
 
 /** Only the counter: one execution too many or too few shows in every later reply. */
 export const counterOnly: RsmSteering = { app: 'counter' };

@@ -45,6 +45,8 @@ export const snapshotRules: readonly DecisionRule<RaftStep>[] = [
     brokenBy: (step) => {
       const { received: m, before, after } = step;
       if (m?.tag !== 'snapshot' || m.term < before.term || !isFromVoter(step)) return false;
+      // A follower that has discarded a copy puts the next one off.
+      if (Array.isArray(step.witness)) return false;
       const fetched = after.inbound?.at === null ? after.inbound.index : sentOf(step, 'pull')?.index;
       return (sentOf(step, 'appended')?.match ?? fetched ?? -1) < m.index && { index: m.index };
     },

@@ -101,7 +101,8 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
         life: () => this.life,
         capture: () => replica.capture(),
         plainState: () => replica.plainState(),
-        install: (_, image) => replica.install(image),
+        install: (_, image, verifies) => replica.install(image, verifies),
+        maySendDigest: () => (replica.machine.version ?? 1) >= (inner.verifiedCopiesSince ?? 1),
         firstEntry: () => this.#firstEntry(),
         // A confirmation of a read round still waits, because the follower's clock has advanced to the read's time.
         mayAppendEarly: () => (replica.machine.version ?? 1) >= (inner.earlyAppendsSince ?? Infinity),

@@ -1,6 +1,6 @@
 /** A member's copy of the replicated host: it applies entries and answers reads (GROUPS.md, "Entries"). */
 import { E, type EndPoint, groupNameOf, versionSource } from '../../../../src/host/index.js';
-import type { Image, Pieces } from '../../shared/core.js';
+import type { CapturedImage, Image, Pieces, Verifier } from '../../shared/core.js';
 import type { Group, GroupConstants } from '../../shared/groups/constants.js';
 import { type Directory, type Routes, routesOf, withRoster } from '../../shared/groups/directory.js';
 import {
@@ -100,7 +100,7 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     return collecting(this.machine.piece, this.#storedForm?.wholeImageOf);
   }
 
-  capture(): Image {
+  capture(): CapturedImage {
     return groupImage(this, this.machine.capture());
   }
 
@@ -109,8 +109,8 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     return this.#storedForm && { time, started, directory, inner: this.#storedForm.capture() };
   }
 
-  install(image: Image): boolean {
-    const installed = this.#installInner(image);
+  install(image: Image, verifies?: Verifier): boolean {
+    const installed = this.#installInner(image, verifies);
     if (installed === undefined) return false;
     this.time = installed.time;
     this.started = installed.started;
@@ -122,7 +122,7 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     return (this.machine as ValueMachine).storedForm;
   }
 
-  #installInner(image: Image): PlainMachine | undefined {
+  #installInner(image: Image, verifies: Verifier | undefined): PlainMachine | undefined {
     if (isSplit(image)) {
       const state = image.app as PlainMachine;
       this.#storedForm?.install(state.inner);
@@ -130,7 +130,9 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     }
     const decoded = headCodec.decode(image.head);
     if (E.isLeft(decoded)) return undefined;
-    return this.machine.install(decoded.right.inner, image.app as readonly Uint8Array[]) ? decoded.right : undefined;
+    const head = decoded.right;
+    const verifiesInner = verifies && ((copy: CapturedImage): boolean => verifies(groupImage(head, copy)));
+    return this.machine.install(head.inner, image.app as readonly Uint8Array[], verifiesInner) ? head : undefined;
   }
 
   #send(target: EndPoint, message: InnerMessage): void {

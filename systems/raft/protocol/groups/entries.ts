@@ -9,7 +9,7 @@ import {
   versionSource,
 } from '../../../../src/protocol/index.js';
 import { fromPlain, toPlain } from '../../../../src/refinement/index.js';
-import type { Image, Pieces } from '../../shared/core.js';
+import type { CapturedImage, Image, Pieces } from '../../shared/core.js';
 import { type Directory, withRoster } from '../../shared/groups/directory.js';
 import {
   actionRepeatsMax,
@@ -36,6 +36,8 @@ export interface StateImage<S> {
 export interface Inner extends InnerMessages {
   readonly protocol: ActionProtocol<unknown, unknown, InnerMessage, ActionStep<InnerMessage>>;
   readonly image: StateImage<unknown>;
+  /** A state as checkpoints store it. */
+  readonly strip: (state: unknown) => unknown;
   /** The stored form of a state, for split images. Absent if the system brings its own image or machine. */
   readonly plain?: {
     readonly strip: (state: unknown) => unknown;
@@ -53,6 +55,21 @@ export interface Inner extends InnerMessages {
 /** The action that tells an inner host in `state` of a change of clocks; `undefined` if it has none. */
 export const clockActionIn = (inner: Inner, state: unknown): string | undefined =>
   inner.clockAction?.(inner.versionOf?.(state) ?? 1);
+
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> | undefined =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+    ? (value as Record<string, unknown>)
+    : undefined;
+
+/** The image of an inner host. Its `headState` comes from the state, so it also has what the image leaves out. */
+export const innerImage = ({ image, strip }: Inner, state: unknown): CapturedImage => {
+  const captured = image.capture(state);
+  const stored = strip(state);
+  const inApp = fieldsOf(captured.app);
+  const fields = inApp && fieldsOf(stored);
+  const others = fields && Object.entries(fields).filter(([name, value]) => inApp[name] !== value);
+  return { ...captured, headState: others === undefined ? stored : Object.fromEntries(others) };
+};
 
 /** What the applied entries of a group have led to. `S` is the state of the inner host. */
 export interface GroupMachine<S = unknown> {

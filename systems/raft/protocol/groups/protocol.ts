@@ -14,7 +14,7 @@ import type { ReplicatedMessage, TimedAppend } from '../../shared/groups/message
 import { isSplit } from '../../shared/split-image.js';
 import { coreActions, type Front } from '../core.js';
 import { clockAfter, initRaft, measuredBy, measuring, type Raft } from '../state.js';
-import { clockActionIn, type Inner } from './entries.js';
+import { clockActionIn, type Inner, innerImage } from './entries.js';
 import { emptied, frontActions, initFront } from './front.js';
 import { contextOf, type GroupMemberState as Member, raftEngine, withRaft } from './member.js';
 import { membershipActions } from './membership.js';
@@ -41,10 +41,11 @@ const frontOf = (system: Inner): Front<Member> => {
     },
     withRaft,
     piecesOf: () => pieces,
-    capture: ({ machine }) => groupImage(machine, image.capture(machine.inner)),
+    capture: ({ machine }) => groupImage(machine, innerImage(system, machine.inner)),
+    sendsDigest: ({ machine }) => (system.versionOf?.(machine.inner) ?? 1) >= (system.verifiedCopiesSince ?? 1),
     plainState: ({ machine: { inner, time, started, directory } }): PlainMachine | undefined =>
       plain && { time, started, directory, inner: plain.strip(inner) },
-    install: (s, _, { head, app }) => {
+    install: (s, _, { head, app }, verifies) => {
       if (isSplit({ head, app })) {
         const { inner, ...rest } = app as PlainMachine;
         return plain && { ...s, machine: { inner: plain.restore(s.machine.inner, inner), ...rest } };
@@ -53,7 +54,9 @@ const frontOf = (system: Inner): Front<Member> => {
       if (E.isLeft(decoded)) return undefined;
       const { time, started, directory } = decoded.right;
       const inner = image.restore(s.machine.inner, decoded.right.inner, app as readonly Uint8Array[]);
-      return inner === undefined ? undefined : { ...s, machine: { inner, time, started, directory } };
+      if (inner === undefined || verifies?.(groupImage(decoded.right, innerImage(system, inner))) === false)
+        return undefined;
+      return { ...s, machine: { inner, time, started, directory } };
     },
     reboot: (s) => ({ ...emptied(s), introductions: { ...s.introductions, dueMs: 0 } }),
   };

@@ -11,6 +11,7 @@ import type { HostMachine, MachineIo } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
 import { coreComponents, restoreCore } from '../components.js';
 import { isStarting } from '../health.js';
+import { ComparedMember } from './compared.js';
 import { ProtocolMachine } from './protocol-machine.js';
 import { type MemberView, memberHealth, membershipStatusBy } from './reports.js';
 import type { ReplicatedTypes } from './types.js';
@@ -114,10 +115,11 @@ const healthOf = (host: GroupHost, inner: NodeHealth | undefined): NodeHealth =>
   const { queue: inputs, reads, readsAnswered } = host.intake;
   const health = memberHealth(viewOf(host), inputs.length + reads.length, inner, host.consensus.server.reportedCommit);
   const answered = [readsAnswered, 'Reads that this node answered as a leader, without the log'] as const;
-  const { transfers } = host.consensus;
+  const { transfers, discardedCopies } = host.consensus;
   return {
     ...health,
     ...(transfers.length > 0 && { transfers }),
+    ...(discardedCopies.length > 0 && { discardedCopies }),
     isStarting: isStarting(host.consensus.server, host.readyIndex),
     figures: { ...health.figures, reads_answered_total: answered },
   };
@@ -141,6 +143,7 @@ export const hostedGroups = (inner: Inner, machine: AnyMachine, versions?: Inner
     health: (host) => healthOf(host, health?.(host.machine)),
     ...(counters && { counters: (host: GroupHost) => counters(host.machine) }),
     activeVersion: (host) => memberVersion(versions, host.machine.version),
+    groupReplica: (s) => new ComparedMember(inner, s),
     handOver: (host) => host.consensus.handOver(),
   };
   return hosted as unknown as Hosted<ReplicatedTypes>;

@@ -3,8 +3,8 @@
  * machine, so the judge then checks the group's code around it.
  */
 import type { EndPoint } from '../../../../src/protocol/index.js';
-import { type Inner, InnerRun, planFor, readAnswered, wantsEntry } from '../../protocol/groups/entries.js';
-import type { Image, Pieces } from '../../shared/core.js';
+import { type Inner, InnerRun, innerImage, planFor, readAnswered, wantsEntry } from '../../protocol/groups/entries.js';
+import type { CapturedImage, Pieces } from '../../shared/core.js';
 import type { LoggedAction, Plan } from '../../shared/groups/entries.js';
 import type { MachineIo, ValueMachine } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
@@ -78,14 +78,15 @@ export class ProtocolMachine implements ValueMachine {
     return idle === undefined || idle.state !== this.state ? 0 : this.#inner.protocol.wakeAtMs(this.state, idle.timeMs);
   }
 
-  capture(): Image {
-    return this.#inner.image.capture(this.state);
+  capture(): CapturedImage {
+    return innerImage(this.#inner, this.state);
   }
 
-  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean {
+  install(head: Uint8Array, pieces: readonly Uint8Array[], verifies?: (copy: CapturedImage) => boolean): boolean {
     const state = this.#inner.image.restore(this.state, head, pieces);
-    if (state !== undefined) this.state = state;
-    return state !== undefined;
+    if (state === undefined || verifies?.(innerImage(this.#inner, state)) === false) return false;
+    this.state = state;
+    return true;
   }
 
   #run(act: (run: InnerRun) => void): void {

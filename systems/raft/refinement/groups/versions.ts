@@ -18,12 +18,13 @@ export const memberVersion = (versions: InnerVersions, innerVersion = 1): number
 /** What a member's protocol and host know of the inner versions. */
 export const innerVersions = (
   versions: InnerVersions,
-): Pick<Inner, 'versionOf' | 'clockAction' | 'earlyAppendsSince'> => {
-  const { clockChange: change, earlyAppendsSince } = versions?.inGroups ?? {};
+): Pick<Inner, 'versionOf' | 'clockAction' | 'earlyAppendsSince' | 'verifiedCopiesSince'> => {
+  const { clockChange: change, earlyAppendsSince, verifiedCopiesSince } = versions?.inGroups ?? {};
   return {
     ...(versions?.switchover && { versionOf: versions.switchover.active }),
     ...(change && { clockAction: (version) => (version >= change.since ? change.action : undefined) }),
     ...(earlyAppendsSince !== undefined && { earlyAppendsSince }),
+    ...(verifiedCopiesSince !== undefined && { verifiedCopiesSince }),
   };
 };
 

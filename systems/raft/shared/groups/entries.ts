@@ -11,7 +11,7 @@ import {
   type Schema,
   schema,
 } from '../../../../src/host/index.js';
-import type { Image, Pieces } from '../core.js';
+import type { CapturedImage, Image, Pieces } from '../core.js';
 import { peerWireMax } from '../messages.js';
 import { groupsMax } from './constants.js';
 import type { InnerMessage } from './messages.js';
@@ -96,14 +96,19 @@ export interface PlainMachine extends Omit<SnapshotHead, 'inner'> {
 }
 
 /** The image of a group, from that of its inner host. */
-export const groupImage = ({ time, started, directory }: Omit<SnapshotHead, 'inner'>, { head, app }: Image): Image => ({
+export const groupImage = (
+  { time, started, directory }: Omit<SnapshotHead, 'inner'>,
+  { head, app, headState }: CapturedImage,
+): CapturedImage => ({
   head: new Uint8Array(headCodec.encode({ time, started, directory, inner: head })),
   app,
+  ...(headState !== undefined && { headState: { time, started, directory, inner: headState } }),
 });
 
 /** A receiver collects the pieces of a snapshot as they are. The inner system reads them when it installs it. */
 export const collecting = (piece: Pieces['piece'], wholeImageOf?: (stored: unknown) => Image): Pieces => ({
   initial: [],
+  isCollected: true,
   piece,
   join: (pieces, bytes) => E.right([...(pieces as readonly Uint8Array[]), new Uint8Array(bytes)]),
   ...(wholeImageOf && { unsplit: (state: PlainMachine) => groupImage(state, wholeImageOf(state.inner)) }),

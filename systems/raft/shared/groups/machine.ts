@@ -1,6 +1,6 @@
 /** What a member's host code needs from the system that it replicates (GROUPS.md, "Host code"). */
 import type { Codec, EndPoint } from '../../../../src/host/index.js';
-import type { Image, Pieces } from '../core.js';
+import type { CapturedImage, Image, Pieces } from '../core.js';
 import type { Input, LoggedAction, Plan } from './entries.js';
 import type { Envelope, InnerMessage } from './messages.js';
 
@@ -16,6 +16,8 @@ export interface InnerMessages {
   readonly clockAction?: (version: number) => string | undefined;
   /** The version of its protocol from which a leader's appends leave during its sync, if any. */
   readonly earlyAppendsSince?: number;
+  /** The version of its protocol from which a leader sends the digest of a snapshot; by default every version. */
+  readonly verifiedCopiesSince?: number;
 }
 
 /** The effects of a `HostMachine`. */
@@ -56,12 +58,19 @@ export interface HostMachine<M> {
   plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined;
   /** The time of the log at which the machine wants an entry without inputs; `Infinity` for never. */
   dueMs(): number;
-  /** The state for a snapshot. Its head and pieces must equal those of the protocol's `StateImage`. */
-  capture(): Image;
+  /**
+   * The state for a snapshot. Its head and pieces must equal those of the protocol's `StateImage`. With `headState`,
+   * receivers verify their copies. It must then equal the stored form of the protocol's state, without the fields that
+   * `app` has. There and in `app`, any iterable of pairs other than an array can stand for a map.
+   */
+  capture(): CapturedImage;
   /** A piece of what `capture` returned as `app`. */
   readonly piece: Pieces['piece'];
-  /** Replaces the state, and declares that change. Returns false, and changes nothing, if the image is malformed. */
-  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
+  /**
+   * Replaces the state, and declares that change. Returns false, and changes nothing, if the image is malformed, or if
+   * `verifies` rejects a capture of the new state.
+   */
+  install(head: Uint8Array, pieces: readonly Uint8Array[], verifies?: (copy: CapturedImage) => boolean): boolean;
   /** Whether the replicated host has left its cluster. */
   readonly hasLeft: boolean;
   /** The active version of its protocol. A system that declares `versions.inGroups` must report it. */
