@@ -1,6 +1,6 @@
 /**
- * The budget of a request: the bytes that it creates, copies and reads in the store (docs/memory.md). The charges decide
- * what a log executes to, so changing one needs a protocol version.
+ * The budget of a request: the bytes that it creates, copies and reads in the store (docs/memory.md). The charges
+ * decide what a log executes to, so changing one needs a protocol version.
  */
 import { type Command, numberBytesMax, textOfKey, type WriteOutcome } from './commands.js';
 import { copiedBytesMax, roomFor } from './growing.js';

@@ -1,5 +1,7 @@
 /** Runs plans on a local copy of some keys, to find out what a transaction or a script would reply and write. */
-import { applied, type Held } from '../key-value/applied.js';
+
+import { applied, appliedWithin, type Held } from '../key-value/applied.js';
+import { Budget, overBudget } from '../key-value/budget.js';
 import { type Command, type Expected, isRead, type Outcome, textOfKey } from '../key-value/commands.js';
 import { equalBytes } from '../spec/bytes.js';
 import { type DependentPlan, type KeyState, type Plan, type Planned, replying } from './plans.js';
@@ -18,10 +20,17 @@ export const dependenciesOf = (planned: Planned): readonly Uint8Array[] => {
 export class Draft {
   readonly #held = new Map<string, Held>();
   readonly #valueBytesMax: number;
+  /** Pays for the writes. Once it is exceeded, the draft is wrong, and the caller must drop it. */
+  readonly budget: Budget;
   /** The commands of `run` that changed a key, in order. */
   readonly writes: Command[] = [];
 
-  constructor(observed: readonly (KeyState & { readonly key: Uint8Array })[], valueBytesMax: number) {
+  constructor(
+    observed: readonly (KeyState & { readonly key: Uint8Array })[],
+    valueBytesMax: number,
+    budget = new Budget(),
+  ) {
+    this.budget = budget;
     for (const { key, value, ttlMs } of observed)
       this.#held.set(textOfKey(key), { value: value ?? undefined, endsAtMs: ttlMs ?? Infinity });
     this.#valueBytesMax = valueBytesMax;
@@ -51,6 +60,8 @@ export class Draft {
   }
 
   #decide({ reads, decide }: DependentPlan): Plan | Reply {
+    // The plan may store a value that it reads under another key.
+    for (const key of reads) this.budget.endRun(textOfKey(key));
     return decide(reads.map((key) => this.stateOf(key)));
   }
 
@@ -67,8 +78,16 @@ export class Draft {
   }
 
   #apply(command: Command): Outcome {
-    const result = applied(this.#heldAt(command.key), command, { timeMs: 0, valueBytesMax: this.#valueBytesMax });
-    this.#held.set(textOfKey(command.key), result);
+    const key = textOfKey(command.key);
+    const held = this.#heldAt(command.key);
+    const bounds = { timeMs: 0, valueBytesMax: this.#valueBytesMax };
+    // A read copies nothing here, and the limit on replies covers it.
+    if (command.tag === 'get') this.budget.endRun(key);
+    const result = isRead(command)
+      ? applied(held, command, bounds)
+      : appliedWithin(this.budget, key, held, command, bounds);
+    if (result === undefined) return overBudget;
+    this.#held.set(key, result);
     return result.outcome;
   }
 

@@ -58,6 +58,7 @@ const resolveAll = (planned: readonly Planned[], draft: Draft, at: StoreAt, byte
   let bytes = 0;
   for (const one of planned) {
     const plan = draft.resolve(one);
+    if (draft.budget.isExceeded) return undefined;
     plans.push(plan);
     if (!('reads' in one)) continue;
     for (const command of plan.commands) bytes += 'value' in command ? command.value.length : 0;

@@ -55,6 +55,8 @@ const stricterRules = [
 
 it.each([
   ['ironkv', 'K2'],
+  ['ironkv', 'KV5'],
+  ['ironkv', 'KV6'],
   ['vard', 'V8'],
   ['ironrsm', 'EA5'],
   ...campaignOnly<readonly [string, string]>(

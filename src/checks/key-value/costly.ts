@@ -7,7 +7,7 @@ const budgetBytes = 32 * 2 ** 20;
 /** No other command uses this key. */
 export const costlyKey: Uint8Array = Buffer.from('costly');
 
-/** Creates a value of the greatest length and deletes it again, so that no quota refuses it and the key stays absent. */
+/** Creates a value of the greatest length and deletes it, so that no quota refuses it and the key stays absent. */
 export const costlyCommands = (valueBytesMax: number): readonly Write[] =>
   Array.from({ length: Math.floor(budgetBytes / valueBytesMax) + 1 }, (): Write[] => [
     { tag: 'overwrite', key: costlyKey, at: valueBytesMax - 1, value: Uint8Array.of(1) },
@@ -26,6 +26,6 @@ export interface WorkBounds {
   readonly mostBytes: number;
 }
 
-/** Whether a transaction must be refused as over its budget. Between the bounds, the store's answer `isRefused` holds. */
+/** Whether a transaction must be refused as over its budget. Between the bounds, the store's `isRefused` holds. */
 export const isBeyondBudget = ({ leastBytes, mostBytes }: WorkBounds, isRefused: boolean): boolean =>
   (isRefused ? mostBytes : leastBytes) > budgetBytes;

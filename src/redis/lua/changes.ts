@@ -1,4 +1,5 @@
 /** The net effect of scripts on a copy of their keys. However often a key was written, the commit writes it once. */
+import { Budget } from '../../key-value/budget.js';
 import { bytesOfKey, textOfKey, type Write } from '../../key-value/commands.js';
 import type { Args } from '../arguments.js';
 import { Draft } from '../draft.js';
@@ -30,6 +31,7 @@ export class Changes {
   readonly #base: Entries;
   readonly #valueBytesMax: number;
   readonly #written = new Map<string, Entry>();
+  readonly #budget = new Budget();
   #bytes = 0;
 
   constructor(base: Entries, valueBytesMax: number) {
@@ -47,6 +49,11 @@ export class Changes {
     return this.#bytes;
   }
 
+  /** Whether the commands have exceeded the budget of a request. The caller must then drop all changes. */
+  get isOverBudget(): boolean {
+    return this.#budget.isExceeded;
+  }
+
   /** The current entry; `undefined` if the key was not read from the store. */
   get(key: string): Entry | undefined {
     return this.#written.get(key) ?? this.#base.get(key);
@@ -54,6 +61,7 @@ export class Changes {
 
   /** Takes over what a script or another `Changes` wrote. */
   merge(written: Entries): void {
+    this.#budget.endRuns();
     for (const [key, entry] of written) this.#set(key, entry);
   }
 
@@ -63,7 +71,7 @@ export class Changes {
       const { value, ttlMs } = this.get(textOfKey(key)) as Entry;
       return { key, value, ttlMs };
     });
-    const draft = new Draft(observed, this.#valueBytesMax);
+    const draft = new Draft(observed, this.#valueBytesMax, this.#budget);
     const reply = draft.run(planned);
     for (const write of draft.writes) {
       // SETRANGE with an empty string succeeds, but is no change for WATCH.

@@ -1,4 +1,5 @@
 /** The messages between the gateway and a worker thread that runs its Lua scripts. */
+import { requestBudgetBytes } from '../../key-value/budget.js';
 import type { RespVersion } from '../resp-reply.js';
 import type { RespStore } from '../store.js';
 import type { Entries } from './changes.js';
@@ -113,3 +114,6 @@ export const mebibytes = (bytes: number): string => `${Number((bytes / 2 ** 20).
 /** The result of a script that needed more than `bytesMax`. */
 export const outOfMemory = (bytesMax: number): Stopped =>
   stopped(`exceeded the memory limit of ${mebibytes(bytesMax)}`);
+
+/** The result of a script whose commands exceeded the budget of a request. */
+export const overBudget: Stopped = stopped(`created or copied more than ${mebibytes(requestBudgetBytes)} of values`);

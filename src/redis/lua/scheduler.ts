@@ -14,7 +14,7 @@ import { errorReply, type Reply } from '../resp-reply.js';
 import { replyBytes } from '../slots.js';
 import type { Condition, StoreFailure, StoreSettlements } from '../store.js';
 import { Changes, type Entries, type Entry, entryOf, writesOf } from './changes.js';
-import { mebibytes, type NeedsKeys, type Refusal, type Stopped, stopped } from './jobs.js';
+import { mebibytes, type NeedsKeys, overBudget, type Refusal, type Stopped, stopped } from './jobs.js';
 import type { Step } from './steps.js';
 import type { ScriptRunner } from './workers.js';
 
@@ -221,6 +221,7 @@ export class ScriptScheduler {
     for (const step of task.steps) {
       const result = await step.run(changes, context);
       if (result.tag === 'stopped' || result.tag === 'needsKeys') return result;
+      if (changes.isOverBudget) return overBudget;
       room -= replyBytes(result);
       if (room < 0) return stopped(`returned more than ${mebibytes(task.bytesMax)}`);
       if (changes.bytes > task.bytesMax) return stopped(`wrote more than ${mebibytes(task.bytesMax)}`);

@@ -24,6 +24,9 @@ const outagePollMs = 500;
 /** After a failure of the store, requests that have waited for this long fail too, instead of timing out in turn. */
 const waitMsMax = 5000;
 
+/** Copying a value costs less memory than replying with it, so an edit counts only this share of its value. */
+const editShare = 1 / 4;
+
 export const notSent: StoreFailure = {
   tag: 'failed',
   error: { message: 'OVERLOADED: the store has not answered earlier commands, so this request was not sent; retry' },
@@ -51,6 +54,13 @@ export class Pacer {
     this.outage = outage;
   }
 
+  /** An edit is charged for its whole value. A batch drops the edits beyond its budget, and their retries are slow. */
+  #editBytesOf(command: Command): number {
+    if (this.store.apart === true || (command.tag !== 'append' && command.tag !== 'overwrite')) return 0;
+    const at = command.tag === 'overwrite' ? Math.min(command.at, this.store.valueBytesMax) : 0;
+    return Math.floor(Math.max(at, this.store.sizeOf(command.key, commandBytes) ?? 0) * editShare);
+  }
+
   /** Takes over `session`. */
   paced(session: StoreSession): StoreSession {
     return new PacedSession(session, this);
@@ -60,7 +70,7 @@ export class Pacer {
     const written = 'value' in command ? command.value.length : 0;
     this.#sizes.written(written);
     const read = readsValue ? (this.store.sizeOf(command.key, commandBytes) ?? this.#sizes.likelyBytes) : 0;
-    return commandBytes + command.key.length + written + read;
+    return commandBytes + command.key.length + written + read + this.#editBytesOf(command);
   }
 
   note(ended: StoreFailure | Settled): void {

@@ -2,6 +2,7 @@
  * The IronKV client. It finds each key's owner and retries until it gets a reply. A failure is a typed error that says
  * whether the request may have executed.
  */
+
 import {
   type BadArgument,
   badArgument,
@@ -12,6 +13,7 @@ import {
 } from '../../../src/client/failure.js';
 import type { SessionChoices } from '../../../src/client/session-port.js';
 import { TimedClient } from '../../../src/client/timed-client.js';
+import { isOverBudget, overBudgetError } from '../../../src/key-value/budget.js';
 import { isOutOfMemory, outOfMemoryError } from '../../../src/key-value/quota.js';
 import {
   asBytes,
@@ -308,6 +310,7 @@ const answered = <A>(
   if (settlement.tag === 'failed') return E.left(settlement.error);
   const { outcome } = settlement;
   if (isOutOfMemory(command, outcome)) return E.left({ tag: 'Failed', ...outOfMemoryError });
+  if (isOverBudget(command, outcome)) return E.left({ tag: 'Failed', ...overBudgetError });
   if (outcome.tag === 'failed') return E.left(commandFailure(outcome.error));
   const answer = answerIn(outcome);
   // The core passes on only outcomes of the command's kind.

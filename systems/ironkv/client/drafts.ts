@@ -1,5 +1,7 @@
 /** Computes a Redis transaction in the gateway, and the request that commits it. */
-import { applied, type Held } from '../../../src/key-value/applied.js';
+
+import { applied, appliedWithin, type Held } from '../../../src/key-value/applied.js';
+import { Budget } from '../../../src/key-value/budget.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { guessedBytesMax, keysToKnow } from '../../../src/redis/sharded/predictable.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
@@ -56,7 +58,7 @@ export const commitOf = (
 export const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
   found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);
 
-/** Executes the commands locally on `held`. Returns `undefined` if their replies are too large. */
+/** Executes the commands locally on `held`. Returns `undefined` if they or their replies are too large. */
 export const draftOf = (
   held: ReadonlyMap<string, Held>,
   keys: ReadonlyMap<string, Uint8Array>,
@@ -67,9 +69,17 @@ export const draftOf = (
   const writes: kv.Write[] = [];
   const outcomes: kv.Outcome[] = [];
   let answerPayloadBytes = 0;
+  const budget = new Budget();
+  const bounds = { timeMs: 0, valueBytesMax };
   for (const command of commands) {
     const key = textOfKey(command.key);
-    const made = applied(now.get(key) as Held, command, { timeMs: 0, valueBytesMax });
+    const before = now.get(key) as Held;
+    // The reply keeps the value. Reads are not sent to the host, so they are free.
+    if (command.tag === 'get') budget.endRun(key);
+    const made = kv.isRead(command)
+      ? applied(before, command, bounds)
+      : appliedWithin(budget, key, before, command, bounds);
+    if (made === undefined) return undefined;
     now.set(key, made);
     const { outcome } = made;
     answerPayloadBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;

@@ -25,6 +25,8 @@ export interface CommandFailure {
   readonly error: CommandError;
   /** The store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
   readonly outOfMemory?: true;
+  /** A transaction exceeded the budget of a request. `error` is then `OUT_OF_RANGE`. */
+  readonly overBudget?: true;
   /** The keys share a tag that is still being moved, so a retry may succeed. `error` is then `KEYS_APART`. */
   readonly isMoving?: true;
   readonly message: string;

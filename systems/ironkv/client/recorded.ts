@@ -18,7 +18,9 @@ interface Pair {
 
 /** Whether the request had no effect, for a reason that the per-key model cannot represent. */
 const isUndone = (error: RequestError): boolean =>
-  error.tag === 'Failed' ? error.error === 'KEYS_APART' || error.outOfMemory === true : error.known === 'not executed';
+  error.tag === 'Failed'
+    ? error.error === 'KEYS_APART' || error.outOfMemory === true || error.overBudget === true
+    : error.known === 'not executed';
 
 /**
  * A client that records its requests. The recorder allows one call at a time per client name, so each concurrent

@@ -1,4 +1,4 @@
-/** Decides whether writes fit into their budget, and writes and pieces into the memory quota (README.md, "Memory quota"). */
+/** Decides whether writes and pieces fit into their budget and the memory quota (README.md, "Memory quota"). */
 import { Budget, positionsByKey, requestBudgetBytes } from '../../../src/key-value/budget.js';
 import { numberBytesMax } from '../../../src/key-value/commands.js';
 import { roomFor } from '../../../src/key-value/growing.js';

@@ -89,7 +89,7 @@ class Moment {
     this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
   }
 
-  /** Looks up and replaces the value in one traversal. `key` is the command's key as text. Beyond the budget, nothing changes. */
+  /** Looks up and replaces the value in one traversal, if the budget allows. `key` is the command's key as text. */
   execute(command: KeyCommand, key: string): Outcome {
     const endsBefore = endOf(this, key);
     let outcome: KeyOutcome = overBudget;

@@ -1,7 +1,9 @@
 /** The `redis` table of scripts. */
+
 import { createHash } from 'node:crypto';
 import { errorReply, type Reply, type RespVersion } from '../../resp-reply.js';
 import { redisVersion } from '../../server-commands.js';
+import { Abort, overBudget } from '../jobs.js';
 import { type CallContext, callCommand, isServed } from './calls.js';
 import { pushReply, pushTagged } from './conversions.js';
 import { type Lua, type LuaFunction, LuaType } from './lua.js';
@@ -42,6 +44,7 @@ const calling =
     const run = current();
     const words = wordsOf(lua);
     const reply = 'tag' in words ? words : callCommand(words, run);
+    if (run.changes.isOverBudget) throw new Abort(overBudget);
     lua.limitBytes(run.changes.bytes);
     pushReply(lua, reply, run.version);
     return reply.tag === 'error' && onError === 'raise' ? lua.raise() : 1;

@@ -1,5 +1,5 @@
 /**
- * Compares each step of the key-value application with a model that shares only its codecs and its replies for a refusal.
+ * Compares each step of the key-value application with a model that shares only its codecs and its refusals.
  */
 import { isBeyondBudget } from '../../../checks/key-value/costly.js';
 import { type Entry, entriesOf, latin1, liveIn, TableModel } from '../../../checks/key-value/model.js';

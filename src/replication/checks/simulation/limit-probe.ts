@@ -1,6 +1,6 @@
 /**
- * Exceeds each limit of the session table and of a request's work once, at the end of a run. Random clients rarely get that far on an engine
- * that needs many steps per request, so a short campaign would leave the refusals and evictions untested.
+ * Exceeds each limit of the session table and of a request's work once, at the end of a run. Random clients rarely get
+ * that far on an engine that needs many steps per request, so a short campaign would leave the refusals untested.
  */
 import type { Progress } from '../../../checks/simulator/checkers/progress.js';
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';

@@ -85,7 +85,7 @@ export const commitOnExpiringKeys = (model: KvModelCheck, application: typeof kv
   }
 };
 
-/** Edits a long value in place, undoes such edits, and exceeds the budget of a request. A cluster's values are short. */
+/** Edits a long value in place, undoes such edits, and exceeds a request's budget. A cluster's values are short. */
 export const editLongValues = (model: KvModelCheck, application: typeof kv = kv): void => {
   const key = Uint8Array.of(0);
   const overwrite = (at: number, text: string) => ({ tag: 'overwrite', key, at, value: Buffer.from(text) }) as const;

@@ -393,7 +393,7 @@ const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number, 
   return { state, reply: outOfMemory(command), timeless: false };
 };
 
-/** Applies single-key commands on one draft, as long as no key has a TTL, the replies are short and no value is edited. */
+/** Applies single-key commands on one draft, while no key has a TTL, the replies are short and no value is edited. */
 const applyMany = (
   before: KvState,
   requests: readonly Uint8Array[],

@@ -1,0 +1,40 @@
+/** On a real node, a costly transaction or script is refused, and a pipeline of such commands succeeds. */
+import { connect } from 'node:net';
+import { createInterface } from 'node:readline';
+import { expect, it } from 'vitest';
+import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import { redis } from '../../src/vitest/contract/redis.js';
+import { expectHealthy, patiently, startStore } from '../quota/processes.js';
+
+const lastOffset = 2 ** 20 - 1;
+
+/** Pipelines inline commands, and returns the first line of the reply to each. Only the last may have more lines. */
+const pipeline = async ({ respPort }: NodeProcess, commands: readonly string[]): Promise<string[]> => {
+  const socket = connect(respPort as number, '127.0.0.1');
+  socket.write(commands.map((command) => `${command}\r\n`).join(''));
+  const replies: string[] = [];
+  for await (const line of createInterface({ input: socket })) if (replies.push(line) === commands.length) break;
+  socket.destroy();
+  return replies;
+};
+
+const exec = async (node: NodeProcess, commands: readonly string[]) =>
+  (await pipeline(node, ['MULTI', ...commands, 'EXEC'])).at(-1);
+
+it.each([
+  [{ system: 'ironrsm', application: 'kv' }, /^-ERR OVER_BUDGET: /],
+  [{ system: 'ironkv' }, /^-ERR the commands and the values of their keys exceed the limits/],
+])('%o limits the work of a request', async (options, refusal) => {
+  const cluster = await startStore({ ...options, nodes: 1 });
+  const [node] = cluster.nodes as [NodeProcess];
+  const costly = Array.from({ length: 40 }, () => [`SETRANGE big ${lastOffset} x`, 'DEL big']).flat();
+  // The budget applies once the cluster has switched its protocol version.
+  await expect.poll(() => exec(node, ['SET first 1', ...costly, 'DEL first']), patiently).toMatch(refusal);
+  expect(await redis(node, 'EXISTS first')).toBe(':0');
+  const script = `for i = 1, 40 do redis.call('SETRANGE', KEYS[1], ${lastOffset}, 'x') redis.call('DEL', KEYS[1]) end`;
+  expect(await redis(node, `EVAL "${script}" 1 big`)).toMatch(/^-ERR the script created or copied more than 32 MiB/);
+  expect(new Set(await pipeline(node, costly))).toEqual(new Set([`:${2 ** 20}`, ':1']));
+  const bitmap = Array.from({ length: 500 }, (_, i) => `SETRANGE bitmap ${lastOffset - 1000 * i} x`);
+  expect(await exec(node, bitmap)).toBe('*500');
+  expectHealthy([node]);
+});
