@@ -121,7 +121,7 @@ module.exports = {
         `src/checks/${room}`,
         ...(room === 'counterexamples' ? ['src/web'] : []),
         ...(room === 'episodes' ? ['src/checks/counterexamples', 'src/client'] : []),
-        ...(room === 'suite' ? ['src/checks/episodes'] : []),
+        ...(room === 'suite' ? ['src/checks/episodes', 'src/checks/counterexamples'] : []),
         'src/checks/simulator',
         'src/bootstrap',
         'src/checks/linearizability',

@@ -5,18 +5,20 @@ import { kv } from '../../src/replication/shared/applications/kv.js';
 import { judgedCluster } from './judged-cluster.js';
 
 it('declares a change of the application only if a tick returns another state', async () => {
-  const { ask, run } = await judgedCluster('ironrsm', {});
+  // Like a service whose timer is not due yet.
+  const sweep = vi.fn((state) => state);
+  const app = { ...kv, expiry: { ...kv.expiry, sweep } };
+  const { ask, run } = await judgedCluster('ironrsm', {}, undefined, { app });
   const key = Uint8Array.of(1);
   ask({ tag: 'setWithTtl', key, value: key, when: 'always', ttlMs: 10_000 });
   run(1000);
   const touch = vi.spyOn(StepScope.prototype, 'touch');
-  // Like a service whose timer is not due yet.
-  const sweep = vi.spyOn(kv.expiry, 'sweep').mockImplementation((state) => state);
+  sweep.mockClear();
   onTestFinished(() => void vi.restoreAllMocks());
   run(3000);
   expect(sweep).toHaveBeenCalled();
   expect(touch).not.toHaveBeenCalledWith('executor.app');
-  sweep.mockRestore();
+  sweep.mockImplementation(kv.expiry.sweep);
   run(3000);
   expect(touch).toHaveBeenCalledWith('executor.app');
 });

@@ -93,14 +93,16 @@ export const judgedNodes = (
   return { definition, transitions, isTransferring, nodes, sendingTo, stopped, sent, deliver, run, toAll, health };
 };
 
-/** The key-value store on `engine`, with one open session. */
+/** The key-value store on `engine`, with one open session. `changed` replaces fields of its constants. */
 export const judgedCluster = async (
   engine: string,
   parameters: Readonly<Record<string, number>>,
   version = protocolVersion,
+  changed: object = {},
 ) => {
   const definition = (await (await systemNamed(engine))?.definition()) as unknown as SystemDefinition<HostTypes>;
-  const cluster = judgedNodes(definition, parameters, { application: 'kv' });
+  const constants = (described) => E.right({ ...right(definition.constants(described)), ...changed });
+  const cluster = judgedNodes({ ...definition, constants }, parameters, { application: 'kv' });
   const { toAll, run } = cluster;
   let seqno = 0;
   const ask = (operation: Parameters<typeof operationCodec.encode>[0]): void => {
