@@ -7,6 +7,7 @@
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { copyData } from './fixtures/copy-data.js';
 import { pack } from './fixtures/expected.js';
 import { Release } from './fixtures/release.js';
 import { releases } from './upgrade/earlier-build.js';
@@ -36,7 +37,7 @@ const record = async (release: Release, name: string, source: string): Promise<v
   // The first requests end up in a checkpoint, and the next ones only in the WAL.
   await runOnce(release, directory, 'SIGTERM');
   await runOnce(release, directory, 'SIGKILL');
-  cpSync(join(directory, 'data'), release.output(name), { recursive: true });
+  copyData(join(directory, 'data'), release.output(name));
   const replies = [await runOnce(release, directory, 'SIGKILL'), await runOnce(release, directory, 'SIGKILL')];
   console.log(`${source}: ${pack(release.output(name), join(source, 'data'))} bytes`);
   writeFileSync(join(source, repliesFile), `${JSON.stringify(replies, undefined, 1)}\n`);

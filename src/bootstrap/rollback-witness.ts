@@ -97,6 +97,14 @@ export interface RollbackEvidence {
   readonly mark: ProgressMark;
 }
 
+/** Makes a check wait for silent peers without a limit. */
+export interface StrictCheck {
+  /** Whether this peer may have seen later progress. */
+  readonly needs: (peer: EndPoint) => boolean;
+  /** Called when only these peers delay the check any more, and whenever they change. */
+  readonly onSilent: (peers: readonly EndPoint[]) => void;
+}
+
 /** What a `Witness` needs. */
 export interface WitnessParts {
   readonly transport: Pick<ControlTransport, 'me' | 'sendAside'>;
@@ -132,6 +140,8 @@ export class Witness {
   #memory: WitnessMemory | undefined;
   #own: OwnProgress | undefined;
   #onChecked: ((evidence: RollbackEvidence | undefined) => void) | undefined;
+  #strict: StrictCheck | undefined;
+  #silent: readonly EndPoint[] = [];
   #peers: readonly EndPoint[] = [];
   readonly #answered = new Set<EndPoint>();
   #reported: ProgressMark | null = null;
@@ -155,10 +165,12 @@ export class Witness {
 
   /**
    * Asks every peer what it remembers of `own`, and reports `own.reached` from now on. Calls `done` once: with
-   * evidence, or after all peers have answered, or after a bounded wait. Silent peers are still asked afterwards.
+   * evidence, or after all peers have answered, or, unless `strict` needs a silent one, after a bounded wait. Silent
+   * peers are still asked afterwards.
    */
-  check(own: OwnProgress, done: (evidence: RollbackEvidence | undefined) => void): void {
+  check(own: OwnProgress, done: (evidence: RollbackEvidence | undefined) => void, strict?: StrictCheck): void {
     this.#cancel();
+    this.#strict = strict;
     this.#own = own;
     this.#onChecked = done;
     this.#answered.clear();
@@ -232,7 +244,16 @@ export class Witness {
     const isChecking = this.#onChecked !== undefined;
     for (const peer of this.#peers)
       if (repeats || (this.#answered.has(peer) ? hasAdvanced : isChecking)) this.#send(peer, null);
-    if (this.#periods++ >= checkPeriods || this.#allAnswered) this.#endCheck();
+    if ((this.#periods++ >= checkPeriods && !this.#awaitsNeeded()) || this.#allAnswered) this.#endCheck();
+  }
+
+  #awaitsNeeded(): boolean {
+    const strict = this.#strict;
+    if (strict === undefined || this.#onChecked === undefined) return false;
+    const silent = this.#peers.filter((peer) => !this.#answered.has(peer) && strict.needs(peer));
+    if (silent.length > 0 && String(silent) !== String(this.#silent)) strict.onSilent(silent);
+    this.#silent = silent;
+    return silent.length > 0;
   }
 
   #findPeers(): void {

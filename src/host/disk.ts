@@ -15,6 +15,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
+import { dirname } from 'node:path';
 import { makeFolder, privateFileMode, syncFolder } from './directories.js';
 
 /** File system operations. Any call may throw an OS error. Open files are descriptors, as in `node:fs`. */
@@ -46,6 +47,8 @@ export interface Disk {
   /** Renames a file, replacing any file at `to`. */
   rename(from: string, to: string): void;
   remove(path: string): void;
+  /** A word that stays the same for the life of a file, and differs for a copy. Without it, copies go unnoticed. */
+  fileId?(path: string): string;
 }
 
 /** Files of this size or more are freed in the background, because that takes about a millisecond per megabyte. */
@@ -111,6 +114,14 @@ const syncSystemFolderLater: NonNullable<Disk['syncFolderLater']> = (path, done)
   });
 };
 
+/** File systems reuse inode numbers, so the birth time is part of the ID. Device numbers change between mounts. */
+const fileId = (path: string): string => {
+  const { ino, birthtimeNs } = statSync(path, { bigint: true });
+  // Where the kernel reports no birth times, Node.js substitutes the change time, which every write moves.
+  const folder = statSync(dirname(path), { bigint: true });
+  return folder.birthtimeNs === folder.ctimeNs ? `${ino}` : `${ino}:${birthtimeNs}`;
+};
+
 /** The disk of this machine. */
 export const systemDisk: Disk = {
   exists,
@@ -129,6 +140,7 @@ export const systemDisk: Disk = {
   close: closeFile,
   rename: renameSync,
   remove: removeFile,
+  fileId,
 };
 
 /** Syncs a directory, in the background if `disk` can. May call back before it returns. */

@@ -35,6 +35,8 @@ export interface NodeEvents {
   readonly onReturning: () => void;
   /** A node with `--auto-join` and without state will not bootstrap, and asks to join the running cluster. */
   readonly onAutoJoin?: () => void;
+  /** The data directory is a copy, and the node waits for these peers, by ID, to say whether it is outdated. */
+  readonly onAwaitingWitnesses?: (peers: readonly string[]) => void;
   /** The first node begins or ends its wait for consent to found the cluster (`NodeStart.mayFound`). */
   readonly onAwaitingConsent?: (isAwaiting: boolean) => void;
   /** These members, a majority, have a different cluster ID. Called once; the caller stops the node. */

@@ -15,6 +15,8 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly forget?: boolean;
   readonly join?: boolean;
   readonly autoJoin?: boolean;
+  readonly acceptCopy?: boolean;
+  readonly acceptUnlocked?: boolean;
   readonly check: string;
   readonly monitor?: string;
   readonly traceDir: string;

@@ -110,6 +110,7 @@ export class JoinProgress {
   #returning = false;
   #autoJoins = false;
   #awaitsConsent = false;
+  #witnesses: readonly string[] = [];
   #isCopyingOrigin = false;
   /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
@@ -145,6 +146,13 @@ export class JoinProgress {
   recovered(isRestart: boolean): void {
     this.#restart = isRestart ? 'yes' : 'no';
     this.#isCopyingOrigin = false;
+  }
+
+  /** The data directory is a copy, and these peers have not said yet whether it is outdated. */
+  awaitsWitnesses(peers: readonly string[]): void {
+    this.#witnesses = peers;
+    clearTimeout(this.#timer);
+    this.#log('warn', 'waiting', { for: peers, message: this.waitingWords });
   }
 
   /** The node has found that its cluster was restored, and fetches the restored state. */
@@ -236,7 +244,10 @@ export class JoinProgress {
   }
 
   get #waitingFor(): string {
-    if (this.#restart === 'reading') return 'this node is reading its data directory';
+    if (this.#restart === 'reading')
+      return this.#witnesses.length === 0
+        ? 'this node is reading its data directory'
+        : `this node's data directory is a copy, and only its peers can tell whether it lacks acknowledged writes: waiting for ${this.#witnesses.join(', ')}. If the node has not run since the copy was made, restart it once with --accept-copy`;
     if (this.#awaitsConsent) return `this node is waiting, because ${this.#name.consent?.request(false)}`;
     if (this.#isCopyingOrigin)
       return 'the cluster was restored from snapshots, and this node is copying that state from a member; a node that is not a member may get it only after ironkeel member add or member replace';

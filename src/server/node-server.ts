@@ -226,6 +226,10 @@ export class NodeServer {
         joinProgress.autoJoins();
         updateGateway();
       },
+      onAwaitingWitnesses: (peers) => {
+        joinProgress.awaitsWitnesses(peers);
+        updateGateway();
+      },
       onAwaitingConsent: (isAwaiting) => {
         joinProgress.awaitsConsent(isAwaiting);
         updateGateway();
@@ -258,6 +262,8 @@ export class NodeServer {
           'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';
         this.#log('warn', 'noRestore', { message });
       },
+      acceptCopy: this.#flags.acceptCopy,
+      acceptUnlocked: this.#flags.acceptUnlocked,
       onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
       onStorageSetAside: ({ cause, finding, directory }) => {
         const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;

@@ -3,6 +3,7 @@
  * lock is released however the process exits. Binding the node's address is not enough, because containers may share a
  * volume but not their ports.
  */
+import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
@@ -19,49 +20,47 @@ interface Koffi {
 
 const loadKoffi = (): Koffi => createRequire(import.meta.url)('koffi') as Koffi;
 
-/** Locks a file. Returns `unknown` if koffi does not load or the system does not support the lock. */
-const lock = (fd: number, load: () => Koffi): 'taken' | 'held' | 'unknown' => {
+/** `held`: by this process or another. `unavailable`: this machine or its file system cannot lock. */
+export type LockOutcome = 'taken' | 'held' | 'unavailable';
+
+/** The lock belongs to the open file, which the program shares with this process, so it outlasts the program. */
+const lockByProgram = (fd: number): LockOutcome => {
+  const { status } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] });
+  return status === 0 ? 'taken' : status === 1 ? 'held' : 'unavailable';
+};
+
+const lock = (fd: number, load: () => Koffi): LockOutcome => {
   try {
     const koffi = load();
     const flock = koffi.load(null).func('int flock(int, int)');
     if (flock(fd, exclusiveAtOnce) === 0) return 'taken';
-    return koffi.errno() === constants.errno.EWOULDBLOCK ? 'held' : 'unknown';
+    return koffi.errno() === constants.errno.EWOULDBLOCK ? 'held' : 'unavailable';
   } catch {
-    return 'unknown';
+    // koffi is an optional dependency.
+    return lockByProgram(fd);
   }
 };
 
 /** An exclusive lock on a data directory. */
 export class DirectoryLock {
-  readonly #onUnlocked: ((message: string) => void) | undefined;
   readonly #load: () => Koffi;
   #fd: number | undefined;
 
-  /** `onUnlocked` receives a one-sentence warning if locking is unavailable on this machine. */
-  constructor(onUnlocked?: (message: string) => void, load = loadKoffi) {
+  constructor(load = loadKoffi) {
     this.#load = load;
-    this.#onUnlocked = onUnlocked;
   }
 
-  /**
-   * Creates the directory if needed, and locks it. Returns `false` only if the lock is already held, by this process or
-   * another.
-   */
-  take(directory: string): boolean {
+  /** Creates the directory if needed, and locks it. */
+  take(directory: string): LockOutcome {
     try {
       systemDisk.makeFolder(directory);
       this.#fd = openSync(directory, 'r');
     } catch (error) {
       // The code that opens the directory next will report this error.
-      if (isSystemError(error)) return true;
+      if (isSystemError(error)) return 'taken';
       throw error;
     }
-    const outcome = lock(this.#fd, this.#load);
-    if (outcome === 'unknown')
-      this.#onUnlocked?.(
-        `cannot lock ${directory}, because locking needs the package koffi and a file system with flock: make sure that no other process uses it`,
-      );
-    return outcome !== 'held';
+    return lock(this.#fd, this.#load);
   }
 
   /** Idempotent, and safe to call without `take`. */

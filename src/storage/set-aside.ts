@@ -21,6 +21,9 @@ export const clockFileName = 'clock.json';
 /** The file that records the last durable position of this node's WAL. */
 export const highWaterFile = 'high-water';
 
+/** The file that shows whether the directory is a copy (copy-mark.ts). */
+export const placeFile = 'place';
+
 /** The file that keeps a peer's evidence of a rollback, since that peer may be down at the next start. */
 export const rolledBackFile = 'rolled-back';
 
@@ -46,6 +49,7 @@ const belongsToIncarnation = (name: string): boolean => {
     identityFiles.current,
     identityFiles.copy,
     highWaterFile,
+    placeFile,
     rolledBackFile,
     divergedFile,
     refusedFile,

@@ -13,6 +13,7 @@ import { JournalWriteError } from '../host/journal/index.js';
 import { wireVersion } from '../network/frame.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
+import { isCopy, markOriginal } from './copy-mark.js';
 import { divergenceIn, markDiverged } from './divergence.js';
 import { DurableNode, type DurableParts } from './durable-node.js';
 import {
@@ -64,6 +65,8 @@ export class StorageGuard<T extends HostTypes> {
   readonly peerMarks: PeerMarks;
   /** Whether `begin` has removed the mark of a refusal. */
   hasOverriddenRefusal = false;
+  /** Whether `resume` has found the files to be a copy of those that the node wrote. */
+  isCopy = false;
   readonly #parts: DurableParts<T>;
   readonly #guard: GuardParts;
   readonly #markParts: MarkFileParts;
@@ -133,6 +136,7 @@ export class StorageGuard<T extends HostTypes> {
         const finding = `${join(directory, identityFiles.current)} is an older copy, from before the node entered its cluster`;
         return E.left({ cause: 'rolledBack', finding, birth: mark.birth });
       }
+      this.isCopy = mark !== undefined && isCopy(this.#parts, mark.run);
       this.#progress = { life, run: draw(), recovered, reached: null };
       return kept;
     });
@@ -187,6 +191,7 @@ export class StorageGuard<T extends HostTypes> {
     const mark = { birth: identity.birth.id, life: progress.life, run: progress.run, start: kept.start, step: 0 };
     return this.#attempt(() => {
       this.#highWater = new MarkFile(this.#markParts, join(directory, highWaterFile), [mark]);
+      markOriginal(this.#parts, mark.run);
       this.peerMarks.persist();
       if (this.#guard.mayRejoin) writeIdentity(disk, directory, identity, identityFiles.copy);
       if (this.#guard.overridesRefusal === true) this.hasOverriddenRefusal = clearRefusal(disk, directory);

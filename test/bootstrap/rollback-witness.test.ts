@@ -4,6 +4,7 @@ import { bootstrapCodec } from '../../src/bootstrap/messages.js';
 import {
   type ProgressMark,
   type RollbackEvidence,
+  type StrictCheck,
   type WalPosition,
   Witness,
 } from '../../src/bootstrap/rollback-witness.js';
@@ -29,7 +30,12 @@ class Network {
   #runs = 0;
 
   /** Starts a process whose WAL ends at `recovered`. */
-  start(me: EndPoint, recovered: WalPosition = { start: 0, step: 0 }, life = contacts.indexOf(me) + 1) {
+  start(
+    me: EndPoint,
+    recovered: WalPosition = { start: 0, step: 0 },
+    life = contacts.indexOf(me) + 1,
+    strict?: StrictCheck,
+  ) {
     this.stop(me);
     const at = (_: number, callback: () => void) => {
       this.#timers.add(callback);
@@ -49,9 +55,13 @@ class Network {
     this.#running.set(me, witness);
     witness.onLateEvidence = (evidence) => node.late.push(evidence);
     witness.start(this.#memories.get(me) ?? new Map());
-    witness.check(own, (evidence) => {
-      node.verdict = evidence ?? 'passed';
-    });
+    witness.check(
+      own,
+      (evidence) => {
+        node.verdict = evidence ?? 'passed';
+      },
+      strict,
+    );
     this.#flush();
     return node;
   }
@@ -156,4 +166,34 @@ it('sends nothing that an earlier build could take for another message', () => {
     expect(
       [bootstrapCodec.decode(bytes), advertisementCodec.decode(bytes)].some((read) => E.isRight<unknown>(read)),
     ).toBe(false);
+});
+
+describe('a node on copied files', () => {
+  const restart = (needed: readonly EndPoint[]) => {
+    const { network } = cluster();
+    network.stop(a);
+    network.stop(c);
+    const silent: (readonly EndPoint[])[] = [];
+    const strict: StrictCheck = { needs: (peer) => needed.includes(peer), onSilent: (peers) => silent.push(peers) };
+    const node = network.start(b, { start: 1, step: 100 }, 2, strict);
+    network.pass(200);
+    return { network, node, silent };
+  };
+
+  it('waits for every peer, and names the silent ones', () => {
+    const { network, node, silent } = restart([a, c]);
+    network.start(c);
+    network.pass(200);
+    expect([node.verdict, silent]).toEqual(['checking', [[a, c], [a]]]);
+    network.start(a);
+    network.pass(1);
+    expect(node.verdict).toBe('passed');
+  });
+
+  it('does not wait for a removed member', () => {
+    const { network, node } = restart([c]);
+    network.start(c);
+    network.pass(2);
+    expect(node.verdict).toBe('passed');
+  });
 });

@@ -146,7 +146,8 @@ describe('three replicas', () => {
       await client('test', 'set', 'k', 'new');
       await kill('abc');
       putCopyBack('a');
-      // No witness is reachable, so the rollback goes unnoticed for now.
+      rmSync(join(directoryOf('a'), 'place'));
+      // Like a volume snapshot, this does not look like a copy. No witness is reachable, so nobody notices for now.
       await serve('a');
       start('b');
       expect((await node('a').ended).code).toBe(3);

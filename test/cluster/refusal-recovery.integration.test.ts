@@ -90,6 +90,8 @@ afterEach(async () => {
   for (const id of 'abc') {
     rmSync(folderOf(id), { recursive: true });
     cpSync(`${folderOf(id)}.copy`, folderOf(id), { recursive: true });
+    // The tests start only some nodes, and must find the directories as the refusal left them, not as copies.
+    rmSync(join(folderOf(id), 'place'));
   }
 });
 

@@ -117,6 +117,7 @@ describe('a durable node that stopped', () => {
       'high-water',
       'node.json',
       'peer-marks',
+      'place',
       'state.4.1',
     ]);
   });

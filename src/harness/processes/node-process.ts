@@ -114,6 +114,8 @@ export class NodeProcess {
       '--trace-dir',
       planted?.traceDir ?? options.traceDir ?? process.cwd(),
       ...(options.journal === undefined ? [] : ['--journal', options.journal]),
+      // No other process knows the directory, and a demo must run on a machine without locks too.
+      ...(options.dataDir !== undefined && options.bin === undefined ? ['--accept-unlocked'] : []),
       ...(options.join === true ? ['--join'] : []),
       ...(options.resp === true ? ['--resp', '0'] : []),
       // These clusters are disposable. Another build may not know the flag.

@@ -17,6 +17,8 @@ import type { NodeContext, NodeStart } from './context.js';
 /** What the storage reads of the later phases. */
 interface RecoveringParts<T extends HostTypes> {
   readonly members: () => readonly EndPoint[];
+  /** Whether the recovered state knows that this node has left the cluster. */
+  readonly hasLeft: (peer: EndPoint) => boolean;
   /** The state for a checkpoint. */
   readonly currentState: () => T['state'] | undefined;
 }
@@ -64,6 +66,10 @@ export class Recovering<T extends HostTypes> {
       storage,
       environment,
       witness: this.#witness,
+      checkOfCopy: {
+        needs: (peer) => !this.#parts.hasLeft(peer),
+        onSilent: (peers) => listener.onAwaitingWitnesses?.(peers.map((peer) => this.#nameOf(peer))),
+      },
       joins,
       nameOf: (peer) => this.#nameOf(peer),
       currentState: this.#parts.currentState,

@@ -18,6 +18,8 @@ export interface EmbeddedOptions {
   readonly forget?: boolean;
   readonly join?: boolean;
   readonly autoJoin?: boolean;
+  readonly acceptCopy?: boolean;
+  readonly acceptUnlocked?: boolean;
   /** The node's secret key; by default `ID.key` next to the configuration. */
   readonly keyFile?: string;
   readonly trustNetwork?: boolean;

@@ -17,6 +17,8 @@ const optionTypes: Readonly<Record<keyof EmbeddedOptions, string>> = {
   forget: 'boolean',
   join: 'boolean',
   autoJoin: 'boolean',
+  acceptCopy: 'boolean',
+  acceptUnlocked: 'boolean',
   keyFile: 'string',
   trustNetwork: 'boolean',
   holdVersion: 'number',

@@ -23,12 +23,9 @@ const ifPermitted = (work: () => void): void => {
 
 /** Removes a draft whose machine or container died. A running backup locks its draft before it writes to it. */
 const removeIfAbandoned = (draft: string): void => {
-  let canLock = true;
-  const lock = new DirectoryLock(() => {
-    canLock = false;
-  });
+  const lock = new DirectoryLock();
   try {
-    if (readdirSync(draft).length > 0 && lock.take(draft) && canLock) remove(draft);
+    if (readdirSync(draft).length > 0 && lock.take(draft) === 'taken') remove(draft);
   } finally {
     lock.release();
   }

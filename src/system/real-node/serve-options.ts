@@ -50,7 +50,11 @@ export interface ServeOptions extends NodeEvents, GuardOptions {
   readonly consent?: FoundingConsent | undefined;
   /** Called when a node that joins a restored cluster begins to fetch the restored state from a member. */
   readonly onCopyingOrigin?: () => void;
-  /** Called if the data directory cannot be locked. Only the bound address then keeps a second process out. */
+  /** Starts from a copied data directory although some peers cannot say whether it is outdated. */
+  readonly acceptCopy?: boolean | undefined;
+  /** Starts although the data directory cannot be locked. Only the bound address then keeps a second process out. */
+  readonly acceptUnlocked?: boolean | undefined;
+  /** Called if the node does so. */
   readonly onUnlocked?: (message: string) => void;
   /** Called if a sender runs an incompatible build (`TransportOptions.onOtherBuild`). */
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
