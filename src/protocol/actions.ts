@@ -8,6 +8,8 @@ import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
 import type { EnabledSteps } from './behavior.js';
 import type { ProtocolHost, Successor } from './protocol.js';
+import { acceptsHiddenWrite } from './purity/caught-writes.js';
+import { hiddenWriteOf, runKeeping } from './purity/hidden-writes.js';
 import { wrapping } from './purity/in-place.js';
 import { pureInit } from './purity/initial-state.js';
 import { pureStep, type StepWords, unlessInMemory } from './purity/pure.js';
@@ -341,6 +343,14 @@ export const pureAction = <S>(
   ),
 });
 
+/** `action`, whose writes in place also take effect if they throw no error. */
+const keepingWrites = <S>(name: string, action: Action<S, Tagged>): Action<S, Tagged> => {
+  const act = action.act.bind(action);
+  const checked: typeof act = (...args) =>
+    runKeeping(acceptsHiddenWrite() ? hiddenWriteOf(args, act) : undefined, name, args, act);
+  return { ...action, act: wrapping(unlessInMemory(checked, act), action.act) };
+};
+
 const advice = {
   clock: 'Use the nowMs that onAt and at pass to an action',
   random: 'Use drawInt with the seed of an onBoot action',
@@ -364,7 +374,7 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
     throw new Error('protocolOf needs three arguments: a name, the initial state and a table of actions');
   const checked = Object.entries(table).map(([tag, action]) => [
     tag,
-    pureAction({ name: `the action ${tag}`, ...advice }, action),
+    pureAction({ name: `the action ${tag}`, ...advice }, keepingWrites(`the action ${tag}`, action)),
   ]);
   return uncheckedProtocolOf<C, S, T, M>(name, pureInit(init), Object.fromEntries(checked));
 };

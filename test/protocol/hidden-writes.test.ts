@@ -1,6 +1,7 @@
 /** Writes in place that throw no error: those of a library outside strict mode, and those to large or distant bytes. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { messagesOf, PersistentMap, service } from '../../src/index.js';
+import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { replayAsWritten } from '../../src/protocol/purity/caught-writes.js';
 import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
@@ -87,6 +88,12 @@ describe.each(Object.entries(writes))('%s', (name, [write, read]) => {
     const holding = service({ name: 'hold', init: initial(), requests: { keep: { apply: (s) => [{ ...s }, 'ok'] } } });
     const executing = (s: State) => change(holding.apply(s, { tag: 'keep' })[0]);
     expect(read(afterMessage(handling(executing, withApi), { version: 5 }))).toBe(1);
+  });
+
+  it('takes effect once in an action', () => {
+    const go = actionsOf<State, { tag: 'go' }>().on('go', (s) => ({ state: change(s), sends: [] }));
+    const protocol = protocolOf('p', initial, { go });
+    expect(read(stepped(protocol, protocol.init(place, me), 'go', { tag: 'go' }).state)).toBe(1);
   });
 
   it('takes effect once in a state machine', () => {

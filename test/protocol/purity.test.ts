@@ -195,7 +195,7 @@ describe.each(forms)('a step of %s', (_, name, checked) => {
   });
 });
 
-describe.each(forms.slice(0, -1))('on a node, a step of %s that writes to its state', (_, __, checked) => {
+describe.each(forms.slice(0, -1))('on a node, a step of %s that writes to its state', (form, __, checked) => {
   it.each(writes)('has its effect once, and leaves the earlier state intact (%#)', (_, make) => {
     const [change, before] = [storing(make), initial()];
     const step = checked(change);
@@ -213,7 +213,9 @@ describe.each(forms.slice(0, -1))('on a node, a step of %s that writes to its st
     const count = ({ bytes }: State): unknown => [0, bytes.length - 1].map((i) => bytes.set([Number(bytes[i]) + 1], i));
     const step = (length: number): State => checked(storing(count))({ ...initial(), bytes: new Uint8Array(length) });
     expect(step(100_000).bytes.at(-1)).toBe(1);
-    expect(() => step(2 ** 21)).toThrow('too large');
+    // Only a protocol gets here with the search for hidden writes, which finds the write before it is made.
+    if (form === 'a protocol') expect(step(2 ** 21).bytes.at(-1)).toBe(1);
+    else expect(() => step(2 ** 21)).toThrow('too large');
   });
 
   it('is still refused if it is not deterministic or cannot be stored', () => {
