@@ -1,7 +1,6 @@
 /** Checks the constants that a monitor's link supplies against the assumptions under which its module is proved. */
 import type { MonitorConstants } from '../../refinement/cluster/proved-module.js';
 import { Table } from '../../refinement/monitor/table.js';
-import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { loadSpec } from '../model/spec.js';
 import { constantAs } from '../model/temporal.js';
@@ -22,6 +21,8 @@ interface Quorums {
 
 /** The assumptions usually compare every pair of quorums. */
 const membersMax = 9;
+
+const evidenceLengthMax = 400;
 
 const isQuorums = (value: unknown): value is Quorums => typeof (value as Partial<Quorums>)?.within === 'function';
 
@@ -125,7 +126,7 @@ export const constantsCheckOf = (
           evidence: {
             assumption: term.span.source.text.slice(term.span.start, term.span.end),
             at: placeOf(term.span),
-            constants: showValue(values),
+            constants: key.slice(0, evidenceLengthMax),
           },
         }
       : undefined;
