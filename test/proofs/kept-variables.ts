@@ -1,4 +1,4 @@
-/** Derives from a module's `Crash` action which variables a node must have on disk before each kind of packet leaves. */
+/** Derives from a module's `Crash` action which variables must be on disk before each kind of packet leaves. */
 import { readSource } from '../../src/tla/modules/files.js';
 import { argOf, callOf, type Local, localTerm, type Term, variableDeclaredBy } from '../../src/tla/modules/terms.js';
 import { effectsOf } from '../../src/tla/monitor/effects.js';

@@ -292,7 +292,7 @@ export interface Shield {
 export const shieldOf = (socket: dgram.Socket): Shield | undefined =>
   socket instanceof DirectSocket ? socket : undefined;
 
-/** As with Node's streams, datagrams sent after `cork` may be buffered until `uncork`. Each destination's stay in order. */
+/** Datagrams sent after `cork` may be buffered until `uncork`. Those for one destination stay in order. */
 export interface Corkable {
   cork(): void;
   uncork(): void;

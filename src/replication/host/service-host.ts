@@ -7,7 +7,7 @@ import { stepWorkBytesMax } from '../../platform/work.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { AnyApplication, Applied } from '../shared/application.js';
-import { budgetAfter } from '../shared/budgets.js';
+import { budgetAfter, chargeOfRead } from '../shared/budgets.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import {
   type AdmittedMessage,
@@ -165,7 +165,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
     if (isSettled && this.scope.durability !== undefined && client !== this.cluster.me)
       this.scope.answer(client, answer, true);
     else this.scope.send(client, answer);
-    return workBytes;
+    return chargeOfRead(budget, value, this.members.version);
   }
 
   // Not simulated: only IronRSM calls this.

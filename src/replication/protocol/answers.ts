@@ -1,6 +1,7 @@
 /** The answers that a replica computes from its executed state, without the log. */
+import type { Budget } from '../../key-value/budget.js';
 import { countWork } from '../../platform/work.js';
-import { budgetAfter } from '../shared/budgets.js';
+import { budgetAfter, chargeOfRead } from '../shared/budgets.js';
 import {
   applicationTime,
   joined,
@@ -18,13 +19,12 @@ import type { Read, ServiceReplica } from './state.js';
  * Evaluates read-only operations. Returns null if one changes the state, if one depends on the time (which only the log
  * advances), or if they exceed their budget or the size of a message.
  */
-const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
+const readOf = (s: ServiceReplica, value: Uint8Array, budget: Budget): Uint8Array | null => {
   const { app: application } = s.constants.configuration;
   const { app } = s.executor.machine;
   const time = applicationTime(s.executor.machine);
   const replies: Uint8Array[] = [];
   let room: number = wireMax.valueBytes;
-  const budget = budgetAfter(0, versionOf(s.executor.machine.membership));
   for (const operation of parted(value)) {
     const { spentBytes } = budget;
     const { state, reply, timeless } = application.apply(app, operation, time, budget);
@@ -37,12 +37,23 @@ const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
   return joined(replies);
 };
 
-/** The answer to a read. The engine must know that it has executed all that was committed when the read arrived. */
-export const readAnswer = (
+type AskedRead = Pick<Read, 'reader' | 'number' | 'value'>;
+
+/** Like `readAnswer`, with the bytes that the read counts toward one action's limit. */
+export const chargedAnswer = (
   s: ServiceReplica,
-  { reader, number, value }: Pick<Read, 'reader' | 'number' | 'value'>,
-): Message<'answer'> =>
-  reportReading({ tag: 'answer', reader, number, value: readOf(s, value) }, { from: s.executor.machine, asked: value });
+  { reader, number, value: asked }: AskedRead,
+): { readonly answer: Message<'answer'>; readonly bytes: number } => {
+  const { machine } = s.executor;
+  const version = versionOf(machine.membership);
+  const budget = budgetAfter(0, version);
+  const value = readOf(s, asked, budget);
+  const answer = reportReading({ tag: 'answer' as const, reader, number, value }, { from: machine, asked });
+  return { answer, bytes: chargeOfRead(budget, value, version) };
+};
+
+/** The answer to a read. The engine must know that it has executed all that was committed when the read arrived. */
+export const readAnswer = (s: ServiceReplica, read: AskedRead): Message<'answer'> => chargedAnswer(s, read).answer;
 
 /** The answer to a `statusRequest`. */
 export const statusOf = (

@@ -19,5 +19,9 @@ export const limitAfter = (spentBytes: number, version: number): number => {
 /** A new budget with that limit. */
 export const budgetAfter = (spentBytes: number, version: number): Budget => new Budget(limitAfter(spentBytes, version));
 
+/** What an answered read counts toward the bytes that end one action. Host and protocol must stop at the same read. */
+export const chargeOfRead = (budget: Budget, value: Uint8Array | null, version: number): number =>
+  Math.max(version < budgetVersion ? 0 : budget.spentBytes, value?.length ?? 0);
+
 /** Whether the request exceeded a mere allowance. It then counts as lost, and its client's retry gets another batch. */
 export const isPostponed = (budget: Budget): boolean => budget.isExceeded && budget.limitBytes < requestBudgetBytes;

@@ -2,7 +2,7 @@
  * Reads that the leader answers without the log (README.md, "Reads"; Ongaro, Consensus: Bridging Theory and Practice,
  * section 6.4).
  */
-import { readAnswer } from '../../../src/replication/protocol/answers.js';
+import { chargedAnswer } from '../../../src/replication/protocol/answers.js';
 import { appended, dropped, itemsOf, type Queue } from '../../../src/replication/protocol/queue.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
@@ -102,9 +102,9 @@ export const answered = (s: Replica): Effect | undefined => {
   for (let at = q.first; at < q.next && room > 0; at++) {
     const read = q.items.get(at) as Read;
     if (read.round > confirmed || read.opn > opsComplete) break;
-    const answer = readAnswer(s, read);
+    const { answer, bytes } = chargedAnswer(s, read);
     sends.push(packetTo(s, read.client, answer));
-    room -= answer.value?.length ?? 0;
+    room -= bytes;
   }
   return sends.length === 0 ? undefined : { state: withReads(s, dropped(q, sends.length)), sends };
 };

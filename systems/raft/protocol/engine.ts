@@ -10,13 +10,13 @@ import {
 } from '../../../src/protocol/index.js';
 import {
   appended,
+  chargedAnswer,
   dropped,
   itemsOf,
   membershipOf,
   nothing,
   packetTo,
   type Read,
-  readAnswer,
   statusOf,
 } from '../../../src/replication/protocol/index.js';
 import { type Message, viewOf } from '../../../src/replication/shared/index.js';
@@ -74,9 +74,9 @@ const readsAnswered = (s: Replica): Effect | undefined => {
   for (let at = queue.first; at < queue.next && room > 0; at++) {
     const read = queue.items.get(at) as Read;
     if (isAbandoned(r, read.round) || read.round > confirmed || read.opn > r.applied) break;
-    const answer = readAnswer(s, read);
+    const { answer, bytes: charged } = chargedAnswer(s, read);
     sends.push(packetTo(s, read.client, answer));
-    room -= answer.value?.length ?? 0;
+    room -= charged;
     bytes -= read.value.length;
   }
   if (sends.length === 0) return undefined;
