@@ -172,6 +172,11 @@ export interface ActionProtocol<C, S, M, Step> extends ProtocolHost<C, S, M, Ste
   readonly enabledSteps: EnabledSteps<S, M, Step>;
   /** The first time after `nowMs` at which a timed action is due, or `Infinity` if there is none. */
   wakeAtMs(state: S, nowMs: number): number;
+  /**
+   * For a protocol in which a short message can cause much work: estimates the bytes that each of a sequence of
+   * messages copies or sends. It only limits the size of steps. Unless `isCurrent`, unknown messages come first.
+   */
+  readonly estimateWork?: (state: S, isCurrent: boolean) => (message: M) => number;
 }
 
 /** The steps of a protocol. */

@@ -2,9 +2,11 @@
  * Runs a protocol directly, without host code. It resolves nondeterminism by trying the actions in table order, each
  * with its first enabled witness.
  */
+
 import type { ActionRecord } from '../../host/action-record.js';
 import { afterOthers, type Host } from '../../host/host.js';
 import type { StepIo } from '../../host/step/step-io.js';
+import { stepWorkBytesMax, workDone } from '../../platform/work.js';
 import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
@@ -52,6 +54,8 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   #taken: ProtocolStep<S, M>[] = [];
   #nowMs = 0;
   #unfinished = false;
+  /** The reading of `workDone` at which this step must end. */
+  #workLimit = 0;
   /** The number of packets received since actions were deferred; 0 if they are not deferred. */
   #putOff = 0;
 
@@ -75,7 +79,8 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
 
   next(io: Io<M>): void {
     this.#taken = [];
-    const packets = io.receiveAll(receiveMax);
+    this.#workLimit = workDone() + stepWorkBytesMax;
+    const packets = this.#receive(io);
     this.#nowMs = io.clock();
     const behind = this.#putOff + packets.length;
     const putsOff = packets.length > 0 && behind <= putOffMax && this.#answersFirst?.(packets) === true;
@@ -92,9 +97,26 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     return this.#unfinished ? 0 : this.#protocol.wakeAtMs(this.#state, this.#nowMs);
   }
 
+  /** A step cannot return a packet that it has received, so it goes by the protocol's estimate of their work. */
+  #receive(io: Io<M>): readonly Packet<M>[] {
+    const workOf = this.#protocol.estimateWork?.(this.#state, true);
+    if (workOf === undefined) return io.receiveAll(receiveMax);
+    const packets: Packet<M>[] = [];
+    for (let bytes = 0; packets.length < receiveMax && bytes < stepWorkBytesMax; ) {
+      const packet = io.receiveAll(1)[0];
+      if (packet === undefined) break;
+      packets.push(packet);
+      bytes += workOf(packet.message);
+    }
+    return packets;
+  }
+
   #act(io: Io<M>): void {
     this.#unfinished = true;
-    for (let round = 0; round < roundsMax && this.#unfinished; round++) this.#unfinished = this.#actOnce(io);
+    for (let round = 0; round < roundsMax && this.#unfinished; round++) {
+      this.#unfinished = this.#actOnce(io);
+      if (workDone() >= this.#workLimit) return;
+    }
   }
 
   /** Tries each spontaneous action once, and returns whether any was enabled. */

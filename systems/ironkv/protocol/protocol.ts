@@ -2,8 +2,10 @@
  * The protocol of an IronKV host: a sharded hash table whose ranges move between hosts over reliable streams
  * (README.md; IronFleet, SOSP 2015, section 5.2).
  */
+
 import { actionsOf, anytime, type StepOf, uncheckedProtocolOf } from '../../../src/protocol/actions.js';
 import type { KvMessage } from '../shared/messages.js';
+import { WorkEstimate } from '../shared/work-estimate.js';
 import { processOpen } from './announcements.js';
 import { buried, perhapsOver } from './contents.js';
 import {
@@ -39,12 +41,7 @@ const moves = (s: HostState): readonly number[] => [...s.moves.keys()];
 /** Indices of the other hosts that have not left. */
 const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
 
-/**
- * The protocol against which every host is checked. Each action that consumes a packet accepts any packet of its kind,
- * possibly without effect. A host therefore cannot ignore a useful packet, except between a leap of its clock and the
- * next `tick`.
- */
-export const ironkvProtocol = uncheckedProtocolOf('ironkv', initHost, {
+const actions = uncheckedProtocolOf('ironkv', initHost, {
   request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),
   open: onAt('open', processOpen),
   shard: on('shard', processShard),
@@ -71,6 +68,24 @@ export const ironkvProtocol = uncheckedProtocolOf('ironkv', initHost, {
   // Last, so that `seenMs` is up to date when a step ends.
   tick: at(anytime, ticked),
 });
+
+/** A value up to this length does not count toward the size of a step or of a group's entry. */
+const shortValueBytesMax = 4096;
+
+/** After messages that are not applied yet, any key may have a value of the greatest length. */
+const estimateWork = ({ table, constants }: HostState, isCurrent: boolean): ((message: KvMessage) => number) => {
+  const longest = constants.configuration.parameters.valueBytesMax;
+  const get = (key: string) => (isCurrent ? table.get(key) : { length: longest });
+  const estimate = new WorkEstimate({ longest, get }, shortValueBytesMax);
+  return (message) => estimate.add(message);
+};
+
+/**
+ * The protocol against which every host is checked. Each action that consumes a packet accepts any packet of its kind,
+ * possibly without effect. A host therefore cannot ignore a useful packet, except between a leap of its clock and the
+ * next `tick`.
+ */
+export const ironkvProtocol: typeof actions = { ...actions, estimateWork };
 
 /** One step of a host. */
 export type KvStep = StepOf<typeof ironkvProtocol>;

@@ -1,4 +1,5 @@
 /** The host code of a member of a group: the Raft core around one replicated host (GROUPS.md, "Host code"). */
+
 import {
   type ActionRecord,
   type EndPoint,
@@ -38,6 +39,9 @@ const applying: ActionRecord = { action: 'apply' };
 
 /** Entries that one step applies or appends at most, so that a member that is catching up still answers. */
 const roundsMax = 32;
+
+/** Nor does a step apply a further entry after this much `workBytes`. The judge keeps every state until it ends. */
+const stepWorkBytesMax = 4 * 2 ** 20;
 
 /** One member. `H` is the code of the inner host. Others may read its parts, and must not change them. */
 export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMessage>>
@@ -159,7 +163,8 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
   /** Returns whether it finished. */
   #act(io: Io): boolean {
     const { consensus, intake } = this;
-    for (let round = 0; round < roundsMax; round++) {
+    const workLimit = (this.machine.workBytes ?? 0) + stepWorkBytesMax;
+    for (let round = 0; round < roundsMax && (this.machine.workBytes ?? 0) < workLimit; round++) {
       const hasApplied = this.#apply(io);
       if (consensus.server.lead === null) {
         if (hasApplied) continue;

@@ -6,6 +6,7 @@ import {
   type Action,
   actionsOf,
   anytime,
+  E,
   type EndPoint,
   groupNameOf,
   type Next,
@@ -112,11 +113,15 @@ export const queued = <S extends GroupFront>(inner: Inner, s: S, input: Input): 
 
 const silently = <S>(state: S): Result<S> => ({ state, sends: [] });
 
-const fittingCount = ({ queue, constants: { parameters } }: GroupFront): number => {
+const fittingCount = (
+  { queue, constants: { parameters } }: GroupFront,
+  workOf: (input: Uint8Array) => number,
+): number => {
   const countMax = Math.min(queue.items.size, parameters.batchRequestsMax);
   let count = 0;
   for (let bytes = 0; count < countMax; count++) {
-    bytes += (queue.items.get(queue.first + count) as Uint8Array).length;
+    const input = queue.items.get(queue.first + count) as Uint8Array;
+    bytes += input.length + workOf(input);
     if (count > 0 && bytes > parameters.batchBytesMax) break;
   }
   return count;
@@ -160,7 +165,11 @@ class Front<S extends GroupFront> {
   proposals(s: S, nowMs: number): readonly Proposal[] {
     if (!this.#engine.mayAppend(s)) return [];
     const timeMs = Math.max(s.machine.time, nowMs + this.#engine.aheadMs(s));
-    const count = fittingCount(s);
+    const estimate = this.#inner.protocol.estimateWork?.(s.machine.inner, this.#engine.isIdle(s));
+    const count = fittingCount(s, (bytes) => {
+      const input = estimate && this.#inner.inputs.decode(bytes);
+      return input && E.isRight(input) && input.right.tag === 'packet' ? estimate(input.right.message) : 0;
+    });
     if (count === 0 && !(this.#engine.isIdle(s) && wantsEntry(this.#inner, s.machine.inner, timeMs))) return [];
     return [{ count, ...planFor(this.#inner, s.machine.inner, timeMs) }];
   }

@@ -49,8 +49,10 @@ export interface HostMachine<M> {
    * the state, it does nothing and returns `undefined`.
    */
   answer(source: EndPoint, message: M): unknown;
-  /** The leader has accepted a message. Returns about how many bytes the reply will have, or 0 for a short one. */
+  /** The leader has accepted a message. Returns about how many bytes it will copy or send, or 0 for few. */
   expect(message: M): number;
+  /** The bytes that it has copied or sent so far, if it counts them. A step applies no further entry after too many. */
+  readonly workBytes?: number;
   /**
    * The actions for an entry that the leader appends now. `isCurrent` says that all earlier entries with chosen
    * witnesses are applied. Without inputs the result may be `undefined`, and `dueMs` must then have moved on.
