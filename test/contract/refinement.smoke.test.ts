@@ -11,7 +11,7 @@ const inCi: Readonly<Record<string, RefinementSuiteOptions>> = {
   lock: { runs: 5, lightRuns: 3, scheduleRuns: 2 },
   'primary-backup': { runs: 5 },
   raft: { seed: 1, runs: 3, steps: 400, goals: ['executed request', 'snapshot installed', 'voter added'] },
-  vard: { goals: ['becomeLeader', 'compact'] },
+  vard: { runs: 3, steps: 400, goals: ['becomeLeader', 'compact'] },
   wormpaxos: { goals: ['executed request', 'trim'] },
   wormspace: { runs: 5, steps: 600 },
   wormlog: { goals: ['reply: at'] },
