@@ -36,7 +36,7 @@ const otherBuildAdvice = (client: EndPoint | undefined, version: number): string
   if (version >= wireVersion)
     return 'run the same build everywhere, or one that supports both versions (docs/guides/upgrade.md)';
   return client === undefined
-    ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/compatibility.md)'
+    ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/first-release.md)'
     : `its requests will time out: upgrade the program at ${client} to this release (docs/compatibility.md)`;
 };
 
