@@ -98,7 +98,7 @@ describe('a durable node', () => {
     const serve = ['serve', '--config', config, '--node', 'a', '--data-dir', at('disk', 'a')];
     const { code, stderr } = await bench.startWith({ under: [...alone, 'sh', '-c', script, bench.folder] }, serve)
       .ended;
-    const said = stderr.split('\n').filter((line) => line !== '' && !line.includes('"event":"stopped"'));
+    const said = stderr.split('\n').filter((line) => line !== '' && !/"event":"(access|stopped)"/.test(line));
     expect([code, said]).toEqual([exitCode, [expect.stringContaining(why)]]);
     expect(contents('after-a')).toEqual(expect.arrayContaining(contents('a')));
     await begin(config, ['a'], 'after-');

@@ -8,11 +8,13 @@ import { clusterOf, patiently } from './forms.js';
 it.each([['raft', 1], ...campaignOnly(['primaryBackup', 2], ['handlers', 1])] as const)(
   '%s fails a faulty request or a write above its quota, and recovers after that',
   async (form, size) => {
-    const { ids, serve, kill, ask, nodes } = await clusterOf(form, size);
+    const { bench, ids, serve, kill, ask, nodes } = await clusterOf(form, size);
     await serve(ids, ['--max-memory', '1MiB']);
     expect(await ask('wait')).toContain('returned a promise');
     expect(await ask('fail')).toMatch(/internal error: .*no such page/);
-    await expect.poll(() => nodes.get('a')?.stderr, patiently).toMatch(/no such page.*pages\.mjs/);
+    await expect.poll(() => nodes.get('a')?.stderr, patiently).toMatch(/requestFailed.*pages\.mjs/);
+    expect(nodes.get('a')?.stderr).not.toContain('no such page');
+    expect(readFileSync(join(bench.folder, 'ironkeel-a-details.log'), 'utf8')).toContain('no such page');
     await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');
     const pages = await ask('size');
     // The search ends at the first length that overflows, where two executions are most likely to disagree.

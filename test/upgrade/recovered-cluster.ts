@@ -30,7 +30,10 @@ export class RecoveredCluster {
     nodes: readonly (readonly [string, string])[],
     use: (cluster: RecoveredCluster) => Promise<void>,
   ): Promise<void> {
-    const cluster = new RecoveredCluster(file, await loadCluster(file));
+    const loaded = await loadCluster(file);
+    // The upgrade step for a configuration whose absent list of clients admitted everyone.
+    const keys = loaded.config.keys && { ...loaded.config.keys, clients: loaded.config.keys.clients ?? 'any' };
+    const cluster = new RecoveredCluster(file, { ...loaded, config: { ...loaded.config, keys } });
     try {
       await Promise.all(nodes.map(([id, directory]) => cluster.#start(id, directory)));
       await use(cluster);
