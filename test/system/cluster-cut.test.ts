@@ -2,10 +2,10 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { E, type EndPoint, endPoint } from '../../src/index.js';
 import { ClusterCut } from '../../src/system/backup/cluster-cut.js';
-import { type CopyMessage, copyMessageIn } from '../../src/system/backup/copy-messages.js';
+import { type CopyMessage, copyMessageIn, pauseMsMax } from '../../src/system/backup/copy-messages.js';
 import { CopyServer } from '../../src/system/backup/copy-server.js';
 import { NodeCopy } from '../../src/system/backup/node-copy.js';
 
@@ -86,6 +86,19 @@ it.each<[string, Faults, number]>([
   expect(await cut.make(addresses, false)).toEqual(E.right(undefined));
   expect([paused, pauses()]).toEqual([[false, false], rounds]);
   expect(Math.abs((await counterOf(addresses[0])) - (await counterOf(addresses[1])))).toBe(1);
+});
+
+it('a cut starts again if the command stalls until a paused node has resumed by itself', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const isFirstPause = losing('pause', 1);
+  const stalls = (message: CopyMessage): boolean =>
+    isFirstPause(message) && Boolean(vi.advanceTimersByTime(pauseMsMax));
+  const { cut, counterOf, pauses } = cluster({ loses: stalls });
+  expect(await cut.make(addresses, false)).toEqual(E.right(undefined));
+  vi.useRealTimers();
+  expect(Math.abs((await counterOf(addresses[0])) - (await counterOf(addresses[1])))).toBe(1);
+  expect(pauses()).toBe(2);
 });
 
 it('a cut leaves out a dead node, and no node pauses for it', async () => {

@@ -21,7 +21,7 @@ interface Cut {
   readonly token: number;
   readonly expiry: NodeJS.Timeout;
   resume?: () => boolean;
-  /** Set once the pause has ended: whether the node took no step in it. */
+  /** Set once the pause has ended: whether it lasted until the command ended it, and the node took no step. */
   wasStill?: boolean;
   /** A copy takes these over. */
   files?: CopySource | undefined;
@@ -91,7 +91,7 @@ export class CutServer {
   #pause(cut: Cut, wantsLog: boolean): void {
     cut.resume = this.#node.pause();
     // The backup command may die before it resumes the node.
-    setTimeout(() => this.#resume(cut), pauseMsMax).unref();
+    setTimeout(() => this.#giveUp(cut), pauseMsMax).unref();
     try {
       cut.files = new FrozenFiles(this.#directory);
       const log = wantsLog ? this.#node.log(this.#directory) : undefined;
@@ -100,6 +100,13 @@ export class CutServer {
       this.#end(cut.token);
       throw error;
     }
+  }
+
+  /** The command may only have stalled. It could still pause another node, after this one has taken new writes. */
+  #giveUp(cut: Cut): void {
+    if (cut.wasStill !== undefined) return;
+    this.#resume(cut);
+    cut.wasStill = false;
   }
 
   #resume(cut: Cut): boolean {
