@@ -97,3 +97,40 @@ describe('a transaction whose keys are on two hosts', () => {
     expect(sent).toEqual(['together']);
   });
 });
+
+describe('FLUSHALL', () => {
+  /** Each page has one key. `afterPage` stands for other clients. */
+  const flushed = (keys: Set<string>, hostsAnswer: boolean, afterPage: () => void): Promise<string | undefined> => {
+    const request = (command: Command, settled: (settlement: Settlement) => void): void => {
+      const [first, next] = [...keys].sort().filter((one) => one >= Buffer.from(command.key).toString());
+      const outcome: Outcome =
+        command.tag === 'keys'
+          ? { tag: 'keys', keys: first ? [Buffer.from(first)] : [], next: next ? Buffer.from(next) : null }
+          : { tag: 'done', done: keys.delete(Buffer.from(command.key).toString()) };
+      if (command.tag === 'keys') afterPage();
+      queueMicrotask(() => settled({ tag: 'outcome', outcome }));
+    };
+    const runs = new Runs({ request, close: () => undefined }, { owns: () => false, valueAt: () => undefined });
+    const countKeys = async (): Promise<number | undefined> => (hostsAnswer ? keys.size : undefined);
+    return new KvRespSession(runs, { cursors: new Cursors(), valueBytesMax, countKeys }).clear();
+  };
+
+  test('deletes a value that a RENAME has carried behind the scan', async () => {
+    const keys = new Set(['m', 'z']);
+    expect(await flushed(keys, true, () => keys.delete('z') && keys.add('a'))).toBeUndefined();
+    expect([...keys]).toEqual([]);
+  });
+
+  test('ends although another client keeps writing', async () => {
+    const keys = new Set(['m']);
+    let writes = 0;
+    expect(await flushed(keys, true, () => keys.add(`${999 - writes++}`))).toBeUndefined();
+    expect(keys.has('m')).toBe(false);
+  });
+
+  test('deletes nothing if a host does not answer', async () => {
+    const keys = new Set(['m', 'z']);
+    expect(await flushed(keys, false, () => undefined)).toMatch(/^CLUSTERDOWN .*nothing was executed/);
+    expect(keys.size).toBe(2);
+  });
+});
