@@ -75,6 +75,11 @@ export class Inbox<M> {
     this.#filters.push(accepts);
   }
 
+  /** Applies the screen and the filters to the packets that are queued already. */
+  filterQueued(): void {
+    for (let left = this.#size; left > 0; left--) this.append(this.shift() as Datum<M>);
+  }
+
   /** Appends a packet. If the inbox is full, counts a drop and returns `false`. */
   push(arrived: Datum<M>): boolean {
     return this.resequence?.(arrived, (datum) => this.append(datum)) ?? this.append(arrived);

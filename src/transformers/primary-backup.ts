@@ -2,6 +2,7 @@
 
 import type { ActionStep } from '../protocol/actions.js';
 import { networks } from '../protocol/network.js';
+import type { Versions } from '../refinement/definition.js';
 import { type EndPoint, endPoint } from '../spec/endpoint.js';
 import { type Bundle, systemOf, type TypedSystem } from '../system/define/define-system.js';
 import { membersOf } from '../system/define/members.js';
@@ -16,6 +17,7 @@ import {
 } from './primary-backup/messages.js';
 import { type PairNode, pairProtocol } from './primary-backup/protocol.js';
 import type { PairSpec } from './primary-backup/spec.js';
+import type { MachineLimits } from './state-machine/limits.js';
 import { stateMachineParts } from './state-machine/parts.js';
 import type { StateMachine } from './state-machine.js';
 
@@ -30,6 +32,15 @@ export type PrimaryBackupTypes<A> = Bundle<
   PairSpec<A>,
   Entry
 >;
+
+const versionsOf = <A>(limits: MachineLimits<A>): Versions<unknown, PairNode<A>, PairMessage> => {
+  const versions = limits.versions<PairNode<A>, PairMessage>(
+    ({ usage }) => usage,
+    (s) => ({ screen: (packet) => limits.screen(s.machine, packet) }),
+  );
+  const firstRequests = { until: limits.confirmedSince, isRequest: ({ tag }: PairMessage) => tag === 'request' };
+  return { ...versions, ...(versions.switchover && { switchover: { ...versions.switchover, firstRequests } }) };
+};
 
 /**
  * Replicates a service or a state machine on a primary and a backup. The result is called `NAME-primary-backup`. It is
@@ -49,12 +60,7 @@ export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): Typed
     fixed: ['me', 'constants'],
     agreed,
     ...(machine.unchecked !== true && { userCode: { machineOf: () => machine, stateOf: (s) => s.machine } }),
-    ...(limits && {
-      versions: limits.versions<PairNode<A>, PairMessage>(
-        ({ usage }) => usage,
-        (s) => ({ screen: (packet) => limits.screen(s.machine, packet) }),
-      ),
-    }),
+    ...(limits && { versions: versionsOf(limits) }),
     cluster: (constants) => checked(pairCluster(machine, constants)),
     ...(api && { api }),
     health: ({ me, constants: { nodes }, queue, count, inputs = 0, usage }) => ({

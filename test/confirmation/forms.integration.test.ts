@@ -68,8 +68,12 @@ it.each([
 
 it('under primaryBackup(api), a request with two results fails and changes nothing', async () => {
   const { nodes, serve, kill, ask } = await tills('primaryBackup(api)');
-  await serve('ab');
-  expect(await ask('sell rare-a')).toContain('computed different results');
+  // The first request arrives before the bootstrap, and so before the switch to a version that confirms results.
+  const first = ask('sell rare-a');
+  const started = serve('a');
+  await nodes.a.printed('"event":"waiting"');
+  await Promise.all([started, serve('b')]);
+  expect(await first).toContain('computed different results');
   expect(await ask('sell rare-b')).toContain('computed different results');
   await nodes.b.printed('IRONKEEL_RESULTS_DIFFER');
   await Promise.all([kill('a'), kill('b')]);

@@ -56,11 +56,7 @@ export const startConfirmation = <T extends HostTypes>(
   const confirmation = new Confirmation(parts, read().now);
   transport.inbox.filter((message, source) => confirmation.admits(message, source));
   // Packets that arrived while the node was entering its cluster have not passed the filter yet.
-  if (parts.isWanted || confirmation.status.isOn)
-    for (let left = transport.inbox.size; left > 0; left--) {
-      const datum = transport.inbox.shift();
-      if (datum !== undefined) transport.inbox.append(datum);
-    }
+  if (parts.isWanted || confirmation.status.isOn) transport.inbox.filterQueued();
   return {
     confirmation,
     stepped: (record) => {
