@@ -54,12 +54,9 @@ describe('a transaction whose keys are on two hosts', () => {
     const session = new KvRespSession(runs, { ...parts, tags: { probe: async () => isMoving, timeoutMs: 1000 } });
     const sets = keys.map((text) => ({ tag: 'set', key: Buffer.from(text), value: after, when: 'always' }) as const);
     const results: string[] = [];
-    session.all(
-      sets,
-      [],
-      (ended) => results.push(ended.tag === 'failed' ? ended.error.message : ended.tag),
+    session.all(sets, [], (ended) => results.push(ended.tag === 'failed' ? ended.error.message : ended.tag), {
       isOptional,
-    );
+    });
     session.request(sets[0], () => undefined);
     return { session, sent, results };
   };
