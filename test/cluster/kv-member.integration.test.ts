@@ -74,7 +74,7 @@ describe('the hosts of a cluster of IronKV', () => {
     await bench.serve(old, 'a');
     await asked(old, 'client', 'set', 'k', 'v');
     const b = bench.startNode(config, 'b');
-    await b.printed('"event":"returning"');
+    await b.printed('"event":"waiting"');
     await asked(config, 'member', 'add', 'b');
     await b.printed('"event":"ready"');
     await asked(config, 'client', 'shard', 'a', 'z', 'b');
