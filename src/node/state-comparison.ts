@@ -65,7 +65,12 @@ export class StateComparison {
       const different = own === undefined ? 0 : [...ofPeers.values()].filter((digest) => digest !== own).length;
       if (2 * different <= this.#parts.peers.length) continue;
       const message = `STATE_DIFFERS: after ${position} requests, the state of this replica differs from that of ${different} others; the service is not deterministic, or the builds or machines differ`;
-      return { code: 'HOST_THREW', rule: 'a replica has the same state as a majority', evidence: { message } };
+      return {
+        code: 'HOST_THREW',
+        rule: 'a replica has the same state as a majority',
+        evidence: { message },
+        wordsWithoutData: message,
+      };
     }
     return undefined;
   }

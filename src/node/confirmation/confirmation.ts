@@ -70,13 +70,15 @@ const ticks = { repeat: 10, grace: 10, dispute: 10, asks: 10 } as const;
 /** How long a result waits for the other members alone, before this one syncs in order to count too. */
 const patienceMs = 2;
 
-const outvoted = (position: number): Violation => ({
-  code: 'HOST_THREW',
-  rule: 'a replica has the same state as a majority',
-  evidence: {
-    message: `STATE_DIFFERS: after ${position} batches, a majority has computed other results than this replica, and clients have received only the majority's; the service is not deterministic, or the builds or machines differ`,
-  },
-});
+const outvoted = (position: number): Violation => {
+  const message = `STATE_DIFFERS: after ${position} batches, a majority has computed other results than this replica, and clients have received only the majority's; the service is not deterministic, or the builds or machines differ`;
+  return {
+    code: 'HOST_THREW',
+    rule: 'a replica has the same state as a majority',
+    evidence: { message },
+    wordsWithoutData: message,
+  };
+};
 
 /** One replica's part. It draws nothing and sets no timer while neither it nor its cluster confirms results. */
 export class Confirmation<M> {

@@ -3,7 +3,6 @@
  * and evidence or an exception's text can quote any stored key or value.
  */
 import type { Violation } from '../../spec/check.js';
-import { isDivergence } from '../../storage/divergence.js';
 import { thrownAt } from '../../text/thrown-at.js';
 
 /** For each code, the fields of its evidence that name only code, files or positions. */
@@ -46,10 +45,9 @@ export const exceptionWithoutData = (stack: string | undefined): { message: stri
 /** `violation` with only the evidence that says where it happened. A field that is not known to be safe is left out. */
 export const violationWithoutData = (violation: Violation): Violation => {
   const { code, rule, evidence, wordsWithoutData } = violation;
-  const message = isDivergence(violation) ? evidence.message : wordsWithoutData;
   const fields = Object.hasOwn(placeFields, code) ? (placeFields[code] ?? []) : [];
   const kept = [
-    ['message', message],
+    ['message', wordsWithoutData],
     ...fields.map((name) => [name, evidence[name]]),
     ['stack', framesOf(evidence.stack)],
   ];
