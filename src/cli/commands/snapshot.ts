@@ -82,7 +82,8 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
   const loaded = await loadAsClient(flags);
   const { config, system } = loaded;
   await assertClientKey(config, flags);
-  const request = { config, path, timeoutMs: flags.timeout, lost: flags.lose, acceptsSkew: flags.acceptSkew };
+  const removed = await removedNodes(loaded);
+  const request = { config, path, timeoutMs: flags.timeout, lost: flags.lose, removed, acceptsSkew: flags.acceptSkew };
   const made = await (await snapshotsOf(system)).backUp?.(request);
   if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
   const json = flags.json === true;
@@ -95,10 +96,9 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
     return;
   }
   const { saved, lacks, staleRanges } = made.right;
-  const former = made.right.skipped.length === 0 ? [] : await removedNodes(loaded);
-  const skipped = made.right.skipped.map(({ node, why }) => ({ node, why, removed: former.includes(node) }));
-  for (const { node, why, removed } of skipped)
-    if (!removed) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
+  const failed = made.right.skipped.map(({ node, why }) => ({ node, why, removed: false }));
+  for (const { node, why } of failed) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
+  const skipped = [...failed, ...removed.map((node) => ({ node, why: 'it is no longer a member', removed: true }))];
   if (!json) {
     for (const { file, facts, bytes } of saved)
       process.stdout.write(

@@ -29,6 +29,8 @@ export interface BackupRequest {
   readonly timeoutMs: number;
   /** The hosts or groups that the backup may do without. */
   readonly lost: readonly string[];
+  /** The IDs of former members. They stay in the configuration, and each backup would wait for them in vain. */
+  readonly removed?: readonly string[];
   /** Saves a sharded cluster without pausing it, and so not as one point in time. */
   readonly acceptsSkew?: boolean | undefined;
 }
@@ -90,14 +92,14 @@ const saveEach: typeof saveCut = async (parts, nodes) => {
 
 const backUpOver = async (
   socket: ReportSocket,
-  { config, path, timeoutMs, acceptsSkew }: BackupRequest,
+  { config, path, timeoutMs, removed = [], acceptsSkew }: BackupRequest,
   steps: BackupSteps,
 ): Promise<E.Either<CopyFailure, Backup>> => {
   const skipped: Backup['skipped'][number][] = [];
   const save = steps.isSharded && acceptsSkew !== true ? saveCut : saveEach;
   let refusal: string | undefined;
   for (const [i, order] of attempts.entries()) {
-    const nodes = config.nodes.filter(({ id }) => skipped.every(({ node }) => node !== id));
+    const nodes = config.nodes.filter(({ id }) => !removed.includes(id) && skipped.every(({ node }) => node !== id));
     const outcome = await withDraft(path, async (draft): Promise<Backup | 'retry' | 'failed'> => {
       const ordered = order === 'backward' ? nodes.toReversed() : nodes;
       const attempt = await save({ ...steps, socket, draft, timeoutMs, inTurn: order !== 'together' }, ordered);
