@@ -96,7 +96,7 @@ const ofNodes = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] 
     {
       port: 'nodes',
       finding: `${flags.config} has no node keys, ${reason}`,
-      fix: 'Add "key: PUBLIC_KEY" from ironkeel keys new to every node (ironkeel config new does so for a new cluster)',
+      fix: 'Add "key: PUBLIC_KEY" from ironkeel keys new to every node and restart them all together (ironkeel config new writes keys for a new cluster)',
       risk: "anyone who can reach a node's UDP port can read and write all data, and stop the cluster",
     },
   ];

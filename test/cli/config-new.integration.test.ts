@@ -123,6 +123,12 @@ it.each([
   expect(read('cluster.yaml')).toContain('# the end');
 });
 
+it('config add names the machines that may change the members', async () => {
+  await generate('shop', ...three);
+  const { stdout } = await bench.run('config', 'add', 'd=db4', '--config', at('cluster.yaml'));
+  expect(stdout).toContain('Run this on db1 or db2 or db3, with a copy of admin.key');
+});
+
 const isInstalled = (program: string): boolean => spawnSync(program, ['--help']).error === undefined;
 
 describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('etcdctl'))(
@@ -154,6 +160,8 @@ describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('e
         for (const [i, scp] of commands.slice(0, 3).entries()) copy(i + 1, scp.split(' ').slice(2, -1));
         const [init = '', ...serves] = commands.slice(3, -1);
         const write = commands.at(-1) ?? '';
+        expect(await start(2, init).ended).toMatchObject({ code: 2, stderr: expect.stringContaining('node "b"') });
+        expect(existsSync(join(home(2), 'ironkeel-data'))).toBe(false);
         expect((await start(1, init).ended).code).toBe(0);
         const nodes = serves.map((serve, i) => start(i + 1, serve));
         await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
@@ -170,10 +178,19 @@ describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('e
         copyFileSync(at('cluster.yaml'), join(home(1), 'cluster.yaml'));
         const fourth = start(4, String(added.commands[0]));
         await expect.poll(() => fourth.stderr, patiently).toMatch(/"event":"(returning|waiting)"/);
-        const replaced = await start(1, String(added.commands[1]).replace('add d', 'replace c d')).ended;
+        const replace = String(added.commands[1]).replace('add d', 'replace c d');
+        const replaced = await start(1, replace).ended;
         expect(replaced.code, replaced.stderr).toBe(0);
         const get = write.replace('db1', 'db4').replace(/(set|put) greeting hello/, 'get greeting');
         await expect.poll(outside(get), patiently).toContain('hello');
+
+        copyFileSync(at('admin.key'), join(home(4), 'admin.key'));
+        const elsewhere = await start(4, replace.replace('replace c d', 'remove b')).ended;
+        expect(elsewhere).toMatchObject({ code: 2, stderr: expect.stringContaining('on a listed machine') });
+        // A backup that waited for c would outlast the test.
+        const save = 'ironkeel snapshot save --config cluster.yaml --key admin.key --timeout 300000 --json backup';
+        const saved = await start(4, save).ended;
+        expect(lastJson(saved.stdout)).toMatchObject({ ok: true, skipped: [{ node: 'c', removed: true }] });
       },
     );
   },

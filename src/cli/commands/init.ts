@@ -1,4 +1,5 @@
 /** `ironkeel init`: gives the first node consent to found its cluster, once. */
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { refusalWords, reportsResourceFault } from '../../host/directories.js';
@@ -8,6 +9,8 @@ import { directoryKind, founderOf } from '../../server/founding.js';
 import { hasIdentity } from '../../storage/identity.js';
 import { hasInitMark, writeInitMark } from '../../storage/init-mark.js';
 import { storedIdentity } from '../../system/admin/access/initial-administrators.js';
+import type { ClusterConfig } from '../../system/config/cluster-file.js';
+import { nodeKeyFile } from '../../system/config/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 
 interface InitFlags {
@@ -38,6 +41,15 @@ const giveConsent = (directory: string, cluster: string, founder: string): boole
   return true;
 };
 
+/** On another node's machine, the mark would go to a directory that the first node never sees. */
+const assertFoundersMachine = (config: ClusterConfig, file: string, founder: string): void => {
+  const local = config.nodes.map(({ id }) => id).filter((id) => existsSync(nodeKeyFile(file, id)));
+  if (config.keys === undefined || local.length === 0 || local.includes(founder)) return;
+  throw new UsageError(
+    `Nothing was changed: ${file} is next to the key of node "${local[0]}", but not that of the first node, "${founder}". Run this command on the first node's machine. If this is that machine, pass --node ${founder}.`,
+  );
+};
+
 const init = async (flags: InitFlags): Promise<void> => {
   const { config } = await loadCluster(flags.config);
   const { cluster } = config;
@@ -46,6 +58,7 @@ const init = async (flags: InitFlags): Promise<void> => {
     throw new UsageError(
       `Only the first node, "${node}", founds cluster "${cluster}". Run this command on its data directory; node "${flags.node}" needs none.`,
     );
+  if (flags.node === undefined) assertFoundersMachine(config, flags.config, node);
   if (config.bootstrap === false)
     throw new UsageError(`${flags.config} says "bootstrap: false". Remove that setting to found a new cluster.`);
   const dataDir = dataDirOf({ ...flags, node }, cluster);

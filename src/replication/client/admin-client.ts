@@ -7,6 +7,7 @@ import type { Transport } from '../../network/transport.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
+import { noAdministratorAddress } from '../../system/config/client-config.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
 import { fateOf, membershipIn, orderFor } from './admin-commands.js';
@@ -76,7 +77,7 @@ export const openAdministrator = async (
   return E.left(
     reasons.length === 0
       ? 'the cluster configuration has no "administrators", the addresses from which replicas accept admin commands. Add an address of this machine, and send SIGHUP to each replica'
-      : `no address under "administrators" is available on this machine: ${reasons.join('; ')}`,
+      : noAdministratorAddress(reasons),
   );
 };
 

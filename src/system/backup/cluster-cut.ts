@@ -60,7 +60,7 @@ export class ClusterCut {
       const tooOld = await this.#prepare(nodes.filter((node) => !this.failures.has(node)));
       if (tooOld.length > 0)
         return E.left(
-          `the release on ${tooOld.join(', ')} cannot pause for a backup. Upgrade the nodes first, or ${remedy}`,
+          `the release on ${tooOld.join(', ')} cannot pause for a backup. Until all nodes are upgraded, ${remedy}`,
         );
       if (await this.#pauseAll(patienceMs, wantsLog)) return E.right(undefined);
       this.close();

@@ -51,3 +51,7 @@ export const readClusterConfig = (
   if (E.isLeft(parsed)) return E.left(parsed.left.join('\n'));
   return withClientKey(parsed.right, path, keyFile);
 };
+
+/** For an admin command that could bind none of the addresses under `administrators`, each for one of `reasons`. */
+export const noAdministratorAddress = (reasons: readonly string[]): string =>
+  `no address under "administrators" is available on this machine: ${reasons.join('; ')}. Run the command on a listed machine, or list a free address of this one in every copy of the configuration and send SIGHUP to each node`;

@@ -86,12 +86,13 @@ export const addNode = async (word: string, flags: AddNodeFlags): Promise<void> 
   const name = basename(path);
   const serve = `${serveCommand({ nodes: [...config.nodes, node], gateway }, node, name)} --join`;
   const verb = group === undefined || groups.includes(group) ? `member add ${node.id}` : `group add ${group}`;
+  const machines = [...new Set(config.administrators?.map(addressOf))].join(' or ');
   const lines = [
     `Added node ${node.id} to ${path}.`,
     ...(served === gateway ? [] : ['It has no TLS certificate yet, because ca-key.pem is not in that directory.']),
     `Copy ${name} to every machine, and ${filesOfNode(node.id, gateway, name).slice(1).join(' ')} to the new one. Start the node:`,
     `  ${serve}`,
-    `Then add it from an administrator's machine, or swap it in with "member replace OLD ${node.id}":`,
+    `Then add it, or swap it in with "member replace OLD ${node.id}". Run this on ${machines || 'a machine that you list under "administrators"'}, with a copy of admin.key:`,
     `  ironkeel ${verb} --config ${name} --key admin.key`,
   ];
   const json = flags.json === true;

@@ -12,6 +12,7 @@ import type { GroupMember, GroupMessage, GroupRoster, GroupStatus } from '../../
 import type { Transport } from '../../../network/transport.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
+import { noAdministratorAddress } from '../../config/client-config.js';
 import { type ClusterConfig, clientSocketFor } from '../../config/cluster-file.js';
 
 /** The status replies from the nodes of one group. */
@@ -71,8 +72,7 @@ export class GroupAdmin {
       return E.left(
         'the cluster configuration has no administrators; add an address of this machine under "administrators"',
       );
-    const lead = commands ? 'no address under "administrators" is available on this machine: ' : '';
-    return E.left(`${lead}${reasons.join('; ')}`);
+    return E.left(commands ? noAdministratorAddress(reasons) : reasons.join('; '));
   }
 
   /** Asks the nodes of `group`. It waits for every member, or with `leaderOnly` until the leader has answered. */
