@@ -1,25 +1,34 @@
 /** With the arguments of the Kubernetes manifest, readiness says what clients get, whichever volumes are lost. */
-import { renameSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, type Running } from '../cli/command-line.js';
 import { tcpPorts } from '../etcd/processes.js';
 import { end } from './durable-clusters.js';
-import { kubernetes } from './example-deployment.js';
 
 const patiently = { timeout: 60_000, interval: 200 };
 const all = [0, 1, 2];
 
+const idOf = (i: number): string => `ironkeel-${i}`;
+
+/** The arguments of pod `i`, without its keys and certificate. */
+const argsOf = (i: number): readonly string[] => {
+  const manifest = readFileSync(new URL('../../examples/deploy/kubernetes.yaml', import.meta.url), 'utf8');
+  const set = parseAllDocuments(manifest).find((document) => document.get('kind') === 'StatefulSet');
+  const args: readonly string[] = set?.toJS().spec.template.spec.containers[0].args;
+  return args.filter((arg) => !arg.includes('/run/secrets/')).map((arg) => arg.replace('$(POD_NAME)', idOf(i)));
+};
+
 const pods = async (settings: string, group = '') => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
-  const example = kubernetes();
   const ports = [...(await bench.ports(3)), ...(await tcpPorts(6))];
   const at = (name: string): string => join(bench.folder, name);
   const configure = (text: string): string => {
-    const nodes = all.map((i) => `  - { id: ${example.id(i)}, address: "127.0.0.1:${ports[i]}"${group} }\n`);
+    const nodes = all.map((i) => `  - { id: ${idOf(i)}, address: "127.0.0.1:${ports[i]}"${group} }\n`);
     return bench.file('cluster.yaml', `${text}\n${settings}\nnodes:\n${nodes.join('')}`);
   };
   const config = configure('cluster: first');
@@ -29,9 +38,9 @@ const pods = async (settings: string, group = '') => {
       arg
         .replace(/\/data\/\w+/, at(`data-${i}`))
         .replace(/\/.*cluster\.yaml/, config)
-        .replace('[::]:6379', `127.0.0.1:${ports[3 + i]}`)
-        .replace('[::]:9464', `127.0.0.1:${ports[6 + i]}`);
-    running[i] = bench.start(...example.args(i).map(local), '--trace-dir', bench.folder);
+        .replace('0.0.0.0:6379', `127.0.0.1:${ports[3 + i]}`)
+        .replace('0.0.0.0:9464', `127.0.0.1:${ports[6 + i]}`);
+    running[i] = bench.start(...argsOf(i).map(local), '--trace-dir', bench.folder);
   };
   const stop = (some: readonly number[]) =>
     end(

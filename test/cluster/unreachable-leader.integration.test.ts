@@ -1,23 +1,14 @@
 /** A client without a route to the leader, in network namespaces. */
 import { expect, it } from 'vitest';
 import { isCampaign } from '../campaign-size.js';
-import { compose, deploy } from './example-deployment.js';
+import { deploy } from './example-deployment.js';
 import { hasNamespaces } from './private-network.js';
 
 it.skipIf(!hasNamespaces()).each(isCampaign ? ['ironkv', 'raft'] : ['ironkv'])(
   '%s with keys and host names serves a client that reaches only the followers (needs network namespaces)',
   { timeout: 240_000 },
   async (system) => {
-    const { bench, machines, at, run, serveAll } = await deploy(compose());
-    const nodes = [];
-    for (const id of 'abc') {
-      const key = /key: "?([^\s"]+)/.exec((await bench.run('keys', 'new', at(`${id}.key`))).stdout)?.[1];
-      nodes.push({ id, address: `${id}:7001`, key, ...(system === 'ironkv' && { group: 'g1' }) });
-    }
-    bench.file(
-      'cluster.yaml',
-      JSON.stringify({ cluster: 'cut', system, nodes, ...(system === 'raft' && { application: 'kv' }) }),
-    );
+    const { machines, run, serveAll } = await deploy('compose', '--system', system);
     await serveAll();
     const client = (...words: readonly string[]) => run(3, 'client', '--timeout', '60000', ...words);
     expect(await client('set', 'k', 'first')).toMatchObject({ code: 0 });
