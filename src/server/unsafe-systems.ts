@@ -7,7 +7,7 @@ import { systemNames } from '../registry/systems.js';
 import { hasIdentity } from '../storage/identity.js';
 import { systemIn } from '../system/config/cluster-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
-import type { ServeFlags } from './flags.js';
+import { monitorModeOf, type ServeFlags } from './flags.js';
 
 /** Throws a `UsageError` if the system declares that it is not safe on UDP. `text` is the cluster configuration. */
 export const assertSafeOnUdp = async ({ system }: LoadedCluster, text: string): Promise<void> => {
@@ -20,13 +20,21 @@ export const assertSafeOnUdp = async ({ system }: LoadedCluster, text: string): 
   );
 };
 
+/** What to tell the operator if the node would not run the monitor that its system declares. */
+const idleMonitorRisk = ({ system }: LoadedCluster, flags: ServeFlags): string | undefined =>
+  system.hasIdleMonitor === true && monitorModeOf(flags) !== 'off'
+    ? `${system.name} declares a monitor, but no node runs it: its link's "protocol" is not the system's, as in a copy, a stack or a wrapper. Correct the link, set the part "monitor" to undefined, or pass --monitor off`
+    : undefined;
+
 /**
- * Throws a `UsageError` if a node without state would run a spec that differs from the one that was checked. A node
- * with state starts, because its cluster can no longer change these settings.
+ * Throws a `UsageError` if a node without state would run a spec that differs from the one that was checked, or would
+ * not run its monitor. A node with state starts, because a refusal would take an existing cluster down.
  */
-export const assertFitForNewNode = ({ config, system }: LoadedCluster, flags: ServeFlags): void => {
-  if (system.risks === undefined) return;
+export const assertFitForNewNode = (loaded: LoadedCluster, flags: ServeFlags): void => {
+  const { config, system } = loaded;
+  const idle = idleMonitorRisk(loaded, flags);
+  if (system.risks === undefined && idle === undefined) return;
   if (flags.inMemory !== true && hasIdentity(systemDisk, dataDirOf(flags, config.cluster))) return;
-  const risks = system.risks(config.nodes.length);
+  const risks = [...(system.risks?.(config.nodes.length) ?? []), ...(idle === undefined ? [] : [idle])];
   if (risks.length > 0) throw new UsageError(...risks.map((sentence) => `${sentence}.`));
 };

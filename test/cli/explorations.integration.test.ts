@@ -201,8 +201,13 @@ describe('ironkeel explore', () => {
   });
 
   it('exits with 130 when it is interrupted', async () => {
-    const running = bench.start('explore', 'two-phase-commit', '--size', '11');
-    await running.printed('exploring');
+    const running = bench.startWith({ env: { IRONKEEL_PROGRESS: '0.01' } }, [
+      'explore',
+      'two-phase-commit',
+      '--size',
+      '11',
+    ]);
+    await running.printed('depth');
     running.child.kill('SIGINT');
     const { code, stdout } = await running.ended;
     expect(code).toBe(130);

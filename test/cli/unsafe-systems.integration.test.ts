@@ -50,6 +50,30 @@ describe('a system that is not safe on UDP', () => {
   });
 });
 
+describe('a system whose monitor no node runs', () => {
+  it('starts only with --monitor off, or on a node that has state', async () => {
+    const module = bench.file(
+      'system.mjs',
+      `import { defineSystem } from '${pathToFileURL(join(packageRoot, 'dist/src/index.js'))}';
+       import { vard } from '${pathToFileURL(join(packageRoot, 'dist/systems/vard/system.js'))}';
+       export default defineSystem({ ...vard.parts, protocol: { ...vard.parts.protocol } });`,
+    );
+    const config = await bench.cluster(1, `system: ${module}\n`);
+    const start = (...flags: string[]): Running =>
+      bench.start('serve', '--config', config, '--node', 'a', '--data-dir', join(bench.folder, 'a'), ...flags);
+    expect(await start().ended).toMatchObject(refusal(/no node runs it.*--monitor off/));
+    const first = start('--monitor', 'off');
+    await first.printed('"event":"ready"');
+    first.child.kill('SIGTERM');
+    await first.ended;
+    await start().printed('"event":"ready"');
+  });
+
+  it('is never a built-in system', async () => {
+    for (const name of systemNames()) expect((await systemNamed(name)).hasIdleMonitor, name).toBeUndefined();
+  });
+});
+
 describe('a spec', () => {
   const spec = (definitions: string): string =>
     bench.file(

@@ -55,6 +55,34 @@ Both == []Small /\ Arrives
     expect((await bench.run('explore', path, '--safety-only')).code).toBe(0);
   });
 
+  it('states the constraint that cuts off only the behaviors that violate a property', async () => {
+    const step = String.raw`x < 8 /\ x' \in (IF x = 0 THEN {1, 8} ELSE {7})`;
+    bench.file('Fork.cfg', 'SPECIFICATION Spec PROPERTY Arrives CONSTRAINT Small');
+    const path = bench.file(
+      'Fork.tla',
+      String.raw`---- MODULE Fork ----
+EXTENDS Naturals
+VARIABLE x
+Spec == x = 0 /\ [][${step}]_x /\ WF_x(${step})
+Arrives == <>(x = 7)
+Small == x < 8
+====`,
+    );
+    const bound = 'not checked on behaviors that leave CONSTRAINT Small: Arrives\n';
+    expect(await bench.run('explore', path)).toMatchObject({ code: 0, stdout: expect.stringContaining(bound) });
+    expect((await bench.run('check', path)).stdout).toMatch(/not covered:.*Arrives was not checked on the behaviors/s);
+    bench.file('Fork.cfg', 'SPECIFICATION Spec PROPERTY Arrives CHECK_DEADLOCK FALSE');
+    expect((await bench.run('explore', path)).code).toBe(1);
+  });
+
+  it('does not pass a proof that leaves out the fairness of --refines', async () => {
+    const path = counter('x + 1', '');
+    const prove = (...flags: string[]): Promise<Ended> =>
+      bench.start('prove', path, '--invariant', String.raw`x \in Nat`, '--refines', 'Spec', ...flags).ended;
+    expect(verdictOf(await prove())).toEqual(inconclusive('Spec.*not its fairness'));
+    expect(verdictOf(await prove('--safety-only'))).toEqual([0, path]);
+  });
+
   it('does not pass --weaken if an assumption stays', async () => {
     bench.file('Copy.cfg', 'SPECIFICATION Spec');
     const path = bench.file(
@@ -97,6 +125,58 @@ it.each([
   expect((await bench.run('explore', path, '--random', '3', '--safety-only')).code).toBe(0);
 });
 
+describe('a bounded model', () => {
+  const model = (name: string, property: string): string =>
+    bench.file(
+      `${name}.mjs`,
+      `import { always, leadsTo, sometimes } from '${distFile('src/checks/index.js')}';
+       export default { name: 'line', init: () => [0], actions: () => ['step'], next: (n) => n + 1,
+         within: (n) => n < 50000, properties: [${property}] };`,
+    );
+
+  it.each([
+    ["leadsTo('arrives', () => true, (n) => n < 0)", 'arrives'],
+    ["sometimes('negative', (n) => n < 0)", 'negative'],
+    ["always('natural', (n) => n >= 0)", 'natural'],
+  ])('names %s first if the search does not finish', async (property, name) => {
+    const ended = await bench.run('explore', model(name, property), '--max-states', '10');
+    expect(verdictOf(ended)).toEqual(inconclusive(`"${name}".*--max-states`));
+  });
+
+  it('says that a leads-to property holds only within its bounds', async () => {
+    const { code, stdout } = await bench.run(
+      'explore',
+      model('early', "leadsTo('moves', (n) => n === 0, (n) => n === 1)"),
+    );
+    expect([code, stdout]).toEqual([0, expect.stringContaining("behaviors that leave the model's bounds: moves\n")]);
+  });
+});
+
+describe('a system with "eventually"', () => {
+  const greeter = (liveUnder: string, wrapper = ''): string =>
+    bench.file(
+      'greeter.mjs',
+      `import { seqNum } from '${distFile('src/transformers/index.js')}';
+       import { greeter } from '${pathToFileURL(join(packageRoot, 'test/checks/episodes/timed-systems.ts'))}';
+       export default ${wrapper}(greeter(100, { liveUnder: ${liveUnder} }));`,
+    );
+  const simulate = (path: string, ...flags: string[]): Promise<Ended> =>
+    bench.start('simulate', path, '--seed=2', '--runs=1', '--steps=100', '--tier=light', '--jobs=1', ...flags).ended;
+
+  it('does not pass a simulation with an empty liveUnder', async () => {
+    expect(verdictOf(await simulate(greeter('[]')))).toEqual(inconclusive('acquainted.*liveUnder'));
+    expect((await simulate(greeter('[]'), '--safety-only')).code).toBe(0);
+    expect(verdictOf(await simulate(greeter('[]', 'seqNum')))).toEqual(inconclusive('acquainted.*liveUnder'));
+  });
+
+  it('does not pass a campaign in which no run required progress', async () => {
+    // Of the light runs, only every third seed requires progress.
+    const path = greeter("['busy']");
+    expect(verdictOf(await simulate(path, '--runs=2'))).toEqual(inconclusive('acquainted.*none of 2 runs'));
+    expect((await simulate(path, '--runs=3')).code).toBe(0);
+  });
+});
+
 it('a system whose monitor no node runs does not pass', async () => {
   const system = (name: string, monitor: string): string =>
     bench.file(
@@ -108,6 +188,6 @@ it('a system whose monitor no node runs does not pass', async () => {
   const idle = system('idle.mjs', '{ ...election.parts.monitor, protocol: {} }');
   expect(verdictOf(await bench.start('check', idle, '--seconds=1').ended)).toEqual(inconclusive('no node runs it'));
   const simulated = (path: string): Promise<Ended> => bench.start('simulate', path, '--seed=1', '--runs=1').ended;
-  expect(await simulated(idle)).toMatchObject({ code: 4, stdout: expect.stringContaining('no node runs it') });
+  expect(verdictOf(await simulated(idle))).toEqual(inconclusive('no node runs it'));
   expect((await simulated(system('plain.mjs', 'undefined'))).code).toBe(0);
 });

@@ -61,6 +61,8 @@ class Conclusion<S, A extends ActionValue> {
   readonly warnings: string[] = [];
   /** The temporal properties that met no behavior, because every fair one leaves the bounds. */
   readonly cutOff: string[] = [];
+  /** The liveness properties that hold, in a model whose bounds have cut off some states. */
+  readonly withinBounds: string[] = [];
   /** Why the work after the search, such as the liveness pass, ended early. */
   stopped: StopReason | undefined;
   fault: Exploration<S, A>['fault'];
@@ -152,6 +154,7 @@ class Conclusion<S, A extends ActionValue> {
       const warning = behavior === undefined ? await verdicts.vacuity(name, formula, totals.cut > 0) : undefined;
       if (this.stopped !== undefined) return;
       if (verdicts.hasNoBehavior && totals.cut > 0) this.cutOff.push(name);
+      else if (behavior === undefined && totals.cut > 0) this.withinBounds.push(name);
       if (warning !== undefined) this.warnings.push(warning);
       else if (behavior === undefined && totals.cut > 0)
         this.warnings.push(`the property ${name} was not checked on the behaviors that leave the bounds`);
@@ -185,6 +188,7 @@ class Conclusion<S, A extends ActionValue> {
       if (verdict.tag === 'vacuous') this.#vacuous('PREMISE_NEVER_REACHED', name, `${where} satisfies its premise`);
       if (verdict.tag === 'refuted') this.#starved(name, graph, graph.marks[i] as Uint8Array, verdict.starvation);
       if (verdict.tag === 'open') this.#leftOpen(name, graph, verdict.escape);
+      if (verdict.tag === 'holds' && totals.cut > 0) this.withinBounds.push(name);
     }
   }
 
@@ -258,6 +262,7 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
   const cutOff = `every fair behavior leaves the bounds, so none was checked against ${conclusion.cutOff.join(', ')}; bound the model by guards, or pass --safety-only`;
   const scope = {
     ...(conclusion.cutOff.length > 0 && { cutOff: conclusion.cutOff, inconclusive: cutOff }),
+    ...(conclusion.withinBounds.length > 0 && { withinBounds: conclusion.withinBounds }),
     ...scopeOf(model, taken, [...totals.classes.keys()], conclusion.found),
   };
   const ended = fault !== undefined ? 'fault' : (stopped ?? conclusion.stopped);

@@ -12,6 +12,8 @@ export interface SearchScope {
   readonly unexamined?: readonly string[];
   /** The liveness properties that met no behavior, because every fair one leaves the bounds. */
   readonly cutOff?: readonly string[];
+  /** The liveness properties that hold within the bounds. A behavior that leaves the bounds may still violate them. */
+  readonly withinBounds?: readonly string[];
   readonly unreachedActions?: readonly string[];
   /** Client requests that got a reply in no state. */
   readonly unansweredRequests?: readonly string[];
@@ -74,6 +76,7 @@ export const jointScope = (one: SearchScope, other: SearchScope): SearchScope =>
   return {
     checked,
     notChecked,
+    ...(one.withinBounds && { withinBounds: one.withinBounds }),
     ...(one.unexamined && { unexamined: one.unexamined }),
     unreachedActions: inBoth('unreachedActions'),
     unansweredRequests: inBoth('unansweredRequests'),

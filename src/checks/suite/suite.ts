@@ -6,6 +6,7 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import { counterexamplesOf } from '../counterexamples/counterexamples.js';
 import type { PlainConstants } from '../counterexamples/plain-constants.js';
 import { fullRunsMin, runsPerFullRun } from '../simulator/campaign/mix.js';
+import { declaredLiveness } from '../simulator/checkers/declared-liveness.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
 import { allFaultNames } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
@@ -18,6 +19,7 @@ import { codecCase } from './codec-case.js';
 import { episodeCase } from './episode-case.js';
 import { IdleActions, idleCase } from './idle-case.js';
 import { initCase } from './init-case.js';
+import { livenessCase } from './liveness-case.js';
 import { monitorCase } from './monitor-case.js';
 import { regressionCases, saveFailure } from './regression-cases.js';
 import { type Regressions, readRegressions } from './regressions.js';
@@ -51,6 +53,8 @@ export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
    * tier supports.
    */
   readonly drawChecks?: boolean | undefined;
+  /** Whether the suite passes although no run checks the system's `eventually`. */
+  readonly safetyOnly?: boolean | undefined;
 }
 
 /** A suite, ready to be run. */
@@ -112,6 +116,7 @@ export const suiteOf = <T extends SystemTypes>(
       ? (run: RunOptions, { endless }: RunResult): Promise<void> =>
           saveFailure(file, run, endless ? undefined : counterexamples)
       : undefined;
+  const liveness = options.safetyOnly === true ? undefined : declaredLiveness(system);
   const parts = new SeenParts(system);
   const idle = new IdleActions(parts.watched);
   const runs = new Runs(name, (run) => sureOfTheEnd(() => simulate(idle.watched, run)), budget, save);
@@ -133,6 +138,7 @@ export const suiteOf = <T extends SystemTypes>(
       initCase(system, budget),
       ...codecCase(name, system.definition.refinement.codec, system.strangers, budget),
       ...runs.cases(),
+      ...(liveness === undefined ? [] : [livenessCase(liveness, runs)]),
       ...(system.declaresMonitor === true || system.definition.monitor ? [monitorCase(name, runs)] : []),
       partsCase(parts, runs),
       idleCase(idle, runs),

@@ -33,7 +33,7 @@ import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { scopeLines } from './explore/scope-lines.js';
 import { plainTrace, printTrace, printViolations, writeTraces } from './explore/traces.js';
-import { safetyOnlyLine, unexaminedLines } from './explore/unexamined.js';
+import { inconclusiveLine, safetyOnlyLine } from './explore/unexamined.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -190,8 +190,6 @@ const run = async (
   const line = new ProgressLine();
   try {
     const options = optionsOf(flags, line);
-    const { size, hosts } = request;
-    say(`exploring ${hosts ? 'host code of ' : ''}${name} of size ${size}`);
     if (flags.workers === 1) return await explore(model, options);
     const module = new URL('../../registry/explorations.js', import.meta.url).href;
     // With the full name, each thread loads only one system.
@@ -247,8 +245,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     });
   }
   const result = await run(name, model, request, flags);
-  if (result.found.length === 0 && result.fault === undefined)
-    for (const line of unexaminedLines(result.unexamined, 'let the search finish')) say(line);
+  if (result.found.length === 0 && result.fault === undefined && !result.complete) say(inconclusiveLine(result));
   if (flags.safetyOnly === true) say(safetyOnlyLine);
   tell(result, replay, model);
   if (flags.traces !== undefined) await writeTraces(name, result, flags.traces);

@@ -10,6 +10,7 @@ import type { System } from '../../system/define/define-system.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
 import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
+import { HeldReport } from '../output/held-report.js';
 import { ProgressLine } from '../output/progress.js';
 
 const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assume'] as const;
@@ -38,9 +39,7 @@ const outcomes = [
   ['proved', exitCodes.ok],
 ] as const;
 
-const say = (text: string): void => {
-  process.stdout.write(`${printableLines(text)}\n`);
-};
+type ModuleResult = Pick<TlaProofResult, 'result' | 'reason'>;
 
 const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
   const { invariant, spec, safety, refines, liveness, assume } = flags;
@@ -73,7 +72,7 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
 };
 
 /** Prints the results of one action, with a line for each kind of result. */
-const printAction = (obligations: readonly TlaObligation[]): void => {
+const printAction = (obligations: readonly TlaObligation[], { say }: HeldReport): void => {
   if (obligations[0]?.isLiveness) {
     for (const { result, conjunct, at } of obligations)
       say(`  Liveness: ${result === 'proved' ? 'ok' : result}: ${conjunct} (${basename(at)})`);
@@ -89,7 +88,7 @@ const printAction = (obligations: readonly TlaObligation[]): void => {
 };
 
 /** Returns the file's path. A failure is only reported, because the verdict stands without the file. */
-const saveTrace = (directory: string, module: string, itf: string): string | undefined => {
+const saveTrace = (directory: string, module: string, itf: string, { say }: HeldReport): string | undefined => {
   const path = join(directory, `${basename(module, '.tla')}.itf.json`);
   try {
     mkdirSync(directory, { recursive: true });
@@ -103,13 +102,14 @@ const saveTrace = (directory: string, module: string, itf: string): string | und
   return path;
 };
 
-const run = async ({ path, monitor, ...options }: Job, traces: string): Promise<Pick<TlaProofResult, 'result'>> => {
+const run = async ({ path, monitor, ...options }: Job, traces: string, report: HeldReport): Promise<ModuleResult> => {
+  const { say } = report;
   const { proveTla } = await import('../../tla/prove/prove.js');
   const progress = new ProgressLine();
   const pending: TlaObligation[] = [];
   const flush = (): void => {
     progress.clear();
-    printAction(pending.splice(0));
+    printAction(pending.splice(0), report);
   };
   say(path);
   const { text, counterexample, ...proof } = await proveTla(path, {
@@ -125,7 +125,7 @@ const run = async ({ path, monitor, ...options }: Job, traces: string): Promise<
     process.stderr.write(`ironkeel: ${printableLines(proof.reason ?? '')}\n`);
     for (const warning of proof.warnings) say(`warning: ${warning}`);
   } else say(text);
-  const trace = counterexample && saveTrace(traces, path, counterexample.itf);
+  const trace = counterexample && saveTrace(traces, path, counterexample.itf, report);
   // The check comes last, so that an author can work on a proof without compiling each attempt.
   const { staleMonitorOf } = await import('../../tla/monitor/stale.js');
   const stale = proof.result === 'proved' ? staleMonitorOf(path, options.libraries ?? [], monitor) : undefined;
@@ -139,20 +139,37 @@ const run = async ({ path, monitor, ...options }: Job, traces: string): Promise<
   return fields;
 };
 
+/** Names the claims of a module whose result is `unknown`. */
+const inconclusiveLine = (
+  { path, invariant, safety, refines, liveness }: Job,
+  { reason = '' }: ModuleResult,
+): string => {
+  const claims = [invariant, safety, refines, liveness].flatMap((claim) => claim?.replace(/\s+/g, ' ') ?? []);
+  return `INCONCLUSIVE: no complete proof of ${claims.join(', ')} in ${path}: ${reason.split('\n')[0]}`;
+};
+
 const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
   const { translate, stored, effort, all, solver, timeLimit = Number.POSITIVE_INFINITY } = flags;
   const endMs = performance.now() + timeLimit * 1000;
   const jobs = await jobsFor(subject, flags);
-  const modules: Pick<TlaProofResult, 'result'>[] = [];
+  const modules: ModuleResult[] = [];
+  const report = new HeldReport();
+  let doubt: string | undefined;
   for (const job of jobs) {
     const libraries = [...(job.libraries ?? []), ...(flags.library ?? [])];
     const dump = flags.dump && jobs.length > 1 ? join(flags.dump, basename(job.path, '.tla')) : flags.dump;
     const timeLimitMs = endMs - performance.now();
     const safetyOnly = job.safetyOnly ?? flags.safetyOnly;
     const options = { libraries, translate, stored, safetyOnly, effort, all, solver, dump, timeLimitMs };
-    modules.push(await run({ ...job, ...options }, flags.traces));
+    const proof = await run({ ...job, ...options }, flags.traces, report).catch((error: unknown) => {
+      report.end();
+      throw error;
+    });
+    modules.push(proof);
+    if (proof.result === 'unknown') doubt ??= inconclusiveLine(job, proof);
   }
   const [result, exitCode] = outcomes.find(([name]) => modules.some((module) => module.result === name)) ?? outcomes[2];
+  report.end(result === 'unknown' ? doubt : undefined);
   const fields = isSpecPath(subject) ? { ...modules[0] } : { system: subject, result, modules };
   conclude({ command: 'prove', exitCode, json: flags.json === true, fields });
 };

@@ -8,6 +8,7 @@ import {
   SilentCanaries,
 } from '../../checks/simulator/campaign/campaign.js';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
+import { type DeclaredLiveness, livenessDoubt } from '../../checks/simulator/checkers/declared-liveness.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
@@ -69,6 +70,7 @@ export interface SimulateFlags extends CampaignFlags {
   readonly shrinkLimit?: number | undefined;
   readonly coverage?: boolean | undefined;
   readonly coverageInclude?: readonly string[] | undefined;
+  readonly safetyOnly?: boolean | undefined;
   readonly json: boolean | undefined;
 }
 
@@ -97,6 +99,18 @@ export const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
   return runs > 1 && result.unreached.length > 0 ? exitCodes.inconclusive : exitCodes.ok;
 };
 
+/** The liveness properties that a pass must have examined. */
+export const requiredLiveness = (simulation: Simulation, flags: SimulateFlags): DeclaredLiveness | undefined =>
+  flags.safetyOnly === true ? undefined : simulation.liveness;
+
+/** Makes a campaign without a violation inconclusive if it has not examined the `required` properties. */
+export const withLivenessDoubt = (result: CampaignResult, required: DeclaredLiveness | undefined): CampaignResult => {
+  const { runs, checked, found, inconclusive } = result;
+  const doubt = livenessDoubt(required, 'pass --safety-only', { runs, livenessRuns: checked?.liveness ?? 0 });
+  if (doubt === undefined || found.length > 0) return result;
+  return { ...result, inconclusive: inconclusive === undefined ? doubt : `${inconclusive}. ${doubt}` };
+};
+
 const counts = (record: Readonly<Record<string, number>>, label = (name: string): string => name): string =>
   Object.entries(record)
     .map(([name, count]) => `${label(name)} ${count}`)
@@ -115,6 +129,13 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
     ? [`inconclusive: never reached ${unreached.map(goalLabel).join(', ')}; raise --runs or --steps`]
     : []),
 ];
+
+/** Prints the first line of an inconclusive campaign's report: what it left unexamined. */
+export const tellIfInconclusive = (result: CampaignResult, runs: number): void => {
+  if (exitCodeOf(result, runs) !== exitCodes.inconclusive) return;
+  const reason = result.inconclusive ?? doubts(result)[0]?.replace(/^inconclusive:? /, '');
+  if (reason !== undefined) process.stdout.write(`INCONCLUSIVE: ${reason.split('\n')[0]}\n`);
+};
 
 /** Prints the report of a campaign. */
 export const tell = (
@@ -269,7 +290,8 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const running = runCampaign(named, simulation, options, flags.jobs, scope && executed);
   const simulated = await orFailure(command, flags, running);
   if (simulated === undefined) return;
-  const { result, replay: ofService } = await withServiceSearch(simulated, system, flags.application, seed);
+  const { result: searched, replay: ofService } = await withServiceSearch(simulated, system, flags.application, seed);
+  const result = withLivenessDoubt(searched, requiredLiveness(simulation, flags));
   const { found: violations, foundIn, selfTestsCached, ...sums } = result;
   // Not part of the report, which is the same whenever the command is repeated.
   if (selfTestsCached === true && process.stderr.isTTY)
@@ -277,6 +299,7 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const ofRun = foundIn && replayCommand(system, flags, foundIn, simulation);
   const replay = ofService ?? ofRun;
   const { report, save } = await counterexampleOf(system, flags, result);
+  tellIfInconclusive(result, options.runs);
   const lineCoverage = scope && violations.length === 0 ? await reportCoverage(scope, executed) : undefined;
   tell(system, result, seed, replay, report);
   const found = violations.map((violation) => ({ ...violation, replay }));
@@ -313,6 +336,7 @@ export const registerSimulate = (program: Command): void => {
       `CPU seconds to spend on shrinking (default: ${shrinkSecondsForTerminal}, or ${shrinkSecondsDefault} with --out)`,
       wholeFlag('--shrink-limit', 1),
     )
+    .option('--safety-only', 'pass even if no run checks the system\'s "eventually"')
     .option('--coverage', 'list the source lines of the protocol, the host and the application that never ran')
     .option(
       '--coverage-include <path>',

@@ -130,7 +130,7 @@ const simulationOf = <T extends Types>(given: Short<T>): SystemParts<T>['simulat
     ...(safeUnder && { safeUnder: safe }),
     liveUnder: liveUnder ? networksNamed(liveUnder) : safe.filter(({ crashes }) => !crashes),
     ...(clocks && { clocks }),
-    ...(eventually && { progress, progressNeedsNoClients: true }),
+    ...(eventually && { progress, progressNeedsNoClients: true, progressNames: Object.keys(eventually) }),
     ...simulation,
   };
 };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { searchEpisodes } from '../../../src/checks/episodes/search.js';
 import { verdictOf } from '../../../src/cli/commands/check/verdict.js';
-import { livenessGaps, unexercised } from '../../../src/cli/commands/check/warnings.js';
+import { livenessGaps, neverChecked, unexercised } from '../../../src/cli/commands/check/warnings.js';
 import { greeter } from '../../checks/episodes/timed-systems.js';
 
 const clocks = { driftMax: 0.01 };
@@ -16,7 +16,8 @@ it.each([
 ])('a check warns of %s', async (_, typed, expected) => {
   const system = await typed.simulated();
   const { counts } = searchEpisodes(system, { seed: 1, stepMsMax: 120_000, goesOn: ({ behaviors }) => behaviors < 60 });
-  expect(unexercised(system, counts)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+  const sentences = [...unexercised(system, counts), ...neverChecked(system)];
+  expect(sentences).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
 
 it('the warnings of a skipped search follow the verdict', async () => {

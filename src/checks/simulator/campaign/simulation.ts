@@ -1,5 +1,6 @@
 /** A type-erased simulation, for use by campaigns, tables and worker threads. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
+import { type DeclaredLiveness, declaredLiveness } from '../checkers/declared-liveness.js';
 import { sureOfTheEnd } from '../endless.js';
 import { eventsOf } from '../events.js';
 import type { RunOptions, RunResult } from '../run-result.js';
@@ -14,6 +15,7 @@ export interface Simulation {
   /** Runs the checker self-tests. */
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  readonly liveness?: DeclaredLiveness | undefined;
   /** As in `SimulatedSystem`. */
   readonly drawsBulk?: boolean | undefined;
   /** The events that can trigger a fault. */
@@ -27,6 +29,7 @@ export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>):
   run: (options) => sureOfTheEnd(() => simulate(system, options)),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
+  liveness: declaredLiveness(system),
   drawsBulk: system.drawsBulk,
   events: eventsOf(system),
   protocolVersion: system.definition.versions?.current,

@@ -8,6 +8,7 @@ import { runsOf, sharedOptionsOf } from '../../../checks/simulator/campaign/plan
 import { runOnceOrTwice } from '../../../checks/simulator/campaign/run.js';
 import { runSelfTests } from '../../../checks/simulator/campaign/self-test-cache.js';
 import { CampaignSums } from '../../../checks/simulator/campaign/sums.js';
+import type { DeclaredLiveness } from '../../../checks/simulator/checkers/declared-liveness.js';
 import type { RunOptions, RunResult } from '../../../checks/simulator/run-result.js';
 import { simulationNamed } from '../../../registry/systems.js';
 import { runnerOf } from '../../../server/run-flag.js';
@@ -16,7 +17,16 @@ import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
 import { seedFlags } from '../../commands/simulate/flags.js';
-import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } from '../../commands/simulate.js';
+import {
+  exitCodeOf,
+  planSimulation,
+  replayCommand,
+  requiredLiveness,
+  type SimulateFlags,
+  tell,
+  tellIfInconclusive,
+  withLivenessDoubt,
+} from '../../commands/simulate.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { digestsOf, localName } from '../local-code.js';
 
@@ -31,6 +41,7 @@ interface Settings extends Mix {
   readonly twice: boolean;
   readonly stepMsMax?: number | undefined;
   readonly shrinkSeconds?: number | undefined;
+  readonly liveness?: DeclaredLiveness | undefined;
 }
 
 /** A run. Only one with a violation carries its options and its command. */
@@ -71,6 +82,7 @@ export const planSeeds = async (system: string, flags: SimulateFlags): Promise<P
     twice: options.twice === true,
     stepMsMax: options.stepMsMax,
     shrinkSeconds: shrink ? shrinkLimit : undefined,
+    liveness: requiredLiveness(simulation, flags),
   };
   return {
     kind: 'simulate',
@@ -141,7 +153,7 @@ class SeedTally implements Tally<Value> {
   }
 
   report(): Report {
-    const { system, isModule, first, runs } = this.#settings;
+    const { system, isModule, first, runs, liveness } = this.#settings;
     const { silent, violating } = this.#selfTests;
     if (silent.length > 0) {
       const failure = new SilentCanaries(silent).message;
@@ -151,9 +163,10 @@ class SeedTally implements Tally<Value> {
     }
     if (violating !== undefined) this.add(0, violating);
     // Only the watcher knows whether results are missing, and it says so itself.
-    const result = { ...this.#sums.result(), complete: true };
+    const result = withLivenessDoubt({ ...this.#sums.result(), complete: true }, liveness);
     const { found: violations, foundIn: _foundIn, selfTestsCached: _cached, ...sums } = result;
     const { item, replay } = this.#violation ?? {};
+    tellIfInconclusive(result, runs);
     tell(system, result, first.seed, replay);
     const found = violations.map((violation) => ({ ...violation, replay }));
     const replayFlags = isModule ? ` --system ${system}` : '';

@@ -1,5 +1,6 @@
 /** Warns if a check never exercised something that the system declares, because its pass would suggest otherwise. */
 import { type EpisodeCounts, hasTimedInvariant } from '../../../checks/episodes/search.js';
+import { declaredLiveness, livenessDoubt } from '../../../checks/simulator/checkers/declared-liveness.js';
 import { claimsLiveness } from '../../../checks/simulator/faults/faults-of-network.js';
 import type { SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
@@ -32,7 +33,7 @@ export const livenessGaps = <T extends SystemTypes>({ claims, eventually }: Simu
     : [`"eventually" while a node stays down: liveUnder does not include 'crash'`];
 
 /** The reasons why no phase examines a property that the system declares. */
-export const neverChecked = <T extends SystemTypes>({ claims, eventually }: SimulatedSystem<T>): readonly string[] =>
-  eventually !== undefined && claims.liveUnder.length === 0
-    ? ['"eventually" was never checked; add a network to liveUnder, or pass --safety-only']
-    : [];
+export const neverChecked = <T extends SystemTypes>(system: SimulatedSystem<T>): readonly string[] => {
+  const doubt = livenessDoubt(declaredLiveness(system), 'pass --safety-only');
+  return doubt === undefined ? [] : [doubt];
+};

@@ -39,6 +39,7 @@ export const runRandom = async (
     const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
     const unexamined = walked.found.length > 0 ? [] : undecidedByWalks(walked, safetyOnly);
     for (const line of unexaminedLines(unexamined, 'remove --random')) say(line);
+    if (walked.found.length === 0 && walked.inconclusive !== undefined) say(`INCONCLUSIVE: ${walked.inconclusive}`);
     if (safetyOnly) say(safetyOnlyLine);
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${goalLabel(name)}: ${count} times`);

@@ -37,6 +37,8 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly progress?: (constants: T['constants'], healed: Healed<T['state']>) => Progress;
   /** Whether `progress` is reached without new requests, as `eventually` is. The episode search then checks it too. */
   readonly progressNeedsNoClients?: boolean;
+  /** The names of the predicates that `progress` waits for, as reports show them. */
+  readonly progressNames?: readonly string[];
   /** Steps of interest, such as winning an election, by name. A campaign must reach each, and a trigger can name it. */
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   /** Faults that strike a node just after an action, one of `events`, or `sync`. */
@@ -44,6 +46,12 @@ export interface ShortSimulation<T extends SystemTypes> {
   /** The default checks that do not apply to this system, each with its reason. */
   readonly exceptions?: CheckExceptions;
 }
+
+/** The names of the liveness properties that a campaign must examine. A plain `progress` only adds to the clients' replies. */
+export const eventuallyNamesOf = <T extends SystemTypes>(simulation: ShortSimulation<T>): readonly string[] => {
+  const { progress, progressNames = ['progress'], progressNeedsNoClients, liveUnder } = simulation;
+  return progress !== undefined && (progressNeedsNoClients === true || liveUnder.length === 0) ? progressNames : [];
+};
 
 /** The goals of a short simulation, which are the protocol's `actions` and its own events, and its triggers. */
 export const shortGoals = <T extends SystemTypes>(

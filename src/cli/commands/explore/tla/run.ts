@@ -10,7 +10,7 @@ import { TlaError } from '../../../../tla/syntax/source.js';
 import { ProgressLine } from '../../../output/progress.js';
 import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
 import { scopeLines } from '../scope-lines.js';
-import { safetyOnlyLine, unexaminedLines } from '../unexamined.js';
+import { inconclusiveLine, safetyOnlyLine, unexaminedLines } from '../unexamined.js';
 import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
 import { weakeningsOf } from './weaken.js';
 
@@ -129,6 +129,12 @@ export const preparedWithin = (work: () => PreparedSpec, seconds?: number): Prep
   }
 };
 
+/** The bounds of a search, as its configuration names them. */
+const constraintsOf = ({ spec }: PreparedSpec): string =>
+  (['CONSTRAINT', 'ACTION_CONSTRAINT'] as const)
+    .flatMap((section) => spec.config.sections[section].map(({ text }) => `${section} ${text}`))
+    .join(', ');
+
 const search = async (
   prepared: PreparedSpec,
   { flags, stepMsMax, endMs, replay, progress }: Request,
@@ -140,17 +146,18 @@ const search = async (
   const result = await prepared.explore(options).finally(() => progress.clear());
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
-  if (found.length === 0 && fault === undefined) {
-    for (const line of unexaminedLines(result.unexamined, 'let the search finish')) say(line);
-    if (result.inconclusive !== undefined) say(`INCONCLUSIVE: ${result.inconclusive}`);
-  }
+  // A postcondition says whether a search that the spec has ended went far enough, but it cannot decide liveness.
+  const mayExit = prepared.spec.config.sections.POSTCONDITION.length > 0 && prepared.livenessProperties.length === 0;
+  const isDecided = complete || (result.exited && mayExit);
+  const reason = result.exited ? 'the spec set TLCSet("exit", TRUE)' : undefined;
+  if (found.length === 0 && fault === undefined && !isDecided) say(inconclusiveLine(result, reason));
   if (flags.safetyOnly === true) say(safetyOnlyLine);
   printCounts(result);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
   if (found.length === 0 && fault === undefined && generated > 0)
-    for (const line of scopeLines({ ...result, inconclusive: undefined })) say(line);
+    for (const line of scopeLines({ ...result, inconclusive: undefined }, constraintsOf(prepared))) say(line);
   if (found.length === 0 && complete)
     say(
       generated === 0
@@ -160,9 +167,6 @@ const search = async (
   else if (found.length === 0 && result.exited)
     say('0 violations; incomplete: the spec ended the search with TLCSet("exit", TRUE)');
   else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${result.diskFailure ?? stopWords[stopped]}`);
-  // A postcondition says whether a search that the spec has ended went far enough, but it cannot decide liveness.
-  const mayExit = prepared.spec.config.sections.POSTCONDITION.length > 0 && prepared.livenessProperties.length === 0;
-  const isDecided = complete || (result.exited && mayExit);
   const unfinished = stopped === 'interrupted' && !result.exited ? exitCodes.interrupted : exitCodes.inconclusive;
   const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
   const fields = {
