@@ -1,6 +1,5 @@
 /** Bugs planted in WormPaxos. Each breaks a rule that the registers' spec imposes on its callers. */
 import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
-import { copyPlants } from '../../src/replication/checks/index.js';
 
 /** What plain `simulate` does. */
 const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
@@ -23,7 +22,6 @@ const unknownWins = [
 const trimsAlone = inProtocol('[service.quorumOf(s) - 1]', '[0]');
 
 export const plants: readonly Plant[] = [
-  ...copyPlants,
   {
     id: 'WP1',
     title: 'a replica executes its own batch instead of the one that its write returned',

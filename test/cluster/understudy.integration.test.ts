@@ -74,6 +74,7 @@ it('cannot mask a protocol bug: the spec check reports it, and no wrong reply is
     const counted = await Promise.race([counter.increment({ timeoutMs: 60_000 }), oneEnded.then(() => undefined)]);
     if (counted === undefined) break;
     expect(counted).toEqual(E.right(count));
+    expect(count, 'the plant strikes at every seventh request').toBeLessThan(100);
   }
   await client.right.close();
   const { code, stderr } = await oneEnded;

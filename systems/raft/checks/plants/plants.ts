@@ -3,7 +3,6 @@
  * bugs of the core are in systems/vard/plants.ts, where a run is cheaper.
  */
 import type { Hunt, Plant } from '../../../../src/checks/index.js';
-import { copyPlants } from '../../../../src/replication/checks/index.js';
 import { earlyPlants } from './early.js';
 
 const hunt: Hunt = { runs: 100, steps: 1000, nodes: 3, faults: ['delay', 'reorder'] };
@@ -116,6 +115,5 @@ export const plants: readonly Plant[] = [
     ],
     hunt: defaults,
   },
-  ...copyPlants,
   ...earlyPlants,
 ];

@@ -1,5 +1,5 @@
 /** Bugs in the encoding and the assembly of a copy of `kv`. Host and protocol share that code, in every engine. */
-import type { Hunt, Plant } from '../../checks/plants/plant.js';
+import type { Hunt, Plant } from './plant.js';
 
 const file = 'src/replication/shared/applications/kv.js';
 
