@@ -72,3 +72,6 @@ export const explorationPlants: Readonly<Record<string, readonly ExplorationPlan
     explored('WP3', trimsAlone),
   ],
 };
+
+/** The replication library's plants apply too. */
+export const isEngine = true;

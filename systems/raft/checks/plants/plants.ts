@@ -117,3 +117,6 @@ export const plants: readonly Plant[] = [
   },
   ...earlyPlants,
 ];
+
+/** The replication library's plants apply too. */
+export const isEngine = true;
