@@ -14,12 +14,15 @@ export const markDiverged = (disk: Disk, directory: string): void => {
   disk.syncFolder(directory);
 };
 
+/** Throws on I/O errors. */
+export const isMarkedDiverged = (disk: Disk, directory: string): boolean => disk.exists(join(directory, divergedFile));
+
 /**
  * Why a marked directory cannot be used. Only an operator may declare it lost, with `repairs`: if all replicas differ,
  * each would otherwise discard its data and wait for the others'.
  */
 export const divergenceIn = (disk: Disk, directory: string, repairs: boolean): StorageProblem | undefined => {
-  if (!disk.exists(join(directory, divergedFile))) return undefined;
+  if (!isMarkedDiverged(disk, directory)) return undefined;
   const finding = `the state in ${directory} differed from the other replicas' (STATE_DIFFERS)`;
   return repairs
     ? damaged(finding)

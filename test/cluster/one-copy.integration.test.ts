@@ -2,6 +2,8 @@
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { systemDisk } from '../../src/host/disk.js';
+import { markDiverged } from '../../src/storage/divergence.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
@@ -117,4 +119,28 @@ it('a WAL that was cut short is saved and restored only with --accept-loss, and 
   expect(await restore()).toMatchObject({ code: 2, stderr: lacks });
   expect(existsSync(cluster.pathOf('a'))).toBe(false);
   expect(await restore('--accept-loss')).toMatchObject({ code: 0, stdout: lacks });
+});
+
+it('a restore leaves out a diverged replica although it is the most advanced', async () => {
+  const old = await new OperatedCluster(bench, 'old', 'raft').list('abc');
+  const nodes = await Promise.all([...'abc'].map((id) => old.start(id).serving()));
+  const [a, b, c] = [...'abc'].map((id) => join(bench.folder, `${id}.snapshot`)) as [string, string, string];
+  const save = (id: string, file: string) => bench.run('snapshot', 'save', '--data-dir', old.pathOf(id), file);
+  expect(await nodes[1].ask('SET', 'key', 'agreed')).toBe('+OK');
+  await Promise.all([save('b', b), save('c', c)]);
+  expect([await nodes[0].ask('SET', 'key', secret), await nodes[0].ask('SET', 'next', '1')]).toEqual(['+OK', '+OK']);
+  for (const node of nodes) await node.kill();
+  for (const id of 'ab') markDiverged(systemDisk, old.pathOf(id));
+  expect(await save('a', a)).toMatchObject({ code: 0, stderr: expect.stringContaining('STATE_DIFFERS') });
+  await save('b', `${b}.diverged`);
+  const cluster = await new OperatedCluster(bench, 'new', 'raft').list('a');
+  const restore = (...words: string[]) =>
+    cluster.run('snapshot', 'restore', '--node', 'a', '--data-dir', cluster.pathOf('a'), ...words);
+  const refused = (words: RegExp) => ({ code: 2, stderr: expect.stringMatching(words) });
+  expect(await restore(a, b)).toMatchObject(refused(/leaves out \S+a.snapshot.*--accept-loss/));
+  expect(await restore(a, `${b}.diverged`, '--accept-loss')).toMatchObject(refused(/Pass only the one/));
+  expect(await restore(a)).toMatchObject(refused(/diverged replica a.*--accept-loss/));
+  expect(await bench.run('snapshot', 'check', a, b)).toMatchObject({ code: 4 });
+  expect(await restore(a, b, c)).toMatchObject({ code: 0, stderr: expect.stringContaining(`leaves out ${a}`) });
+  expect(await (await cluster.start('a').serving()).ask('STRLEN', 'key')).toBe(':6');
 });

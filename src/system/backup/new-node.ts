@@ -43,7 +43,7 @@ import { loadOneCopy, type ReplicaPaths } from './one-copy.js';
 import { defaultPlacements, isOfEarlierRelease, namedPlacement } from './placements.js';
 import { checkFit, restoreLimit } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
-import { firstEntryTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
+import { divergedTerm, firstEntryTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
 
 /** A node to restore from snapshots. */
 export interface NewNode {
@@ -233,16 +233,23 @@ const readWith = <T extends HostTypes, A>(
   return E.isLeft(made) ? made : made.right;
 };
 
-const withShortWals = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {
-  const nodes = snapshots.filter((file) => hasMark(file, shortWalTerm)).map(({ facts }) => facts.node);
-  if (nodes.length === 0) return report;
-  const lacks = `the writes in the lost part of the WAL of ${nodes.join(' and ')}`;
-  return { ...report, lacks: report.lacks === undefined ? lacks : `${lacks}, and ${report.lacks}` };
+/** What a snapshot with each mark may be missing, before the name of its node. */
+const doubts = [
+  [shortWalTerm, 'the writes in the lost part of the WAL of'],
+  [divergedTerm, 'the acknowledged results that differ from those of the diverged replica'],
+] as const;
+
+const withDoubts = (report: RestoreReport, snapshots: readonly SnapshotFile[]): RestoreReport => {
+  const marked = doubts.flatMap(([mark, words]) => {
+    const nodes = snapshots.filter((file) => hasMark(file, mark)).map(({ facts }) => facts.node);
+    return nodes.length === 0 ? [] : [`${words} ${nodes.join(' and ')}`];
+  });
+  return marked.length === 0 ? report : { ...report, lacks: [marked, report.lacks ?? []].flat().join(', and ') };
 };
 
 /** Whether `--lose` has already accepted all that is missing: the keys of the listed hosts, and no recent writes. */
 const isGivenUp = ({ staleRanges = [] }: RestoreReport, { lost, snapshots }: NewNode): boolean =>
-  lost.length > 0 && staleRanges.every(({ missing }) => missing) && !snapshots.some((s) => hasMark(s, shortWalTerm));
+  lost.length > 0 && staleRanges.every(({ missing }) => missing) && withDoubts({}, snapshots).lacks === undefined;
 
 /** A dry run of restoring these snapshots into a cluster like `config`, by default their own. It writes nothing. */
 export const tryRestore = async <T extends HostTypes>(
@@ -262,7 +269,7 @@ export const tryRestore = async <T extends HostTypes>(
   const beginning = readWith(definition, constants.right, initial, from, restored, replicas);
   if (E.isLeft(beginning)) return beginning;
   const { lacks, staleRanges } = beginning.right;
-  return E.right(withShortWals({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) }, from.snapshots));
+  return E.right(withDoubts({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) }, from.snapshots));
 };
 
 /** How other systems of the same service read the snapshots of this one. */
@@ -372,7 +379,7 @@ export const makeNode = async <T extends HostTypes>(
   const beginning = await beginningOf(definition, parts, constants.right, config, node);
   if (E.isLeft(beginning)) return beginning;
   const { state: restored, revised, fingerprint, ...told } = beginning.right;
-  const report = withShortWals(told, snapshots);
+  const report = withDoubts(told, snapshots);
   if (report.lacks !== undefined && node.acceptsLoss !== true && !isGivenUp(report, node))
     return E.left(`the snapshots may be missing ${report.lacks}. To restore them all the same, pass --accept-loss`);
   const bump = node.bumpRevision ?? bumpDefault;

@@ -27,7 +27,7 @@ export const executedBy = (file: SnapshotFile, paths: ReplicaPaths | undefined):
 
 const indexOf = ({ facts }: SnapshotFile): number => facts.nodes.findIndex(({ id }) => id === facts.node);
 
-const groupOf = (file: SnapshotFile): string | undefined => file.facts.nodes[indexOf(file)]?.group;
+export const groupOf = (file: SnapshotFile): string | undefined => file.facts.nodes[indexOf(file)]?.group;
 
 /** Whether the data of `holder` includes all that the replica of `file` has executed, in the same stored form. */
 export const covers = (holder: SnapshotFile, file: SnapshotFile, paths: ReplicaPaths | undefined): boolean =>

@@ -9,7 +9,7 @@ import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js
 import { formerNameSettings } from './former-names.js';
 import { namedPlacementTerm, placementTerm } from './placements.js';
 import type { SnapshotFacts } from './snapshot-file.js';
-import { firstEntryTerm, shortWalTerm } from './snapshot-marks.js';
+import { divergedTerm, firstEntryTerm, shortWalTerm } from './snapshot-marks.js';
 
 /** The metadata in a data directory. */
 export interface DirectoryFacts {
@@ -18,6 +18,8 @@ export interface DirectoryFacts {
   readonly formerNames: readonly string[];
   /** Describes the part of the WAL that is lost, if any. */
   readonly gap?: string | undefined;
+  /** Whether the node has found that its state differs from the other replicas'. */
+  readonly isDiverged?: boolean;
 }
 
 /** The clock of a node whose last step read `lastMs`, at the moment `machine`. Throws on I/O errors. */
@@ -34,7 +36,7 @@ export const clockAtSave = (
 
 /** The header of a snapshot of `state`, without the protocol version. */
 export const factsOf = <S>(
-  { identity, header, formerNames, gap }: DirectoryFacts,
+  { identity, header, formerNames, gap, isDiverged }: DirectoryFacts,
   { holds, portable, replicas }: SnapshotParts<S>,
   state: S,
 ): SnapshotFacts => {
@@ -43,6 +45,7 @@ export const factsOf = <S>(
   if (portable?.placed !== undefined) terms.push(placementTerm, namedPlacementTerm);
   if (portable !== undefined || replicas !== undefined) terms.push(firstEntryTerm);
   if (gap !== undefined) terms.push(shortWalTerm);
+  if (isDiverged === true) terms.push(divergedTerm);
   return {
     system,
     cluster,

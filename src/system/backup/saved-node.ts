@@ -10,6 +10,7 @@ import type { HostTypes } from '../../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { isMarkedDiverged } from '../../storage/divergence.js';
 import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
 import { replayFor } from '../../storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
@@ -29,7 +30,7 @@ export interface Saved {
   readonly facts: SnapshotFacts;
   /** The size of the file. */
   readonly bytes: number;
-  /** Set if the snapshot lacks writes, because a part of the WAL is lost. */
+  /** Set if the snapshot lacks writes, because a part of the WAL is lost, or if its replica has diverged. */
   readonly warning?: string;
 }
 
@@ -122,6 +123,7 @@ const found = async <T extends HostTypes>(
     state,
     clock,
     gap,
+    isDiverged: isMarkedDiverged(disk, directory),
     formerNames: readFormerNames(directory),
   });
 };
@@ -135,6 +137,11 @@ const isWithin = (directory: string, path: string): boolean => {
     return false;
   }
 };
+
+const warningOf = ({ gap, isDiverged }: DirectoryFacts, directory: string): string | undefined =>
+  isDiverged === true
+    ? `the state in ${directory} differed from the other replicas' (STATE_DIFFERS), so a restore prefers their snapshots. Save the other nodes too`
+    : gap && `${gap}, so the snapshot lacks the later writes. Save the other nodes too, if there are any`;
 
 /** Creates the file only once it is whole. */
 const writeWhole = (path: string, write: (file: string) => number): Promise<number> =>
@@ -187,7 +194,7 @@ export const saveNode = async <T extends HostTypes>(
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));
     copied?.onStored(stored);
-    const warning = gap && `${gap}, so the snapshot lacks the later writes. Save the other nodes too, if there are any`;
+    const warning = warningOf(read.right, directory);
     return E.right({ facts, bytes, ...(warning && { warning }) });
   } catch (error) {
     return E.left(`${path} cannot be written: ${refusalWords(error)}`);

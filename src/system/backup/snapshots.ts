@@ -9,6 +9,7 @@ import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
+import { trustedAmong } from './diverged-snapshots.js';
 import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
 import type { CopyFailure } from './node-copy.js';
 import { withDataFiles } from './one-copy.js';
@@ -41,6 +42,20 @@ const forRestore = <T extends HostTypes>(
   { snapshots }: Pick<NewNode, 'snapshots'>,
 ): SystemDefinition<T> => withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true });
 
+/** Runs `restore` on the snapshots that can be trusted, and adds to its outcome which were left out. */
+const fromTrusted = async (
+  files: readonly SnapshotFile[],
+  restore: (snapshots: readonly SnapshotFile[]) => Promise<E.Either<string, RestoreReport>>,
+): Promise<E.Either<string, RestoreReport>> => {
+  const trusted = trustedAmong(files);
+  if (E.isLeft(trusted)) return trusted;
+  const { snapshots, warning } = trusted.right;
+  const report = await restore(snapshots);
+  if (warning === undefined) return report;
+  if (E.isLeft(report)) return E.left(`${warning}, and ${report.left}`);
+  return E.right({ ...report.right, warning: [warning, report.right.warning ?? []].flat().join('. Also, ') });
+};
+
 /** Builds the snapshot operations of a system. */
 export const snapshotsOf = <T extends HostTypes>(
   definition: SystemDefinition<T>,
@@ -48,11 +63,16 @@ export const snapshotsOf = <T extends HostTypes>(
   parts: SnapshotParts<T['state']>,
 ): Snapshots => ({
   save: (directory, path, options) => saveNode(withBuilds(definition, { directory }), parts, directory, path, options),
-  examine: (snapshots) => tryRestore(forRestore(definition, { snapshots }), parts, undefined, { snapshots, lost: [] }),
+  examine: (files) =>
+    fromTrusted(files, (snapshots) =>
+      tryRestore(forRestore(definition, { snapshots }), parts, undefined, { snapshots, lost: [] }),
+    ),
   restore: async (config, node) => {
     const all = withDataFiles(node.snapshots);
     if (E.isLeft(all)) return all;
-    return makeNode(forRestore(definition, node), shape, parts, config, { ...node, snapshots: all.right });
+    return fromTrusted(all.right, (snapshots) =>
+      makeNode(forRestore(definition, { snapshots }), shape, parts, config, { ...node, snapshots }),
+    );
   },
   backUp: (request) => {
     const { config, lost } = request;
