@@ -243,6 +243,13 @@ export class JoinProgress {
     return [this.#waitingFor, ...others].join('; ');
   }
 
+  /** `waitingWords` for clients and probes, which must not learn this machine's paths. */
+  get publicWaitingWords(): string {
+    return this.#awaitsConsent
+      ? 'this node holds no state of its cluster, and is waiting for ironkeel init: its log has the details'
+      : this.waitingWords;
+  }
+
   get #waitingFor(): string {
     if (this.#restart === 'reading')
       return this.#witnesses.length === 0

@@ -131,7 +131,7 @@ export class NodeServer {
     const gatewayParts = { loaded, dataDir, runner: this.#runner, descriptors, log: this.#log, onAnswered };
     const port = await openGatewayPort(this.#flags, gatewayParts);
     this.#port = port;
-    port?.loading(joinProgress.waitingWords);
+    port?.loading(joinProgress.publicWaitingWords);
     try {
       this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
       if (metrics !== undefined) {
@@ -204,7 +204,7 @@ export class NodeServer {
       release: packageVersion(),
       dataDir,
       events: this.#owner.events,
-      waitingFor: () => joinProgress.waitingWords,
+      waitingFor: () => joinProgress.publicWaitingWords,
       gatewayLoading: () => this.#port?.whyLoading ?? this.#etcd?.whyUnready,
     });
     return this.#observer;
@@ -213,7 +213,7 @@ export class NodeServer {
   #bootstrapOptions(
     joinProgress: JoinProgress,
   ): Pick<ServeOptions, 'onReturning' | 'onExcluded' | 'onWaiting'> & Partial<ServeOptions> {
-    const updateGateway = (): void => this.#port?.loading(joinProgress.waitingWords);
+    const updateGateway = (): void => this.#port?.loading(joinProgress.publicWaitingWords);
     return {
       onRecovered: (isRestart) => {
         joinProgress.recovered(isRestart);

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { serve } from '../../src/index.js';
 import { Bench, lastJson, type Running } from '../cli/command-line.js';
+import { tcpPorts } from '../etcd/processes.js';
+import { command, RawClient } from '../redis/raw-client.js';
 import { end } from './durable-clusters.js';
 
 let bench: Bench;
@@ -113,4 +115,18 @@ it.each([
   await expect(embed(config, 'by-variable')).rejects.toThrow('IRONKEEL_BOOTSTRAP takes true or false');
   vi.stubEnv('IRONKEEL_BOOTSTRAP', 'true');
   await embed(config, 'by-variable');
+});
+
+it('a waiting first node shows its paths in its log, and not to Redis clients or probes', async () => {
+  const config = await bench.cluster(3);
+  const [resp, metrics] = await tcpPorts(2);
+  await start(config, 'a', '--auto-join', '--resp', `${resp}`, '--metrics', `${metrics}`).printed('To found a new');
+  const probe = await (await fetch(`http://127.0.0.1:${metrics}/readyz`)).text();
+  const redis = new RawClient(resp);
+  redis.socket.write(command('GET', 'key'));
+  const reply = await redis.line();
+  redis.socket.destroy();
+  expect(reply).toMatch(/^-LOADING .*ironkeel init/);
+  expect(probe).toContain('ironkeel init');
+  expect(reply + probe).not.toContain(bench.folder);
 });
