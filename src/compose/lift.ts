@@ -16,6 +16,7 @@ import { liftedMonitor } from './monitor.js';
 import { claimsOf } from './needs.js';
 import type { InnerView } from './projection.js';
 import { liftedProtocol, type Wrapped } from './protocol.js';
+import { liftedSwitchover } from './switchover.js';
 import { type PartTable, wrapSystem } from './wrap.js';
 
 /** The dropped parts send unwrapped messages or read stored inner states. */
@@ -107,6 +108,10 @@ export const lift = <
   };
   const protocol = liftedProtocol(parts.protocol, layer);
   const link = linkFor(parts.monitor, parts.protocol);
+  // Only the switch of `raft` and `primaryBackup` is carried over. That of an engine needs the parts that are dropped.
+  const isMachine = parts.userCode?.machineOf !== undefined && versions?.switchover?.service === undefined;
+  const codecs = { inner: codecOf(parts.schema), outer: codecOf(layer.schema) };
+  const switchover = isMachine && versions?.switchover && liftedSwitchover(versions.switchover, layer, codecs);
   return wrapSystem<T, Lifted<T, OS, OM, OH>>(system, table, view, () => ({
     protocol,
     ...(link && { monitor: liftedMonitor(protocol, link, layer) }),
@@ -114,14 +119,19 @@ export const lift = <
     fixed: [],
     ...(claims && { claims: layer.claims(claims) }),
     ...(parts.toleratesRetries === true && { toleratesRetries: true }),
-    ...(host && { host: async () => (await import('./refinement.js')).liftedHost(await host(), await layer.host()) }),
+    ...(host && {
+      host: async () =>
+        (await import('./refinement.js')).liftedHost(await host(), await layer.host(), switchover ? layer : undefined),
+    }),
     cluster: (constants) =>
       liftedCluster(cluster(constants), {
         ...projection,
         delivered: (before, packet, after) => wasDelivered(layer, before, packet, after),
       }),
-    // Migrations and the switchover are written for the inner state. Files that need a migration fail clearly.
-    ...(versions && { versions: { current: versions.current, earlier: unchangedVersions(versions) } }),
+    // Migrations are written for the inner state. Files that need a migration fail clearly.
+    ...(versions && {
+      versions: { current: versions.current, earlier: unchangedVersions(versions), ...(switchover && { switchover }) },
+    }),
     ...(service && {
       service: (constants) => {
         const check = service(constants);

@@ -7,6 +7,7 @@ import type { HostTypes } from '../refinement/system-types.js';
 import type { HostLayer, Lifted } from './layer.js';
 import { outerName } from './names.js';
 import type { Wrapped } from './protocol.js';
+import { liftedService, type NumberedEnvelope } from './switchover.js';
 
 /** `component` over a larger host and state, from which `hostOf` and `stateOf` select its own. */
 export const projectedComponent = <H, S, OH, OS>(
@@ -37,15 +38,16 @@ const innerOf = <Inner>({ inner }: Wrapped<Inner>): Inner => inner;
 const around = <H, S>(component: Component<H, S>): Component<Wrapped<H>, Wrapped<S>> =>
   projectedComponent(component, innerOf<H>, innerOf<S>);
 
-/** The inner system's host code inside that of `layer`. */
+/** The inner system's host code inside that of `layer`. `envelope` is given if the layer carries the switchover. */
 export const liftedHost = <
   T extends HostTypes,
   OS extends Wrapped<T['state']>,
   OM extends Tagged,
   OH extends Wrapped<T['host']>,
 >(
-  { createHost, components, counters, restore, health, handOver }: Hosted<T>,
+  { createHost, components, counters, restore, health, handOver, activeVersion, runningService }: Hosted<T>,
   layer: HostLayer<T, OS, OM, OH>,
+  envelope?: NumberedEnvelope<T['message'], OM>,
 ): Hosted<Lifted<T, OS, OM, OH>> => {
   const own = layer.components.map(({ name }) => name);
   return {
@@ -57,6 +59,9 @@ export const liftedHost = <
     ...(counters && { counters: ({ inner }) => counters(inner) }),
     ...(health && { health: ({ inner }) => health(inner) }),
     ...(handOver && { handOver: ({ inner }) => handOver(inner) }),
+    ...(envelope && activeVersion && { activeVersion: ({ inner }) => activeVersion(inner) }),
+    ...(envelope &&
+      runningService && { runningService: ({ inner }) => liftedService(runningService(inner), envelope) }),
     ...(restore && {
       restore: (host, state) => {
         restore(host.inner, state.inner);

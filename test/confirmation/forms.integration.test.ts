@@ -8,7 +8,7 @@ import { eventually } from '../service/releases.js';
 /** An article costs 100, but 90 on the machine that its name ends with. No sample shows that input. */
 const till = `import { S, service } from 'ironkeel';
 import { raft } from 'ironkeel/systems/raft';
-import { primaryBackup } from 'ironkeel/transformers';
+import { primaryBackup, reliable, seqNum } from 'ironkeel/transformers';
 const price = (article) => (article === 'rare-' + process.argv[process.argv.indexOf('--node') + 1] ? 90 : 100);
 const api = service({ name: 'till', init: 0, requests: {
   sell: { args: { article: S.text(20) }, returns: S.nat, apply: (sum, { article }) => [sum + price(article), sum + price(article)] },
@@ -26,7 +26,7 @@ const tills = async (form: string, settings = '') => {
   onTestFinished(() => bench.clean());
   const [exported, engine] = form.split(' on ');
   const module = bench.file('till.mjs', `${till}\nexport default ${exported};`);
-  const ids = form.startsWith('primaryBackup') ? 'ab' : 'abc';
+  const ids = form.includes('primaryBackup') ? 'ab' : 'abc';
   const system = engine === undefined ? module : `${engine}\napplication: ${module}`;
   const config = await bench.cluster(ids.length, `system: ${system}\n${settings}`);
   const nodes: Record<string, Running> = {};
@@ -56,7 +56,8 @@ const tills = async (form: string, settings = '') => {
 it.each([
   'raft(api)',
   'machine on ironrsm',
-  ...campaignOnly('raft(machine)', 'machine on raft', 'machine on wormpaxos'),
+  'seqNum(raft(api))',
+  ...campaignOnly('raft(machine)', 'machine on raft', 'machine on wormpaxos', 'reliable(raft(machine))'),
 ])('under %s, no client sees what only the leader computes', async (form) => {
   const { ids, nodes, serve, ask, leader } = await tills(form);
   await serve(ids);
@@ -66,20 +67,23 @@ it.each([
   expect(await nodes[odd].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
 });
 
-it('under primaryBackup(api), a request with two results fails and changes nothing', async () => {
-  const { nodes, serve, kill, ask } = await tills('primaryBackup(api)');
-  // The first request arrives before the bootstrap, and so before the switch to a version that confirms results.
-  const first = ask('sell rare-a');
-  const started = serve('a');
-  await nodes.a.printed('"event":"waiting"');
-  await Promise.all([started, serve('b')]);
-  expect(await first).toContain('computed different results');
-  expect(await ask('sell rare-b')).toContain('computed different results');
-  await nodes.b.printed('IRONKEEL_RESULTS_DIFFER');
-  await Promise.all([kill('a'), kill('b')]);
-  await serve('ab');
-  expect(await ask('sell bread')).toBe('100');
-});
+it.each(['primaryBackup(api)', 'reliable(primaryBackup(api))', ...campaignOnly('seqNum(primaryBackup(api))')])(
+  'under %s, a request with two results fails and changes nothing',
+  async (form) => {
+    const { nodes, serve, kill, ask } = await tills(form);
+    // The first request arrives before the bootstrap, and so before the switch to a version that confirms results.
+    const first = ask('sell rare-a');
+    const started = serve('a');
+    await nodes.a.printed('"event":"waiting"');
+    await Promise.all([started, serve('b')]);
+    expect(await first).toContain('computed different results');
+    expect(await ask('sell rare-b')).toContain('computed different results');
+    await nodes.b.printed('IRONKEEL_RESULTS_DIFFER');
+    await Promise.all([kill('a'), kill('b')]);
+    await serve('ab');
+    expect(await ask('sell bread')).toBe('100');
+  },
+);
 
 it.runIf(isCampaign).each(['raft(api)', 'primaryBackup(api)'])(
   'under %s, confirmResults: false lets one node decide',
@@ -98,6 +102,7 @@ it.runIf(isCampaign && whyNoBuild(releases['0.7.0']) === undefined).each([
   ['machine on raft', '"event":"confirmResults"'],
   ['raft(api)', '"event":"confirmResults"'],
   ['raft(machine)', '"event":"confirmResults"'],
+  ['seqNum(raft(api))', '"event":"confirmResults"'],
   ['primaryBackup(api)', '"version":5'],
   ['primaryBackup(machine)', '"version":2'],
 ])('%s of 0.7.0 answers throughout a rolling upgrade, and is confirmed afterwards', async (form, event) => {

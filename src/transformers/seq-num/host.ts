@@ -5,11 +5,10 @@ import { outerName } from '../../compose/names.js';
 import type { ActionRecord } from '../../host/action-record.js';
 import type { Host } from '../../host/host.js';
 import type { StepIo } from '../../host/step/step-io.js';
-import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { type Numbered, unnumbered } from './messages.js';
+import { isRuntime, type Numbered, unnumbered } from './messages.js';
 
 /** The numbers that came from one source. */
 export class SeenNumbers {
@@ -88,7 +87,7 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
     const packets = this.outer.receiveAll(Math.min(countMax, aboveMax));
     const highest = new Map<EndPoint, number>();
     for (const { source, message } of packets)
-      if (source !== bootSource) highest.set(source, Math.max(highest.get(source) ?? 0, message.number));
+      if (!isRuntime(source)) highest.set(source, Math.max(highest.get(source) ?? 0, message.number));
     const overtaken: Arrival[] = [];
     const kept = packets.filter((packet) => {
       if (packet.message.number > (highest.get(packet.source) ?? 0) - aboveMax) return this.#isNew(packet);
@@ -158,7 +157,7 @@ class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   }
 
   #isNew({ source, message }: Packet<Numbered<M>>): boolean {
-    const isNew = source === bootSource || this.#take(source, message.number);
+    const isNew = isRuntime(source) || this.#take(source, message.number);
     const arrival = { index: this.#received++, source, isNew };
     this.#unrecorded.add(arrival);
     if (isNew) {

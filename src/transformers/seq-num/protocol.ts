@@ -10,11 +10,10 @@ import {
 } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
-import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import type { Numbered } from './messages.js';
+import { isRuntime, type Numbered } from './messages.js';
 
 /** The numbers that a node has seen of one source. */
 export interface Seen {
@@ -53,9 +52,8 @@ export const withSeen = (seen: Seen, number: number, aboveMax: number): Seen => 
 
 const wrap = <M>(message: M, number: number): Numbered<M> => ({ tag: 'numbered', number, message });
 
-/** The runtime's inputs never cross the network, and each process numbers them from 0 again. */
 const isNew = <S, M>({ seen }: NumberedState<S>, { source, message }: Packet<Numbered<M>>): boolean =>
-  source === bootSource || !isSeen(seen.get(source) ?? nothingSeen, message.number);
+  isRuntime(source) || !isSeen(seen.get(source) ?? nothingSeen, message.number);
 
 /** `packet` was consumed, and `sends` get the next numbers of their targets. */
 const follow = <S, M>(
@@ -70,7 +68,7 @@ const follow = <S, M>(
     after = after.set(target, successor(number));
     return { source, target, message: wrap(message, number) };
   });
-  if (packet === undefined || packet.source === bootSource)
+  if (packet === undefined || isRuntime(packet.source))
     return { state: { inner: state, next: after, seen }, sends: numbered };
   const { source, message } = packet;
   const taken = withSeen(seen.get(source) ?? nothingSeen, message.number, aboveMax);
