@@ -11,7 +11,8 @@ import type { ProtocolHost, Successor } from './protocol.js';
 import { acceptsHiddenWrite } from './purity/caught-writes.js';
 import { hiddenWriteOf, runKeeping } from './purity/hidden-writes.js';
 import { wrapping } from './purity/in-place.js';
-import { pureInit } from './purity/initial-state.js';
+import { fixedFieldsOf, pureInit } from './purity/initial-state.js';
+import { withPlainBytes } from './purity/plain-bytes.js';
 import { pureStep, type StepWords, unlessInMemory } from './purity/pure.js';
 
 interface Tagged {
@@ -356,6 +357,18 @@ const keepingWrites = <S>(name: string, action: Action<S, Tagged>): Action<S, Ta
   return { ...action, act: wrapping(unlessInMemory(checked, act), action.act) };
 };
 
+/** `action`, which gets a state without Buffers if that `applies`. `fixedOf` selects the fields that keep theirs. */
+export const onPlainBytes = <S>(
+  action: Action<S, Tagged>,
+  applies: (state: S) => boolean,
+  fixedOf?: (state: S) => unknown,
+): Action<S, Tagged> => {
+  const act = action.act.bind(action);
+  const checked: typeof act = (state, ...rest) =>
+    applies(state) ? withPlainBytes(state, (plain) => act(plain, ...rest), fixedOf) : act(state, ...rest);
+  return { ...action, act: unlessInMemory(checked, act) };
+};
+
 const advice = {
   clock: 'Use the nowMs that onAt and at pass to an action',
   random: 'Use drawInt with the seed of an onBoot action',
@@ -377,9 +390,10 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
 ): ActionProtocol<C, S, M, StepsIn<T, M>> => {
   if (table === undefined)
     throw new Error('protocolOf needs three arguments: a name, the initial state and a table of actions');
-  const checked = Object.entries(table).map(([tag, action]) => [
-    tag,
-    pureAction({ name: `the action ${tag}`, ...advice }, keepingWrites(`the action ${tag}`, action)),
-  ]);
-  return uncheckedProtocolOf<C, S, T, M>(name, pureInit(init), Object.fromEntries(checked));
+  const first = pureInit(init);
+  const checked = Object.entries(table).map(([tag, action]) => {
+    const pure = pureAction({ name: `the action ${tag}`, ...advice }, keepingWrites(`the action ${tag}`, action));
+    return [tag, onPlainBytes(pure, acceptsHiddenWrite, (state) => fixedFieldsOf(first, state))];
+  });
+  return uncheckedProtocolOf<C, S, T, M>(name, first, Object.fromEntries(checked));
 };

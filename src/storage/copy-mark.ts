@@ -5,7 +5,8 @@
  */
 import { join } from 'node:path';
 import { type Disk, readUpTo, writeAll } from '../host/disk.js';
-import { highWaterFile, placeFile } from './set-aside.js';
+import { placeFile } from './place-file.js';
+import { highWaterFile } from './set-aside.js';
 
 interface Place {
   readonly disk: Disk;

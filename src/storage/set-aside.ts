@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
 import type { E } from '../spec/prelude.js';
 import { type Identity, identityFiles, readIdentity, writeIdentity } from './identity.js';
+import { placeFile } from './place-file.js';
 import { placeOfFile } from './wal-recovery.js';
 
 /** The file that ties the node's clock to the machine's boot ID and uptime (`ClockAnchor`). */
@@ -20,9 +21,6 @@ export const clockFileName = 'clock.json';
 
 /** The file that records the last durable position of this node's WAL. */
 export const highWaterFile = 'high-water';
-
-/** The file that shows whether the directory is a copy (copy-mark.ts). */
-export const placeFile = 'place';
 
 /** The file that keeps a peer's evidence of a rollback, since that peer may be down at the next start. */
 export const rolledBackFile = 'rolled-back';

@@ -8,6 +8,16 @@ import { StopNode } from '../../spec/stop-node.js';
 let isRefusing = false;
 let hasKept = false;
 
+let hasCatch = false;
+
+/** Notes that a user's module, or one of its imports, may catch the error of a write to frozen state. */
+export const noteCatch = (isFound = true): void => {
+  hasCatch = isFound;
+};
+
+/** Whether `noteCatch` was called. */
+export const mayCatchWrites = (): boolean => hasCatch;
+
 /** Whether a step that contains a `catch` runs on writable copies. Otherwise its arguments are frozen. */
 export const keepsCaughtWrites = (): boolean => {
   const setting = process.env.IRONKEEL_CAUGHT_WRITES || 'keep';
@@ -24,7 +34,7 @@ export const caughtWritesAdvice =
 let isIgnoringHidden = false;
 let hasSoughtHidden = false;
 
-/** Runs `work` as release 0.7.0 did, which overlooked hidden writes (hidden-writes.ts). */
+/** Runs `work` as release 0.7.0 did, without hidden-writes.ts and plain-bytes.ts. */
 export const ignoringHiddenWrites = <A>(work: () => A): A => {
   const outer = isIgnoringHidden;
   isIgnoringHidden = true;
@@ -59,4 +69,18 @@ export const replayAsWritten = <L, A>(replay: () => E.Either<L, A>): E.Either<L,
   }
   if (E.isLeft(first)) throw first.left;
   return first.right;
+};
+
+/**
+ * Like `replayAsWritten`, for a WAL that 0.7.0 or an earlier release has probably written. Both behaviors can fit its
+ * packets and still give different states, so the earlier one comes first.
+ */
+export const replayAsWrittenEarlier = <L, A>(replay: () => E.Either<L, A>): E.Either<L, A> => {
+  try {
+    const earlier = ignoringHiddenWrites(() => replayAsWritten(replay));
+    if (E.isRight(earlier) || !hasSoughtHidden) return earlier;
+  } catch (thrown) {
+    if (!hasSoughtHidden) throw thrown;
+  }
+  return replayAsWritten(replay);
 };

@@ -1,10 +1,12 @@
 /**
- * Finds the writes in place that throw no error: those to bytes, which cannot be frozen, and those that a library
- * makes outside strict mode. The user's function first runs on views, so that the real state is never damaged.
+ * Finds the writes in place that raise no error: those to bytes, which cannot be frozen, those that a library makes
+ * outside strict mode, and those whose error the code catches. The user's function first runs on views, so that the
+ * real state is never damaged.
  * The verdict is part of executing a log, so a change of it needs a protocol version.
  */
 import { isPlainObject } from '../values/kind.js';
 import { withoutUsingReadings } from './ambient.js';
+import { keepsCaughtWrites, mayCatchWrites } from './caught-writes.js';
 import { Copies } from './copies.js';
 import { mayImportCommonJs, runsOn } from './ignored-writes.js';
 import { mayWriteState, warnOfWrite } from './in-place.js';
@@ -73,7 +75,7 @@ export type HiddenWrite = 'bytes' | 'bytes in maps' | 'ignored';
 export const hiddenWriteOf = <A extends readonly unknown[]>(args: A, given: Run<A>): HiddenWrite | undefined => {
   // A checker's states are small, so `watchWrites` reports their writes to bytes.
   const watchesBytes = mayHoldBytes() && mayWriteState();
-  if (!isFreezing() || !(watchesBytes || mayImportCommonJs())) return undefined;
+  if (!isFreezing() || !(watchesBytes || mayImportCommonJs() || mayCatchWrites())) return undefined;
   const run: Run<A> = (...own) => withoutUsingReadings(() => given(...own));
   const views = new Views(true, true);
   const each = (convert: (part: unknown) => unknown): A =>
@@ -86,7 +88,8 @@ export const hiddenWriteOf = <A extends readonly unknown[]>(args: A, given: Run<
   const viewed = each((part) => views.of(part));
   const hasRun = under({ inward, outward: (value) => views.of(value) }, () => runsOn(views, viewed, run));
   if (views.hasChangedBytes) return watchesBytes ? (views.hasReachedMap ? 'bytes in maps' : 'bytes') : undefined;
-  if (!mayImportCommonJs() || (hasRun && !views.hasWrite)) return undefined;
+  const mayBeIgnored = mayImportCommonJs() && (!hasRun || views.hasWrite);
+  if (!mayBeIgnored && !(views.hasThrownWrite && keepsCaughtWrites())) return undefined;
   let expected: unknown;
   try {
     expected = run(...each((part) => part));

@@ -14,6 +14,13 @@ export const declareStoredForm = (init: object, strip: Strip): void => {
   storedForms.set(init, strip);
 };
 
+/** The fields of `state` that are not stored. `init` is the protocol's. */
+export const fixedFieldsOf = (init: object, state: unknown): object => {
+  const stored = storedForms.get(init)?.(state as never);
+  if (typeof stored !== 'object' || stored === null) return {};
+  return Object.fromEntries(Object.entries(state as object).filter(([key]) => !Object.hasOwn(stored, key)));
+};
+
 /** Wraps `init` to throw an `ImpureStep` unless it is deterministic and its result can be stored. */
 export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';

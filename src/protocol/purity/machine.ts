@@ -2,6 +2,7 @@
 import { equalBytes } from '../../spec/bytes.js';
 import { hiddenWriteOf, runKeeping, seeksHiddenWrites } from './hidden-writes.js';
 import { wrapping } from './in-place.js';
+import { withPlainBytes } from './plain-bytes.js';
 import { assertStorable, deterministic, ImpureStep, type OnWrite, pureStep, type StepWords } from './pure.js';
 
 interface Applied<S> {
@@ -57,6 +58,7 @@ export const pureApply = <S, R extends Applied<S>>(
   return (state, request, timeMs) => {
     if (!isChecked) assertStorable('initialization', undefined, checkInitial([]));
     isChecked = true;
-    return apply(state, request, timeMs);
+    if (isService || !seeksHiddenWrites()) return apply(state, request, timeMs);
+    return withPlainBytes(state, (plain) => apply(plain, request, timeMs));
   };
 };

@@ -52,7 +52,10 @@ class NoticingTraps implements ProxyHandler<object> {
   }
 
   #refuse(isChange: boolean, trap: (...args: never[]) => boolean): boolean {
-    this.views.hasWrite ||= isChange && !refusalThrows(trap);
+    if (isChange && !(this.views.hasWrite && this.views.hasThrownWrite)) {
+      if (refusalThrows(trap)) this.views.hasThrownWrite = true;
+      else this.views.hasWrite = true;
+    }
     return !isChange;
   }
 }
@@ -99,7 +102,9 @@ class FrozenTraps extends NoticingTraps {
   }
 
   defineProperty(target: object, key: Key, given: PropertyDescriptor): boolean {
-    return this.#fix(target, key) !== undefined && Reflect.defineProperty(target, key, given);
+    const isAllowed = this.#fix(target, key) !== undefined && Reflect.defineProperty(target, key, given);
+    this.views.hasThrownWrite ||= !isAllowed;
+    return isAllowed;
   }
 
   setPrototypeOf(_: object, prototype: object | null): boolean {
@@ -131,7 +136,10 @@ const keylessMethods: ReadonlySet<Key> = new Set(['values', 'equals', 'diffBesid
 
 /** The views of one run. */
 export class Views {
+  /** Whether a write was ignored without an error. */
   hasWrite = false;
+  /** Whether a write threw, which the code may have caught. */
+  hasThrownWrite = false;
   readonly #views = new Map<object, object>();
   readonly #reads = new Map<object, MapReads>();
   readonly #originals = new Map<unknown, object>();

@@ -8,10 +8,11 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { noteCatch } from '../../protocol/purity/caught-writes.js';
 import { noteCommonJs } from '../../protocol/purity/ignored-writes.js';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
-import { importsCommonJs, startHooks, urlOfCopy } from './graph.js';
+import { importsCommonJs, mayCatchErrors, startHooks, urlOfCopy } from './graph.js';
 import { ownDirectory } from './hooks.js';
 import { loadingApart, type ModuleCache, type RequireCalls } from './late-require.js';
 import { type Surroundings, watchSurroundings } from './shared-objects.js';
@@ -74,6 +75,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
     startHooks();
     const exports = (await noticingSloppyFiles(() => importChecked(href))) as Exports;
     if (importsCommonJs(urlOfCopy(file, copy))) noteCommonJs();
+    if (mayCatchErrors(urlOfCopy(file, copy))) noteCatch();
     if (copy === '') imported.set(file, exports);
     return E.right(exports);
   } catch (error) {

@@ -3,12 +3,14 @@ import {
   type ActionProtocol,
   type ActionStep,
   actionsOf,
+  onPlainBytes,
   pureAction,
   uncheckedProtocolOf,
 } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
 import { acceptsHiddenWrite } from '../../protocol/purity/caught-writes.js';
+import { seeksHiddenWrites } from '../../protocol/purity/hidden-writes.js';
 import { pureInit } from '../../protocol/purity/initial-state.js';
 import type { StepWords } from '../../protocol/purity/pure.js';
 import { growthOf } from '../../protocol/values/footprint.js';
@@ -250,7 +252,9 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
       ),
   );
   // Services were introduced with frozen arguments, so their logs hold the result of a `catch` around a write.
-  const checked: typeof pureAction = guard ? (words, action) => pureAction(words, action) : pureAction;
+  const pure: typeof pureAction = guard ? (words, action) => pureAction(words, action) : pureAction;
+  const checked: typeof pureAction<Node> = (...parts) =>
+    onPlainBytes(pure(...parts), ({ usage }) => underRules(usage, seeksHiddenWrites));
   const table = {
     start: checked(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start, reboot, onStart),
     ...(onInput && { input: checked(wordsFor('onInput'), input, onInput), replyAgain }),

@@ -6,6 +6,7 @@ import { defineModules } from '../../modules/graph.js';
 import type { VirtualModule } from '../../modules/hooks.js';
 import type { Exports } from '../../modules/modules.js';
 import { isEsModule } from '../build.js';
+import { noteCatchesIn } from '../catches.js';
 import { withImportCalls } from '../tokens.js';
 import type { PlacedModule } from './commonjs.js';
 
@@ -68,6 +69,7 @@ export const importModules = (
   links: CopyLinks,
   namesOf: (specifier: string) => readonly string[],
 ): Promise<Exports> => {
+  noteCatchesIn(modules);
   const copy = copies.push(links) - 1;
   const urlOf = (target: number | string): string =>
     typeof target === 'number'

@@ -13,6 +13,7 @@ import {
   writeBuild,
   writeOpenBuild,
 } from '../build-files.js';
+import { noteCatchesIn } from '../catches.js';
 import { loadCopy } from '../copy/stored-copy.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
 import type { Fingerprint } from '../fingerprint.js';
@@ -64,6 +65,7 @@ export class BuildGuard {
     const { id, latest } = this.#service.configured;
     // A program that embeds the node may have loaded these before the module hooks could see them.
     if (source.modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
+    noteCatchesIn(source.modules);
     const stored = readBuild(this.#directory, id);
     this.#earlier = E.isRight(stored) && stored.right.recording ? stored.right : undefined;
     this.#recorded = await recordBuild(source, captured, surroundings, noteOutsideUse);

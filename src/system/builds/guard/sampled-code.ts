@@ -14,6 +14,7 @@ import { machineOf } from '../../service/machine.js';
 import { setTrialCopy } from '../../service/trial-copy.js';
 import type { Build, BuildModule } from '../build.js';
 import { captureApart, captureShared } from '../capture.js';
+import { noteCatchesIn } from '../catches.js';
 import { type Copy, loadCopy } from '../copy/stored-copy.js';
 import { changedUnkept } from '../recording/recording.js';
 import type { Sampler } from './code-file.js';
@@ -86,6 +87,7 @@ export const sampledCode = async <C>(
   const { modules, gap } = await (isApplication ? captureApart(file, 'judge') : captureShared(file));
   // A program that embeds the node may have loaded these before the module hooks could see them.
   if (modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
+  noteCatchesIn(modules);
   if (gap !== undefined) return E.left(gap);
   // The nodes of other systems may each read their own settings, and need not agree on their samples then.
   const load = await sealedLoader({ modules, exported }, isApplication);
