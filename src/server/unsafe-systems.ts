@@ -7,6 +7,7 @@ import { systemNames } from '../registry/systems.js';
 import { hasIdentity } from '../storage/identity.js';
 import { systemIn } from '../system/config/cluster-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
+import { isModulePath } from '../system/modules/modules.js';
 import { monitorModeOf, type ServeFlags } from './flags.js';
 
 /** Throws a `UsageError` if the system declares that it is not safe on UDP. `text` is the cluster configuration. */
@@ -26,15 +27,23 @@ const idleMonitorRisk = ({ system }: LoadedCluster, flags: ServeFlags): string |
     ? `${system.name} declares a monitor, but no node runs it: its link's "protocol" is not the system's, as in a copy, a stack or a wrapper. Correct the link, set the part "monitor" to undefined, or pass --monitor off`
     : undefined;
 
+/** A transformer drops an engine's switch of protocol versions, without which the engine confirms nothing. */
+const unconfirmedRisk = ({ config, system }: LoadedCluster): string | undefined =>
+  system.ignoresConfirmResults === true &&
+  isModulePath(config.application ?? '') &&
+  config.parameters.confirmResults !== 0
+    ? `${system.name} cannot confirm the results of your application, so a failover could change an acknowledged one. Run the engine without a transformer, or accept that risk with "parameters: { confirmResults: false }"`
+    : undefined;
+
 /**
  * Throws a `UsageError` if a node without state would run a spec that differs from the one that was checked, or would
- * not run its monitor. A node with state starts, because a refusal would take an existing cluster down.
+ * not run its monitor or confirm results. A node with state starts, because a refusal would take its cluster down.
  */
 export const assertFitForNewNode = (loaded: LoadedCluster, flags: ServeFlags): void => {
   const { config, system } = loaded;
-  const idle = idleMonitorRisk(loaded, flags);
-  if (system.risks === undefined && idle === undefined) return;
+  const unchecked = [idleMonitorRisk(loaded, flags) ?? [], unconfirmedRisk(loaded) ?? []].flat();
+  if (system.risks === undefined && unchecked.length === 0) return;
   if (flags.inMemory !== true && hasIdentity(systemDisk, dataDirOf(flags, config.cluster))) return;
-  const risks = [...(system.risks?.(config.nodes.length) ?? []), ...(idle === undefined ? [] : [idle])];
+  const risks = [...(system.risks?.(config.nodes.length) ?? []), ...unchecked];
   if (risks.length > 0) throw new UsageError(...risks.map((sentence) => `${sentence}.`));
 };
