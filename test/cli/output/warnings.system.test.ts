@@ -22,12 +22,10 @@ it.each([
 
 it('the warnings of a skipped search follow the verdict', async () => {
   const warnings = unexercised(await greeter(100, { clocks }).simulated());
-  const verdict = verdictOf(
-    'greeter',
-    [{ name: 'simulator', extent: '', checked: ['invariants'], fields: {} }],
-    [],
+  const verdict = verdictOf('greeter', [{ name: 'simulator', extent: '', checked: ['invariants'], fields: {} }], [], {
     warnings,
-  );
+    doubts: [],
+  });
   expect(verdict).toMatchObject({ exitCode: 0, fields: { warnings } });
   expect(verdict.lines.slice(1, 3)).toEqual(Array(2).fill(expect.stringMatching(/^warning: .*did not run/)));
 });

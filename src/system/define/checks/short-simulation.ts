@@ -47,7 +47,7 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly exceptions?: CheckExceptions;
 }
 
-/** The names of the liveness properties that a campaign must examine. A plain `progress` only adds to the clients' replies. */
+/** The liveness properties that a campaign must examine. A plain `progress` only adds to the clients' replies. */
 export const eventuallyNamesOf = <T extends SystemTypes>(simulation: ShortSimulation<T>): readonly string[] => {
   const { progress, progressNames = ['progress'], progressNeedsNoClients, liveUnder } = simulation;
   return progress !== undefined && (progressNeedsNoClients === true || liveUnder.length === 0) ? progressNames : [];
