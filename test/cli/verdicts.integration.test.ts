@@ -30,6 +30,8 @@ VARIABLE x
 Spec == x = 0 /\ [][x' = ${next}]_x /\ WF_x(x' = ${next})
 Arrives == <>(x = 7)
 Small == x < 3
+Large == x > 3
+Stays == x = 0 => []Small
 Both == []Small /\ Arrives
 ====`,
     );
@@ -81,6 +83,19 @@ Small == x < 8
       bench.start('prove', path, '--invariant', String.raw`x \in Nat`, '--refines', 'Spec', ...flags).ended;
     expect(verdictOf(await prove())).toEqual(inconclusive('Spec.*not its fairness'));
     expect(verdictOf(await prove('--safety-only'))).toEqual([0, path]);
+  });
+
+  it('does not pass if its constraint excludes every initial state', async () => {
+    const path = counter('(x + 1) % 9', 'INVARIANT Small CONSTRAINT Large');
+    expect(verdictOf(await bench.run('explore', path))).toEqual(inconclusive('no initial state'));
+    expect((await bench.run('explore', path, '--random', '3')).code).toBe(4);
+  });
+
+  it('names the properties that --safety-only skips, and refuses to select only those', async () => {
+    const path = counter('(x + 1) % 9', 'PROPERTY Stays');
+    expect((await bench.run('explore', path, '--safety-only')).stdout).toContain('not checked: Stays');
+    const selected = await bench.run('explore', path, '--safety-only', '--property', 'Stays');
+    expect(selected).toMatchObject({ code: 2, stderr: expect.stringContaining('--safety-only skips Stays') });
   });
 
   it('does not pass --weaken if an assumption stays', async () => {

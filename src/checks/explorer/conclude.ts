@@ -16,7 +16,7 @@ import { type FoundAt, Judge } from './judge.js';
 import type { Escape, LabelledStep, Starvation } from './lasso.js';
 import { judgeLeadsTo } from './liveness.js';
 import type { ActionValue, StateModel } from './model.js';
-import { scopeOf, withoutLiveness } from './scope.js';
+import { scopeOf, withoutLiveness, withoutStates } from './scope.js';
 import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
@@ -260,10 +260,13 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
   const actions = coverageOf(totals);
   const taken = actions.flatMap(({ action, generated }) => (generated > 0 ? [action] : []));
   const cutOff = `every fair behavior leaves the bounds, so none was checked against ${conclusion.cutOff.join(', ')}; bound the model by guards, or pass --safety-only`;
+  const whole = scopeOf(model, taken, [...totals.classes.keys()], conclusion.found);
   const scope = {
     ...(conclusion.cutOff.length > 0 && { cutOff: conclusion.cutOff, inconclusive: cutOff }),
     ...(conclusion.withinBounds.length > 0 && { withinBounds: conclusion.withinBounds }),
-    ...scopeOf(model, taken, [...totals.classes.keys()], conclusion.found),
+    ...(whole.found.length === 0 && stopped === undefined && withoutStates(totals)),
+    ...whole,
+    checked: (whole.checked ?? []).filter((name) => !conclusion.cutOff.includes(name)),
   };
   const ended = fault !== undefined ? 'fault' : (stopped ?? conclusion.stopped);
   return {

@@ -12,7 +12,7 @@ import { successorsBy } from './follow.js';
 import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
 import { Priorities } from './priorities.js';
-import { type SearchScope, scopeOf, withoutLiveness } from './scope.js';
+import { type SearchScope, scopeOf, withoutLiveness, withoutStates } from './scope.js';
 import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
@@ -145,6 +145,7 @@ class Walks<S, A extends ActionValue> {
       walks: this.#walks,
       steps: this.#steps,
       reached,
+      ...(found.length === 0 && withoutStates(this.#judge.totals)),
       ...scope,
       ...withoutLiveness(this.#model, scope),
       ...(isLate ? { stopped: 'time' as const } : {}),

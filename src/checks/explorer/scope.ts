@@ -23,6 +23,15 @@ export interface SearchScope {
 
 const vacuous = "no client request completed; check the model's requests and bounds, and set its timer periods to 0";
 
+const outside = 'no initial state was within the bounds, so no step was checked; loosen the constraints';
+
+/** The verdict on a search that found no violation, but could not leave any initial state. */
+export const withoutStates = ({ distinct, cut }: { readonly distinct: number; readonly cut: number }): SearchScope =>
+  distinct === 0 && cut > 0 ? { inconclusive: outside } : {};
+
+/** The report's entry for a property that `--safety-only` leaves out. */
+export const skippedProperty = (name: string): string => `${name} (--safety-only)`;
+
 /** The class of the states in which these requests have replies. */
 export const answeredClass = (isAnswered: readonly boolean[]): string =>
   ['answered:', ...isAnswered.flatMap((is, i) => (is ? [i + 1] : []))].join(' ');
@@ -72,7 +81,8 @@ export const jointScope = (one: SearchScope, other: SearchScope): SearchScope =>
     (one[list] ?? []).filter((item) => other[list]?.includes(item));
   const { checked = [], notChecked = [] } = one;
   const reasons = [one.inconclusive, other.inconclusive];
-  const inconclusive = reasons.find((why) => why !== undefined && (why !== vacuous || reasons[0] === reasons[1]));
+  const needsBoth = (why: string): boolean => why === vacuous || why === outside;
+  const inconclusive = reasons.find((why) => why !== undefined && (!needsBoth(why) || reasons[0] === reasons[1]));
   return {
     checked,
     notChecked,

@@ -42,7 +42,8 @@ export interface Searched
   readonly exited?: true;
 }
 
-export interface Sampled extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked' | 'unexamined'> {
+export interface Sampled
+  extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked' | 'unexamined' | 'inconclusive'> {
   readonly found: readonly SpecViolation[];
 }
 

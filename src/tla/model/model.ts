@@ -1,6 +1,7 @@
 /** A spec as a model for the model checker. */
 
 import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js';
+import { skippedProperty } from '../../checks/explorer/scope.js';
 import type { State } from '../compiler/emitter.js';
 import { TlaError } from '../syntax/source.js';
 import { settled } from '../values/hash.js';
@@ -54,7 +55,7 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
   const monitor = spec.isSequential ? new Monitor(spec) : undefined;
   const { within, allows } = constraintsOf(spec, failures, monitor, isInitial);
   const steps = new Steps(spec, behavior.next, failures, allows);
-  const { safety, temporal } = new Properties(
+  const { safety, temporal, skipped } = new Properties(
     { spec, failures, isInitial, filter, safetyOnly, onTemporalError },
     behavior,
   );
@@ -72,6 +73,7 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
     ...(monitor && { monitor }),
     properties: config.checksDeadlock ? [...safety, noDeadlock(hasStep)] : safety,
     temporal,
+    ...(skipped.length > 0 && { scope: { notChecked: skipped.map(skippedProperty) } }),
     within,
     checksBeyondBounds: true,
     ...keysOf(spec, failures),

@@ -26,6 +26,8 @@ export interface PropertyContext {
 export class Properties {
   readonly safety: Property<State, number>[] = [];
   readonly temporal: TemporalSpec<State>;
+  /** The properties of which `safetyOnly` leaves out a part, or all. */
+  readonly skipped: string[] = [];
   readonly #context: PropertyContext;
 
   /** Throws a `TlaError`. */
@@ -47,10 +49,17 @@ export class Properties {
       const rest = conjunctsOf(spec, termNamed(spec, name, levels.temporal)).filter(
         (term) => !this.#addSafety(name, term),
       );
+      if (rest.length > 0 && context.safetyOnly) this.skipped.push(name.text);
       if (rest.length === 0 || context.safetyOnly) return [];
       const formula = { kind: 'and', operands: rest.map((term) => formulas.of(term)) } as const;
       return [{ name: name.text, formula }];
     });
+    // The first entry of `safety` is not one of the user's.
+    if (filter !== '' && this.skipped.length > 0 && this.safety.length === 1)
+      throw new TlaError(
+        undefined,
+        `--safety-only skips ${this.skipped.join(', ')}, so --property selects nothing; remove one of the two`,
+      );
     const conditions = properties.length === 0 ? [] : liveness;
     const isFairness = ({ kind }: Term): boolean => kind === 'weakFair' || kind === 'strongFair';
     this.temporal = {

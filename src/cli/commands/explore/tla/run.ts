@@ -198,7 +198,8 @@ const walk = async (
   if (found.length === 0) for (const line of scopeLines(counts)) say(line);
   if (found.length === 0) say('0 violations; random sampling does not cover every state');
   if (counts.stopped === 'time') say(`incomplete: ${stopWords.time}`);
-  const ended = counts.stopped === 'time' || counts.unexamined !== undefined ? exitCodes.inconclusive : exitCodes.ok;
+  const isOpen = counts.stopped === 'time' || (counts.unexamined ?? counts.inconclusive) !== undefined;
+  const ended = isOpen ? exitCodes.inconclusive : exitCodes.ok;
   const fields = { seed, random: true, ...counts, ...violationFields(found, replay) };
   return { exitCode: exitCodeFor(found) ?? (signal.aborted ? exitCodes.interrupted : ended), fields };
 };
