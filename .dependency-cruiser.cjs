@@ -267,10 +267,10 @@ module.exports = {
       name: 'monitors-load-no-compiler',
       comment: 'every node loads its monitor, so a monitor takes only types from the proofs and the TLA+ compiler',
       severity: 'error',
-      from: { path: '^systems/[^/]+/proof/(monitor|compiled)[.]ts$' },
+      from: { path: '^systems/[^/]+/proof/(monitor|compiled|kept)[.]ts$' },
       to: {
         path: '^(systems/[^/]+/proof|src/tla)/',
-        pathNot: '/proof/compiled[.]ts$',
+        pathNot: '/proof/(compiled|kept)[.]ts$',
         dependencyTypesNot: ['type-only'],
       },
     },

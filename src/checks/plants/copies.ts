@@ -13,6 +13,7 @@ const hunt: Hunt = {
 
 const common = { planted: 'code that host and protocol share', checks: ['REF'], hunt } as const;
 
+/** Every engine must discard such a copy. */
 export const copyPlants: readonly Plant[] = [
   {
     id: 'CP1',

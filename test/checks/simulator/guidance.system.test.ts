@@ -75,7 +75,7 @@ describe('a mutated run', () => {
       return right(readCounterexample(JSON.parse(writeCounterexample(made.counterexample))));
     };
     const whole = await saved(undefined);
-    expect(whole).toMatchObject({ version: 3, run: { mutations }, schedule: null });
+    expect(whole).toMatchObject({ version: 6, run: { mutations }, schedule: null });
     expect(right(await stuck.replay(whole)).same).toBe(true);
     expect(right(await stuck.replay({ ...whole, run: { ...whole.run, mutations: [] } })).same).toBe(false);
     const small = await saved({ stepsMax: 1_000_000, msMax: 1, nowMs: () => 0 });

@@ -88,7 +88,7 @@ describe("a light run's counterexample", () => {
     expect(made).toMatchObject({ deterministic: true, minimal: true });
     expect(made.kept.steps).toBeLessThan(made.recorded.steps);
     const written = JSON.parse(writeCounterexample(made.counterexample));
-    expect(written).toMatchObject({ version: 4, run: { tier: 'light' } });
+    expect(written).toMatchObject({ version: 6, run: { tier: 'light' } });
     const file = right(readCounterexample(written));
     expect(right(await counterexamples.replay(file)).same).toBe(true);
     expect(right(await counterexamples.show(file)).found?.code).toBe(file.violation.code);

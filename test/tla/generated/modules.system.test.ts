@@ -41,9 +41,9 @@ const disagreement = (result: SpecResult, { codes, optionalCodes, distinct }: Me
   if (first !== undefined)
     return [...codes, ...optionalCodes].includes(first.code) ? undefined : `false alarm: ${first.code} ${first.rule}`;
   if (codes.length > 0) return `false pass: expected ${codes.join(' or ')}`;
-  return result.complete && result.distinct === distinct
-    ? undefined
-    : `${result.distinct} states instead of ${distinct}`;
+  // The search also ends if the constraints cut off every fair behavior, but it then claims nothing about liveness.
+  const hasEnded = result.complete || (result.stopped === undefined && result.cutOff !== undefined);
+  return hasEnded && result.distinct === distinct ? undefined : `${result.distinct} states instead of ${distinct}`;
 };
 
 it('gives generated TLA+ modules the verdicts and counts of brute force', async () => {

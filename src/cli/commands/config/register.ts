@@ -1,5 +1,7 @@
 /** The flags of `config new` and `config add`. */
+
 import { type Command, Option } from 'commander';
+import { serviceEngine } from '../../../registry/systems.js';
 import { wholeFlag } from '../../../system/define/tools/outcome.js';
 import { addNode } from './add.js';
 import { newConfig } from './new.js';
@@ -16,7 +18,7 @@ export const registerConfigWriters = (config: Command): void => {
     )
     .argument('<name>', 'name of the cluster')
     .argument('[nodes...]', 'each node as ID=HOST:PORT; optional with --kubernetes and --compose')
-    .option('--system <name>', "a system's name or module; ironkv gets groups of three", 'ironrsm')
+    .option('--system <name>', "a system's name or module; ironkv gets groups of three", serviceEngine)
     .option('--application <name>', "what an engine replicates: kv (the default), etcd, or a service's module")
     .option('--dir <dir>', 'directory for the files', '.')
     .option('--tls-name <host>', tlsNameHelp, tlsNamesIn)
