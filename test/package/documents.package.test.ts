@@ -59,6 +59,7 @@ const otherThings = [
   'createHost',
   'defaultInitValue',
   'deliveriesMax',
+  'isRead',
   'noRoom',
   'partOf',
   'protocolVersion',
