@@ -25,7 +25,6 @@ const longest = [
   'confirmation/simulation.system',
   'ironkv/gateway-simulation.system',
   'contract/refinement-examples.system',
-  'upgrade/saved-runs.system',
   'upgrade/data-directories.system',
   'checks/simulator/simulation-campaign.system',
   'checks/counterexamples/schedule-clients.system',
