@@ -47,7 +47,7 @@ describe('a trigger', () => {
     const made = await counterexamples.make(run, unshrunk);
     if (E.isLeft(made)) throw new Error(made.left);
     expect(made.right.counterexample).toMatchObject({
-      version: 3,
+      version: 6,
       violation: { code: 'NO_PROGRESS' },
       run: { triggers: run.triggers, strengths: run.strengths },
     });

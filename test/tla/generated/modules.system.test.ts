@@ -41,8 +41,8 @@ const disagreement = (result: SpecResult, { codes, optionalCodes, distinct }: Me
   if (first !== undefined)
     return [...codes, ...optionalCodes].includes(first.code) ? undefined : `false alarm: ${first.code} ${first.rule}`;
   if (codes.length > 0) return `false pass: expected ${codes.join(' or ')}`;
-  // The search also ends if the constraints cut off every fair behavior, but it then claims nothing about liveness.
-  const hasEnded = result.complete || (result.stopped === undefined && result.cutOff !== undefined);
+  // The search also ends if the constraints cut off every initial state or fair behavior, but it is then inconclusive.
+  const hasEnded = result.complete || (result.stopped === undefined && (result.cutOff !== undefined || distinct === 0));
   return hasEnded && result.distinct === distinct ? undefined : `${result.distinct} states instead of ${distinct}`;
 };
 
