@@ -2,12 +2,14 @@
  * Compares a replica's state with those of its peers, for a system whose own messages carry no digests
  * (docs/adr/0012-replicas-compare-themselves.md). Only digests of the same position are compared.
  */
+
 import { valueDigest } from '../protocol/maps/value-digest.js';
 import { sampleOf } from '../protocol/values/sample.js';
 import type { ReplicaState } from '../refinement/running-service.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { digestIn, encodeDigest } from './digest-message.js';
+import { outvoted } from './outvoted.js';
 
 /** The log's time between two digests of a busy replica. */
 const periodMs = 100;
@@ -64,13 +66,7 @@ export class StateComparison {
     for (const [position, { own, ofPeers }] of this.#digests) {
       const different = own === undefined ? 0 : [...ofPeers.values()].filter((digest) => digest !== own).length;
       if (2 * different <= this.#parts.peers.length) continue;
-      const message = `STATE_DIFFERS: after ${position} requests, the state of this replica differs from that of ${different} others; the service is not deterministic, or the builds or machines differ`;
-      return {
-        code: 'HOST_THREW',
-        rule: 'a replica has the same state as a majority',
-        evidence: { message },
-        wordsWithoutData: message,
-      };
+      return outvoted(`after ${position} requests, the state of this replica differs from that of ${different} others`);
     }
     return undefined;
   }

@@ -17,6 +17,8 @@ export interface Violation {
   readonly kind?: CheckKind;
   /** An explanation that quotes no stored data, which a node's log shows in place of the evidence. */
   readonly wordsWithoutData?: string;
+  /** Set if the node stops because its state differs from the other replicas'. It must then never vote again. */
+  readonly isDivergence?: true;
 }
 
 /** `Right` when the rule holds. */

@@ -1,12 +1,8 @@
 /** The mark of a data directory whose state differed from the other replicas'. Such a replica must never vote again. */
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
-import type { Violation } from '../spec/check.js';
 import { divergedFile } from './set-aside.js';
 import { damaged, type StorageProblem } from './storage-problem.js';
-
-/** Whether a node stops because its state differs. Both comparisons of replicas report it as `HOST_THREW`. */
-export const isDivergence = ({ evidence }: Violation): boolean => String(evidence.message).startsWith('STATE_DIFFERS:');
 
 /** Throws on I/O errors. */
 export const markDiverged = (disk: Disk, directory: string): void => {

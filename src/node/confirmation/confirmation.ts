@@ -3,6 +3,7 @@
  * same changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, so the protocol, the
  * judge and the monitor do not know of it.
  */
+
 import type { LoopTransport } from '../../host/main-loop.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { Executed, ResultAccess } from '../../refinement/service-results.js';
@@ -14,6 +15,7 @@ import type { HistoryAt } from '../../spec/result-history.js';
 import { versionSource } from '../../spec/version-source.js';
 import { digestIn } from '../digest-message.js';
 import { every, type Timers } from '../environment.js';
+import { outvoted } from '../outvoted.js';
 import { HeldResults } from './held-results.js';
 import { HistoryGuard } from './history-guard.js';
 import { ReportExchange } from './report-exchange.js';
@@ -70,15 +72,10 @@ const ticks = { repeat: 10, grace: 10, dispute: 10, asks: 10 } as const;
 /** How long a result waits for the other members alone, before this one syncs in order to count too. */
 const patienceMs = 2;
 
-const outvoted = (position: number): Violation => {
-  const message = `STATE_DIFFERS: after ${position} batches, a majority has computed other results than this replica, and clients have received only the majority's; the service is not deterministic, or the builds or machines differ`;
-  return {
-    code: 'HOST_THREW',
-    rule: 'a replica has the same state as a majority',
-    evidence: { message },
-    wordsWithoutData: message,
-  };
-};
+const outvotedAt = (position: number): Violation =>
+  outvoted(
+    `after ${position} batches, a majority has computed other results than this replica, and clients have received only the majority's`,
+  );
 
 /** One replica's part. It draws nothing and sets no timer while neither it nor its cluster confirms results. */
 export class Confirmation<M> {
@@ -291,7 +288,7 @@ export class Confirmation<M> {
     // A replica that lags from before the history must answer too, or it would be supplied no state.
     if (!this.#isOn && !this.#isAwaited && !this.#exchange.isAsked) return;
     if (tally.outvotedAt !== undefined) {
-      this.#parts.onOutvoted(outvoted(tally.outvotedAt));
+      this.#parts.onOutvoted(outvotedAt(tally.outvotedAt));
       return;
     }
     this.#disputedTicks = tally.isDisputed ? this.#disputedTicks + 1 : 0;

@@ -1,8 +1,9 @@
 /** Detects a replica whose state has diverged (README.md, "Replicas compare themselves"). */
-import { StopNode } from '../../host/host.js';
+
 import { bothDigests, Digestion, valueDigest } from '../../protocol/maps/value-digest.js';
 import type { CopiedBatches } from '../../spec/copied-batches.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { Divergence } from '../../spec/stop-node.js';
 import type { AnyApplication, StoredCopies } from '../shared/application.js';
 import type { Cluster } from './cluster.js';
 import { ComparisonSchedule } from './comparison-schedule.js';
@@ -28,7 +29,7 @@ const copyWords = (native: EndPoint): string =>
   `Otherwise save the data directory of ${native}, and restore a new cluster from it (docs/guides/handle-a-violation.md)`;
 
 /** A majority cannot share this replica's state, or a stored copy computed it wrongly. The node stops. */
-export class StateDiffers extends StopNode {
+export class StateDiffers extends Divergence {
   override readonly name = 'StateDiffers';
   /** The number of executed batches at which the states differ. */
   readonly opn: number;
@@ -37,7 +38,7 @@ export class StateDiffers extends StopNode {
     const outvoted =
       `the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +
       'the application is not deterministic, or the builds or machines differ';
-    super(`STATE_DIFFERS: after ${opn} batches, ${native === undefined ? outvoted : copyWords(native)}`);
+    super(`after ${opn} batches, ${native === undefined ? outvoted : copyWords(native)}`);
     this.opn = opn;
   }
 }

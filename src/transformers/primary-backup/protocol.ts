@@ -5,7 +5,7 @@ import type { Successor } from '../../protocol/protocol.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add, successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { StopNode } from '../../spec/stop-node.js';
+import { Divergence } from '../../spec/stop-node.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { LimitedMachine } from '../state-machine/limits.js';
 import type { Copy } from './copy.js';
@@ -90,8 +90,8 @@ const committed = <A>(
   if (digest === null) return applied(s, entry, dropped(machine, s));
   const result = computed(machine, s, entry);
   if (digest === undefined || digest === result.digest()) return applied(s, entry, result);
-  throw new StopNode(
-    `STATE_DIFFERS: the backup has stored entry ${s.count + 1} with the result that this node computed before it restarted, and this node now computes another. Start it once with its earlier code and Node.js`,
+  throw new Divergence(
+    `the backup has stored entry ${s.count + 1} with the result that this node computed before it restarted, and this node now computes another. Start it once with its earlier code and Node.js`,
   );
 };
 
