@@ -62,7 +62,10 @@ export class Draft {
   #decide({ reads, decide }: DependentPlan): Plan | Reply {
     // The plan may store a value that it reads under another key.
     for (const key of reads) this.budget.endRun(textOfKey(key));
-    return decide(reads.map((key) => this.stateOf(key)));
+    return decide(
+      reads.map((key) => this.stateOf(key)),
+      this.budget,
+    );
   }
 
   #heldAt(key: Uint8Array): Held {

@@ -1,4 +1,5 @@
 /** EXEC: plans the queued commands, has the store execute them atomically, and then runs those about the connection. */
+import { eventLoop } from '../network/event-loop.js';
 import type { StoreAt } from './backing.js';
 import { type ConnectionState, otherDatabase, type ServedCommand, selectsOtherDatabase } from './connection-state.js';
 import { dependenciesOf } from './draft.js';
@@ -10,6 +11,9 @@ import { type Plan, type Planned, replying } from './plans.js';
 import { nil, type Reply, type RespVersion } from './resp-reply.js';
 import { replyBytes } from './slots.js';
 import type { Gathered } from './transaction.js';
+
+/** After so long, the commands about the connection let the node take its steps. */
+const sliceMs = 20;
 
 /** Planning waits for EXEC, because a date such as EXPIREAT's becomes a TTL that counts from now. */
 const planAll = ({ queued }: Gathered<ServedCommand>): Planned[] => {
@@ -50,12 +54,17 @@ export const executeTransaction = async (
   const items = [...committed.items];
   const versions: RespVersion[] = [];
   let room = connection.replyBytesMax - replyBytes(committed);
+  let sliceEndsMs = eventLoop.nowMs() + sliceMs;
   for (const [i, { name, command, args }] of gathered.queued.entries()) {
     if ('run' in command && !evalNames.has(name)) {
       const reply = await command.run(args, connection);
       const bytes = replyBytes(reply);
       items[i] = bytes > room ? droppedReply : reply;
       if (bytes <= room) room -= bytes;
+      if (eventLoop.nowMs() > sliceEndsMs) {
+        await new Promise<void>((resolve) => eventLoop.setImmediate(resolve));
+        sliceEndsMs = eventLoop.nowMs() + sliceMs;
+      }
     }
     versions.push(connection.version);
   }

@@ -1,4 +1,9 @@
 /** Patterns of keys, as KEYS, SCAN and CONFIG GET take them: `*`, `?`, `[a-c]`, `[^a]`, and `\` before a character. */
+import type { Budget } from '../key-value/budget.js';
+import { errorReply } from './resp-reply.js';
+
+/** The reply once `isMatch` has exceeded its budget. */
+export const costlyPattern = errorReply('ERR OVER_BUDGET: the pattern takes too long to match; use a simpler one');
 
 /** Redis compares the ends of a range as signed bytes. */
 const signed = (char: string | undefined): number => ((char?.charCodeAt(0) ?? 0) << 24) >> 24;
@@ -24,12 +29,13 @@ const classAt = (pattern: string, start: number, char: string): { readonly next:
 };
 
 /** Matches one character at `at`. Returns the next position in the pattern, or `undefined` on a mismatch. */
-const behind = (pattern: string, at: number, char: string): number | undefined => {
+const behind = (pattern: string, at: number, char: string, budget: Budget): number | undefined => {
   const sign = pattern[at];
   if (sign === undefined) return undefined;
   if (sign === '?') return at + 1;
   if (sign === '[') {
     const { next, has } = classAt(pattern, at, char);
+    budget.spend(2 * (next - at));
     return has ? next : undefined;
   }
   const isQuoted = sign === '\\' && at + 1 < pattern.length;
@@ -37,15 +43,19 @@ const behind = (pattern: string, at: number, char: string): number | undefined =
   return isQuoted ? at + 2 : at + 1;
 };
 
-/** Whether the whole text matches the pattern. The time is bounded by the product of their lengths. */
-export const isMatch = (pattern: string, text: string): boolean => {
+/**
+ * Whether the whole text matches the pattern. That can take the product of their lengths, so each character that is read
+ * of the pattern is charged. The result means nothing once `budget` is exceeded.
+ */
+export const isMatch = (pattern: string, text: string, budget: Budget): boolean => {
   // In Redis, a pattern such as `**` does not match the empty key.
   if (text === '') return pattern === '' || pattern === '*';
   let at = 0;
   let star = -1;
   let resumeAt = 0;
   for (let i = 0; i < text.length; ) {
-    const next = pattern[at] === '*' ? undefined : behind(pattern, at, text[i] as string);
+    if (!budget.spend(1)) return false;
+    const next = pattern[at] === '*' ? undefined : behind(pattern, at, text[i] as string, budget);
     if (next !== undefined) {
       at = next;
       i++;
@@ -58,6 +68,6 @@ export const isMatch = (pattern: string, text: string): boolean => {
       i = ++resumeAt;
     } else return false;
   }
-  while (pattern[at] === '*') at++;
+  while (pattern[at] === '*' && budget.spend(1)) at++;
   return at === pattern.length;
 };

@@ -1,8 +1,9 @@
 /** COMMAND: describes the served commands. */
+import { Budget } from '../key-value/budget.js';
 import { type Args, fitsArity, lower, syntaxError, textOf } from './arguments.js';
 import { keysOf } from './commands.js';
 import { type ConnectionCommand, helpOf, type ServedCommand } from './connection-state.js';
-import { isMatch } from './glob.js';
+import { costlyPattern, isMatch } from './glob.js';
 import { array, bulk, errorReply, integer, nil, type Reply } from './resp-reply.js';
 
 /** All commands by name, in lower case. */
@@ -33,8 +34,11 @@ const list = (names: readonly string[], filter: Args): Reply => {
   if (filter.length === 0) return array(names.map(bulk));
   if (filter.length !== 3 || lower(filter[0]) !== 'filterby') return syntaxError;
   switch (lower(filter[1])) {
-    case 'pattern':
-      return array(names.filter((name) => isMatch(textOf(filter[2]).toLowerCase(), name)).map(bulk));
+    case 'pattern': {
+      const [pattern, budget] = [textOf(filter[2]).toLowerCase(), new Budget()];
+      const found = names.filter((name) => isMatch(pattern, name, budget));
+      return budget.isExceeded ? costlyPattern : array(found.map(bulk));
+    }
     case 'module':
       return array([]);
     case 'aclcat':

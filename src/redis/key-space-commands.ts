@@ -1,12 +1,13 @@
 /** Commands on the whole key space, and WATCH. They make their own requests to the store. */
 
+import { Budget } from '../key-value/budget.js';
 import { bytesOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, syntaxError, textOf } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import { type ConnectionCommand, type ConnectionState, onceReady } from './connection-state.js';
 import { isOutage, refusalOf, storeError } from './execution.js';
-import { isMatch } from './glob.js';
+import { costlyPattern, isMatch } from './glob.js';
 import { watchKeys } from './observe.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import { partBytes } from './slots.js';
@@ -43,8 +44,13 @@ const searchOf = (options: Args): Search | Reply => {
   return { pattern, count, isString };
 };
 
-const matching = (keys: readonly Uint8Array[], pattern: string): readonly Uint8Array[] =>
-  pattern === '*' ? keys : keys.filter((key) => isMatch(pattern, textOf(key)));
+/** `undefined` if matching this page exceeds a budget. */
+const matching = (keys: readonly Uint8Array[], pattern: string): readonly Uint8Array[] | undefined => {
+  if (pattern === '*') return keys;
+  const budget = new Budget();
+  const found = keys.filter((key) => isMatch(pattern, textOf(key), budget));
+  return budget.isExceeded ? undefined : found;
+};
 
 /** Keys that one step of a search looks at, at most. */
 const keysAtOnce = 1000;
@@ -64,8 +70,8 @@ const scan = async (args: Args, { session }: StoreAt): Promise<Reply> => {
   if ('tag' in search) return search;
   const found = await session.keys(cursor, Math.min(search.count, keysAtOnce));
   if (typeof found === 'string') return failed(found);
-  const keys = search.isString ? matching(found.keys, search.pattern).map(compact) : [];
-  return array([bulk(found.next), array(keys.map(bulk))]);
+  const keys = search.isString ? matching(found.keys, search.pattern) : [];
+  return keys === undefined ? costlyPattern : array([bulk(found.next), array(keys.map(compact).map(bulk))]);
 };
 
 const tooManyKeys = errorReply('ERR the reply would be larger than this gateway allows; use SCAN instead of KEYS');
@@ -77,8 +83,10 @@ const keys = async (args: Args, { session, reads }: StoreAt, { replyBytesMax }: 
   for (let cursor = '0'; ; ) {
     const found = await session.keys(cursor, keysAtOnce);
     if (typeof found === 'string') return failed(found);
+    const page = matching(found.keys, pattern);
+    if (page === undefined) return costlyPattern;
     const bytesBefore = bytes;
-    for (const key of matching(found.keys, pattern)) {
+    for (const key of page) {
       matches.add(textOf(key));
       bytes += key.length + partBytes;
     }

@@ -68,6 +68,15 @@ const ofDecimal = (digits: bigint, power: number): LongDouble => {
   return power < 0 ? nearest(digits, 10n ** BigInt(-power), 0) : nearest(digits * 10n ** BigInt(power), 1n, 0);
 };
 
+/** The arithmetic on numbers of up to so many digits takes microseconds, and is free. */
+const freeDigits = 64;
+
+/** What parsing `text` and computing with it is charged, in bytes. An exponent counts as the digits that it stands for. */
+export const floatCharge = (text: string): number => {
+  const power = Math.min(Number(/[ep][+-]?(\d+)$/i.exec(text)?.[1] ?? 0), powerOfTenMax);
+  return 8 * Math.max(0, text.length + power - freeDigits);
+};
+
 /** Parses as Redis does. `undefined`: not a number, or one that overflows or underflows to zero. */
 export const parseLongDouble = (text: string): LongDouble | undefined => {
   if (text.length > floatBytesMax) return undefined;

@@ -1,4 +1,5 @@
 /** A plan translates one Redis command into store commands, and their outcomes into its reply. */
+import type { Budget } from '../key-value/budget.js';
 import type { Command, CommandError, Expected, Outcome } from '../key-value/commands.js';
 import type { Args } from './arguments.js';
 import { bulk, errorReply, integer, nil, type Reply } from './resp-reply.js';
@@ -26,8 +27,11 @@ export interface DependentPlan {
   readonly reads: readonly Uint8Array[];
   /** `decide` ignores TTLs. Comparing values is then enough, which is cheaper than asking for versions. */
   readonly valuesOnly?: boolean;
-  /** Gets the state of each key in `reads`. It runs again after a conflict, so it must have no side effects. */
-  readonly decide: (states: readonly KeyState[]) => Plan | Reply;
+  /**
+   * Gets the state of each key in `reads`, and charges any long computation. It runs again after a conflict, so it must
+   * have no other side effects.
+   */
+  readonly decide: (states: readonly KeyState[], budget: Budget) => Plan | Reply;
   /** A single store command with the same effect unless it fails, for a key that changes too often for `decide`. */
   readonly fallback?: { readonly command: Command; readonly reply: (outcome: Outcome) => Reply } | undefined;
 }

@@ -1,6 +1,7 @@
 /** The Redis commands about the server, including discovery through Sentinel. */
 
 import { getHeapStatistics } from 'node:v8';
+import { Budget } from '../key-value/budget.js';
 import { eventLoop } from '../network/event-loop.js';
 import { residentBytes } from '../platform/memory.js';
 import { E } from '../spec/prelude.js';
@@ -12,7 +13,7 @@ import {
   onceReady,
   unknownSubcommand,
 } from './connection-state.js';
-import { isMatch } from './glob.js';
+import { costlyPattern, isMatch } from './glob.js';
 import { fillLines, hasFills } from './owner-fills.js';
 import { array, bulk, errorReply, integer, type Reply, verbatim } from './resp-reply.js';
 
@@ -90,13 +91,15 @@ const configSubcommands = new Map(Object.entries({ get: -3, help: 2 }));
 
 const config = ([subcommand, ...patterns]: Args, connection: ConnectionState): Reply => {
   if (lower(subcommand) === 'help') return helpOf('CONFIG', configSubcommands);
+  const budget = new Budget();
+  const lowered = patterns.map(lower);
   const pairs = settingsOf(connection).flatMap(([name, value]): (readonly [Reply, Reply])[] => {
-    const pattern = patterns.find((one) => isMatch(lower(one), name));
+    const pattern = patterns[lowered.findIndex((one) => isMatch(one, name, budget))];
     if (pattern === undefined) return [];
     // Redis repeats an exact name as the client spelled it.
     return [[bulk(lower(pattern) === name ? quoted(pattern) : name), bulk(value)]];
   });
-  return { tag: 'map', pairs };
+  return budget.isExceeded ? costlyPattern : { tag: 'map', pairs };
 };
 
 /** Returns at once: the store replicates a write before it acknowledges it, and has no Redis replicas to count. */

@@ -1,9 +1,10 @@
 /** Commands that read or write the value of one key. Each checks its arguments in the order in which Redis does. */
+import type { Budget } from '../key-value/budget.js';
 import type { Command, Outcome, When } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
 import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
-import { floatBytesMax, type LongDouble, longDoubleSum, parseLongDouble, zero } from './long-double.js';
+import { floatBytesMax, floatCharge, type LongDouble, longDoubleSum, parseLongDouble, zero } from './long-double.js';
 import { answering, asking, commandErrors, isPresent, type Plan, type Planner, plainReply } from './plans.js';
 import { bulk, errorReply, nil, ok, type Reply } from './resp-reply.js';
 
@@ -101,22 +102,24 @@ export const planDecrby: Planner = ([key, arg]) => {
   return by === int64Min ? errorReply('ERR decrement would overflow') : adding(key, Buffer.from(String(-by)));
 };
 
-const floatOf = (bytes: Uint8Array): LongDouble | undefined =>
-  parseLongDouble(textOf(bytes.subarray(0, floatBytesMax + 1)));
+const floatOf = (bytes: Uint8Array, budget: Budget): LongDouble | undefined => {
+  const text = textOf(bytes.subarray(0, floatBytesMax + 1));
+  budget.spend(floatCharge(text));
+  return parseLongDouble(text);
+};
 
 const replyWithSum = (outcome: Outcome): Reply => (outcome.tag === 'sum' ? bulk(outcome.sum) : plainReply(outcome));
 
 /** INCRBYFLOAT. The store's decimal addition rounds differently, so it may add only integers, whose sum is exact. */
 export const planIncrbyfloat: Planner = (args) => {
   const [key, increment] = args as [Uint8Array, Uint8Array];
-  const by = floatOf(increment);
-  if (by === undefined) return commandErrors.NOT_A_NUMBER;
   return {
     reads: [key],
     valuesOnly: true,
-    decide: ([state]) => {
-      const old = state?.value ? floatOf(state.value) : zero;
-      if (old === undefined) return commandErrors.NOT_A_NUMBER;
+    decide: ([state], budget) => {
+      const old = state?.value ? floatOf(state.value, budget) : zero;
+      const by = floatOf(increment, budget);
+      if (old === undefined || by === undefined) return commandErrors.NOT_A_NUMBER;
       const sum = longDoubleSum(old, by);
       if (sum === undefined) return errorReply('ERR increment would produce NaN or Infinity');
       const value = Buffer.from(sum);

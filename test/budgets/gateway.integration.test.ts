@@ -38,3 +38,22 @@ it.each([
   expect(await exec(node, bitmap)).toBe('*500');
   expectHealthy([node]);
 });
+
+it('limits the computations that a gateway makes itself', async () => {
+  const cluster = await startStore({ system: 'ironrsm', application: 'kv', nodes: 1 });
+  const [node] = cluster.nodes as [NodeProcess];
+  await expect.poll(() => redis(node, `SET ${'a'.repeat(4000)} 1e4900`), patiently).toBe('+OK');
+  const pattern = `*[${'b'.repeat(60_000)}]`;
+  for (const command of ['KEYS', 'SCAN 0 MATCH', 'COMMAND LIST FILTERBY PATTERN'])
+    expect(await redis(node, `${command} ${pattern}`), command).toMatch(/^-ERR OVER_BUDGET: the pattern/);
+  expect(await redis(node, `KEYS *${'a'.repeat(2000)}b`)).toBe('*0');
+
+  const sums = (increment: string, count: number) => [
+    ...Array.from({ length: count }, () => `INCRBYFLOAT sum ${increment}`),
+    'DEL sum',
+  ];
+  expect(await exec(node, sums('1e-4900', 1000))).toMatch(/^-ERR the transaction would copy more/);
+  expect(await exec(node, sums('1e-4900', 10))).toBe('*11');
+  expect(await exec(node, sums('0.1', 1000))).toBe('*1001');
+  expectHealthy([node]);
+});
