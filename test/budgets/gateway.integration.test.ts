@@ -57,3 +57,15 @@ it('limits the computations that a gateway makes itself', async () => {
   expect(await exec(node, sums('0.1', 1000))).toBe('*1001');
   expectHealthy([node]);
 });
+
+it('commits each of many large scripts once, although they must take turns', async () => {
+  const cluster = await startStore({ system: 'ironkv', nodes: 1 });
+  const [node] = cluster.nodes as [NodeProcess];
+  await expect.poll(() => redis(node, 'SET ready 1'), patiently).toBe('+OK');
+  const script = `redis.call('SETRANGE', KEYS[1], ${lastOffset}, 'x') return redis.call('INCR', KEYS[2])`;
+  const all = (command: (i: number) => string) =>
+    Promise.all(Array.from({ length: 40 }, (_, i) => redis(node, command(i))));
+  expect(new Set(await all((i) => `EVAL "${script}" 2 large${i} count${i}`))).toEqual(new Set([':1']));
+  expect(new Set(await all((i) => `INCR count${i}`))).toEqual(new Set([':2']));
+  expectHealthy([node]);
+});

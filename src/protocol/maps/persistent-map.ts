@@ -5,9 +5,9 @@
  */
 import { beforeDeepComparison, type ChangedKeys, MapValue, type OnReplaced } from './map-value.js';
 import { hashOf, type MapKey } from './persistent-map/hash.js';
-import { bucketLevel, Edit, emptyNode, lookup, type Node } from './persistent-map/node.js';
+import { bucketLevel, bucketSize, Edit, emptyNode, lookup, type Node } from './persistent-map/node.js';
 import { PairedDiff } from './persistent-map/paired-diff.js';
-import { insert, remove } from './persistent-map/update.js';
+import { buckets, insert, remove } from './persistent-map/update.js';
 import { diffTries, equalTries, mapTrie, partAt, Walk } from './persistent-map/walk.js';
 
 export type { MapKey } from './persistent-map/hash.js';
@@ -34,6 +34,12 @@ export interface MapPart<K extends MapKey, V> {
 
 /** The maximum number of writes that a map defers. */
 const deferredMax = 1024;
+
+/** A bucket with so many keys is full. Only keys that were chosen to collide fill one. */
+export const collidingMax = 2 * deferredMax;
+
+/** Whether any map can have a full bucket. The answer is no without applying a map's deferred writes. */
+export const mayHaveFullBucket = (): boolean => buckets.longest + deferredMax >= collidingMax;
 
 /**
  * Lets `peek` avoid scanning a map's deferred writes. The deferred writes of all maps get ascending numbers, and this
@@ -125,6 +131,11 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W> {
     const { root, size } = hasTrie(map) ? map : PersistentMap.of<K, V>(map);
     return new PersistentMap(mapTrie(root, change), size);
+  }
+
+  /** The number of keys in the bucket of `key`. */
+  protected static collidingWith<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): number {
+    return bucketSize(map.root, hashOf(key));
   }
 
   /** The value at `key`, or `undefined` if there is none. */

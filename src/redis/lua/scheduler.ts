@@ -5,6 +5,7 @@
 
 import { bytesOfKey, type Command, textOfKey } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
+import { Gate, Turn } from '../../ports/memory/gate.js';
 import { compact } from '../../spec/bytes.js';
 import type { StoreAt } from '../backing.js';
 import { aborted, isOutage, refusalOf, storeError } from '../execution.js';
@@ -26,6 +27,9 @@ export const roundMsMax = 50;
 
 /** A task that writes more commits alone, so that the store's size limit cannot fail other tasks with it. */
 const sharedBytesMax = 16 * 1024;
+
+/** While commits hold this much in writes and replies, a further large one is dropped, and runs again in its turn. */
+const committingBytesMax = 8 * 2 ** 20;
 
 /**
  * How long the keys rest after a commit. Without rests, the gateway closest to the data could commit back to back, and
@@ -61,6 +65,8 @@ interface Group {
 interface Batch {
   readonly replies: ReadonlyMap<Task, Reply>;
   readonly written: Entries;
+  /** The size of the writes and the replies. */
+  readonly bytes: number;
 }
 
 type RoundResult = 'wrote' | 'wroteNothing' | 'storeFailed';
@@ -95,6 +101,7 @@ export class ScriptScheduler {
   readonly #newQueue: () => KeyQueue;
   /** The groups that have not started, by their keys. */
   readonly #open = new Map<string, Group>();
+  readonly #committing = new Gate(committingBytesMax);
 
   /** `newQueue` returns a place in the gateway's queues of keys. */
   constructor(workers: ScriptRunner, newQueue: () => KeyQueue) {
@@ -135,6 +142,8 @@ export class ScriptScheduler {
     // A client's session drops its callbacks when the client disconnects, which would strand the rest of the group.
     const session = store.session();
     let result: RoundResult = 'wroteNothing';
+    let onGranted = (): void => undefined;
+    const turn = new Turn(this.#committing, () => onGranted());
     for (;;) {
       for (const task of group.tasks.keys()) {
         const refused = task.refusal();
@@ -144,16 +153,19 @@ export class ScriptScheduler {
       if (first === undefined) break;
       const startMs = eventLoop.nowMs();
       // The values that are read count against the memory of the first task's connection.
-      result = await this.#round(group, { ...first.at, session }, first.watched);
+      result = await this.#round(group, { ...first.at, session }, first.watched, turn);
+      if (turn.isWaiting) await new Promise<void>((resolve) => (onGranted = resolve));
+      else turn.end();
       const restMs = result === 'wrote' ? restMsAfter(eventLoop.nowMs() - startMs) : 0;
       if (restMs > 0) await new Promise<void>((resolve) => eventLoop.setTimeout(resolve, restMs));
     }
+    turn.end();
     session.close();
     queue.leave(result === 'storeFailed');
   }
 
-  /** Answers the group's first tasks. After a conflict they stay in the group. */
-  async #round(group: Group, at: StoreAt, watched: readonly Condition[]): Promise<RoundResult> {
+  /** Answers the group's first tasks. After a conflict, or while `turn` waits, they stay in the group. */
+  async #round(group: Group, at: StoreAt, watched: readonly Condition[], turn: Turn): Promise<RoundResult> {
     const read = await observeKeys(at, group.keys);
     if (read.tag === 'failed') {
       const { message } = read.error;
@@ -166,7 +178,7 @@ export class ScriptScheduler {
     const entries = read.observations.map(
       ({ key, value, ttlMs }) => [textOfKey(key), entryOf(value && compact(value), ttlMs)] as const,
     );
-    const { replies, written } = await this.#runTasks(group, new Map(entries), at.store.valueBytesMax);
+    const { replies, written, bytes } = await this.#runTasks(group, new Map(entries), at.store.valueBytesMax);
     if (replies.size === 0) return 'wroteNothing';
     const writes = writesOf(written);
     const conditions = read.observations.map(({ condition }) => condition);
@@ -174,6 +186,7 @@ export class ScriptScheduler {
     // sharded store also reads a key's value and its TTL separately.
     const isOneRead = conditions.length <= 1 && !(at.store.apart === true && read.observations[0]?.value);
     if (writes.length > 0 || watched.length > 0 || !isOneRead) {
+      if (bytes > sharedBytesMax && !turn.take(bytes)) return 'wroteNothing';
       const ended = await commit(at, writes, conditions, watched);
       if (ended === 'conflict') return 'wroteNothing';
       if (ended !== 'committed') {
@@ -191,6 +204,7 @@ export class ScriptScheduler {
     const written = new Map<string, Entry>();
     const replies = new Map<Task, Reply>();
     const endMs = eventLoop.nowMs() + roundMsMax;
+    let bytes = 0;
     for (const [task, resolve] of group.tasks) {
       const changes = new Changes(entries, valueBytesMax);
       const result = await this.#attempt(task, changes);
@@ -206,11 +220,12 @@ export class ScriptScheduler {
           written.set(key, entry);
         }
         replies.set(task, result);
+        bytes += changes.bytes + replyBytes(result);
         if (isLarge) break;
       }
       if (eventLoop.nowMs() > endMs) break;
     }
-    return { replies, written };
+    return { replies, written, bytes };
   }
 
   async #attempt(task: Task, changes: Changes): Promise<Reply | NeedsKeys | Stopped> {

@@ -118,3 +118,14 @@ export const placeInBucket = (bucket: AnyNode, key: MapKey): number => {
   }
   return firstEntry + 2 * low;
 };
+
+/** The number of keys in the bucket of `hash`; 0 if at most one key has that hash. */
+export const bucketSize = (root: AnyNode, hash: number): number => {
+  let node = root;
+  for (let level = 0; level < bucketLevel; level++) {
+    const bit = bitOf(restOf(hash, level));
+    if ((nodeMap(node) & bit) === 0) return 0;
+    node = childAt(node, childPlace(node, bit));
+  }
+  return (node.length - firstEntry) / 2;
+};

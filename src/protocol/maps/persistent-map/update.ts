@@ -18,6 +18,9 @@ import {
   valueAt,
 } from './node.js';
 
+/** The most keys that any bucket of this process has had. */
+export const buckets = { longest: 0 };
+
 /** The bitmap bit for the remaining hash at `level`; 0 in a bucket. */
 const bitAt = (level: number, hash: number): number => (level === bucketLevel ? 0 : bitOf(hash));
 
@@ -45,6 +48,7 @@ export const insert = <K extends MapKey, V>(
   if ((isTaken || bit === 0) && node[at] === key) return withValue(node, at, value, edit);
   if (!isTaken) {
     edit.growth++;
+    if (bit === 0) buckets.longest = Math.max(buckets.longest, (node.length - firstEntry) / 2 + 1);
     return withEntry(node, bit, at, key, value, edit);
   }
   const other = keyAt(node, at);

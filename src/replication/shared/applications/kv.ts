@@ -9,7 +9,7 @@ import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type Schema, schema } from '../../../network/codec/schema.js';
 import { BytesMap, stringBytesMax } from '../../../protocol/maps/bytes-map.js';
-import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import { mayHaveFullBucket, PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalBytes } from '../../../spec/bytes.js';
 import { E } from '../../../spec/prelude.js';
 import type { AnyApplication, Application, Applied, AppliedMany, Piece } from '../application.js';
@@ -125,6 +125,7 @@ const isBlind = (command: KvOperation): boolean => command.tag === 'set' && comm
 const afterPlainSet = ({ values, ends, swept, watched, quota }: KvState, command: KvOperation): KvState | undefined => {
   if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
     return undefined;
+  if (mayHaveFullBucket()) return undefined;
   const key = stateKey(command.key);
   const after = quota && charged(quota, key, BytesMap.sizeAt(values, key), command.value);
   if (exceeds(quota, after)) return undefined;
@@ -139,6 +140,10 @@ const rewritten = (state: KvState, key: string): KvState => {
 
 const beyondBudget = (state: KvState) => ({ state, reply: overBudget, timeless: false });
 
+/** Whether `map` may get `key`. One key too many with the same hash exceeds any budget, but not an old log's. */
+const admits = (map: PersistentMap<string, unknown>, key: string, budget: Budget): boolean =>
+  !BytesMap.hasNoRoomFor(map, key) || budget.spend(requestBudgetBytes + 1);
+
 const applyToKey = (
   state: KvState,
   command: KvKeyCommand,
@@ -149,7 +154,8 @@ const applyToKey = (
   const value = isBlind(command) ? undefined : BytesMap.borrowed(state.values).get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
   const made = appliedWithin(budget, key, { value, endsAtMs }, command, { timeMs, valueBytesMax });
-  if (made === undefined) return beyondBudget(state);
+  if (made === undefined || (made.value !== undefined && !admits(state.values, key, budget)))
+    return beyondBudget(state);
   // `===` would dereference the old value, which is probably not in the CPU cache.
   const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
   let after = state;
@@ -172,6 +178,7 @@ const applyVersions = (
   before: KvState,
   { keys, weighted }: KvOperation & { tag: 'versions' },
   timeMs: number,
+  budget: Budget,
 ): Executed => {
   let { values, ends, quota, watched = nothingWatched } = before;
   const versions: number[] = [];
@@ -186,6 +193,7 @@ const applyVersions = (
       // Not simulated: `withoutVersion` returns a table whenever it gets one.
       watched = withoutVersion(watched, key) ?? watched;
     }
+    if (!admits(watched.versions, key, budget)) return beyondBudget(before);
     const found = withVersion(watched, key, weighted === true ? versionWeight(key) : 1);
     watched = found.watched;
     versions.push(found.version);
@@ -369,7 +377,7 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number, budg
     case 'allIf':
       return applyAllIf(state, command, timeMs, budget);
     case 'versions':
-      return applyVersions(state, command, timeMs);
+      return applyVersions(state, command, timeMs, budget);
     case 'size':
       return { state, reply: { tag: 'number', number: state.values.size }, timeless: true };
     case 'keys':
@@ -420,6 +428,7 @@ const applyMany = (
       if (E.isLeft(command) || !('key' in command.right)) return;
       // `apply` repeats a command that the quota refuses here, and would charge an edit a second time.
       if (command.right.tag === 'append' || command.right.tag === 'overwrite') return;
+      if (mayHaveFullBucket()) return;
       const key = stateKey(command.right.key);
       const value = isBlind(command.right) && quota === undefined ? undefined : draft.get(key);
       const made = appliedWithin(budget, key, { value, endsAtMs: Infinity }, command.right, bounds);
@@ -575,7 +584,10 @@ export const kv = {
       return { state: after, reply: stored, timeless: true };
     }
     const told = applyWithinQuota(isReading(right) ? state : swept(state, timeMs), right, timeMs, budget);
-    return answer(budget.isExceeded ? beyondBudget(state) : told);
+    if (!budget.isExceeded) return answer(told);
+    // Only a full bucket makes a single write exceed a whole budget, and its client knows no such error.
+    const isWrite = 'key' in right && !isReading(right);
+    return answer(isWrite ? { state, reply: outOfMemory(right), timeless: false } : beyondBudget(state));
   },
   applyMany,
   piece,
