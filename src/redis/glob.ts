@@ -5,6 +5,9 @@ import { errorReply } from './resp-reply.js';
 /** The reply once `isMatch` has exceeded its budget. */
 export const costlyPattern = errorReply('ERR OVER_BUDGET: the pattern takes too long to match; use a simpler one');
 
+/** The text with which every match of the pattern begins. */
+export const literalPrefixOf = (pattern: string): string => pattern.split(/[*?[\\]/, 1)[0] as string;
+
 /** Redis compares the ends of a range as signed bytes. */
 const signed = (char: string | undefined): number => ((char?.charCodeAt(0) ?? 0) << 24) >> 24;
 

@@ -7,7 +7,7 @@ import { type Args, int64Of, lower, notAnInteger, quoted, syntaxError, textOf } 
 import type { StoreAt } from './backing.js';
 import { type ConnectionCommand, type ConnectionState, onceReady } from './connection-state.js';
 import { isOutage, refusalOf, storeError } from './execution.js';
-import { costlyPattern, isMatch } from './glob.js';
+import { costlyPattern, isMatch, literalPrefixOf } from './glob.js';
 import { watchKeys } from './observe.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import { partBytes } from './slots.js';
@@ -68,7 +68,8 @@ const scan = async (args: Args, { session }: StoreAt): Promise<Reply> => {
   if (cursor === undefined) return errorReply('ERR invalid cursor');
   const search = searchOf(args.slice(1));
   if ('tag' in search) return search;
-  const found = await session.keys(cursor, Math.min(search.count, keysAtOnce));
+  const prefix = bytesOfKey(literalPrefixOf(search.pattern));
+  const found = await session.keys(cursor, Math.min(search.count, keysAtOnce), prefix);
   if (typeof found === 'string') return failed(found);
   const keys = search.isString ? matching(found.keys, search.pattern) : [];
   return keys === undefined ? costlyPattern : array([bulk(found.next), array(keys.map(compact).map(bulk))]);
@@ -78,10 +79,11 @@ const tooManyKeys = errorReply('ERR the reply would be larger than this gateway 
 
 const keys = async (args: Args, { session, reads }: StoreAt, { replyBytesMax }: ConnectionState): Promise<Reply> => {
   const pattern = textOf(args[0]);
+  const prefix = bytesOfKey(literalPrefixOf(pattern));
   const matches = new Set<string>();
   let bytes = 0;
   for (let cursor = '0'; ; ) {
-    const found = await session.keys(cursor, keysAtOnce);
+    const found = await session.keys(cursor, keysAtOnce, prefix);
     if (typeof found === 'string') return failed(found);
     const page = matching(found.keys, pattern);
     if (page === undefined) return costlyPattern;

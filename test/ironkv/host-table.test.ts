@@ -26,6 +26,7 @@ describe('the ordered table', () => {
     expect([...table.keys()]).toEqual(keys);
     expect([...table.values()]).toEqual(keys.map((k) => model.get(k)));
     expect([...table.from(lo)]).toEqual(keys.filter((k) => k >= lo).map((k) => [k, model.get(k)]));
+    for (const rank of [0, 1, 7]) expect(table.keyAtRank(lo, rank)).toBe(keys.filter((k) => k >= lo)[rank]);
     const within = keys.filter((k) => inRange(k, lo, hi));
     const total = within.reduce((sum, k) => sum + k.length + (model.get(k) as Uint8Array).length, 0);
     expect(table.weigh(lo, hi)).toEqual({ keys: within.length, bytes: total });

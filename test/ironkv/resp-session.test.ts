@@ -1,10 +1,19 @@
 /** A gateway's transactions, while the hosts serve no key versions. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { applied, type Held } from '../../src/key-value/applied.js';
+import type { KeysFound } from '../../src/redis/store.js';
+import { sameValue } from '../../systems/ironkv/client/drafts.js';
 import type { Settlement } from '../../systems/ironkv/client/outcome.js';
-import { Cursors, KvRespSession } from '../../systems/ironkv/client/resp-session.js';
+import { Cursors, KvRespSession, type SessionParts } from '../../systems/ironkv/client/resp-session.js';
 import { Runs } from '../../systems/ironkv/client/runs.js';
-import type { Command, KeyCommand, Outcome } from '../../systems/ironkv/shared/commands.js';
+import {
+  bytesOfKey,
+  type Command,
+  isTogether,
+  type KeyCommand,
+  type Outcome,
+  textOfKey,
+} from '../../systems/ironkv/shared/commands.js';
 
 const [key, before, after] = [Buffer.from('k'), Buffer.from('before'), Buffer.from('after')];
 const valueBytesMax = 100;
@@ -129,5 +138,93 @@ describe('FLUSHALL', () => {
     const keys = new Set(['m', 'z']);
     expect(await flushed(keys, false, () => undefined)).toMatch(/^CLUSTERDOWN .*nothing was executed/);
     expect(keys.size).toBe(2);
+  });
+});
+
+/** A gateway's sessions on one table, and the requests that they have sent. Each request takes one turn of the loop. */
+const gatewayOn = (table: Map<string, Uint8Array>, more: Partial<SessionParts> = {}) => {
+  const sent: string[] = [];
+  const execute = (command: Command): Outcome => {
+    const text = textOfKey(command.key);
+    if (command.tag === 'keys') {
+      const keys = [...table.keys()].filter((one) => one >= text).sort();
+      const [page, next] = [keys.slice(0, command.count), keys[command.count]];
+      return { tag: 'keys', keys: page.map(bytesOfKey), next: next === undefined ? null : bytesOfKey(next) };
+    }
+    if (isTogether(command)) {
+      const done = command.expected.every(({ key, value }) => sameValue(table.get(textOfKey(key)), value));
+      if (done) command.commands.forEach(execute);
+      return command.tag === 'together' ? { tag: 'done', done } : { tag: 'number', number: command.commands.length };
+    }
+    const held = { value: table.get(text), endsAtMs: Infinity };
+    const { value, outcome } = applied(held, command as KeyCommand, { timeMs: 0, valueBytesMax });
+    if (value === undefined) table.delete(text);
+    else table.set(text, value);
+    return outcome;
+  };
+  const parts = { cursors: new Cursors(), lastTurns: new Map(), valueBytesMax, countKeys: async () => table.size };
+  const connect = (): KvRespSession => {
+    let isClosed = false;
+    const request = (command: Command, settled: (settlement: Settlement) => void): void => {
+      sent.push(command.tag);
+      setImmediate(() => isClosed || settled({ tag: 'outcome', outcome: execute(command) }));
+    };
+    const close = (): void => {
+      isClosed = true;
+    };
+    const runs = new Runs({ request, close }, { owns: () => false, valueAt: () => undefined });
+    return new KvRespSession(runs, { ...parts, ...more });
+  };
+  return { connect, sent, lastTurns: parts.lastTurns };
+};
+
+describe('transactions on one key', () => {
+  const increment = (session: KvRespSession): Promise<unknown> =>
+    new Promise((resolve) => session.all([{ tag: 'increment', key, by: 1 }], [], resolve));
+
+  test('take turns, so that each needs at most two attempts', async () => {
+    const table = new Map<string, Uint8Array>();
+    const { connect, sent, lastTurns } = gatewayOn(table);
+    await Promise.all(Array.from({ length: 50 }, () => increment(connect())));
+    expect(String(table.get('k'))).toBe('50');
+    expect(sent.filter((tag) => tag === 'together').length).toBeLessThanOrEqual(100);
+    await vi.waitUntil(() => lastTurns.size === 0);
+  });
+
+  test('go on after the connections that had a turn, or waited for one, have closed', async () => {
+    const { connect, lastTurns } = gatewayOn(new Map());
+    const sessions = Array.from({ length: 10 }, connect);
+    const results = sessions.map(increment);
+    while (lastTurns.size === 0) await new Promise(setImmediate);
+    for (const session of sessions.slice(0, -1)) session.close();
+    expect(await results.at(-1)).toMatchObject({ tag: 'outcomes' });
+  });
+});
+
+describe('a store of 3,000 keys', () => {
+  const filled = () => new Map(Array.from({ length: 3000 }, (_, i) => [`key:${1000 + i}`, before]));
+
+  test('lists the keys of a prefix without the others', async () => {
+    const session = gatewayOn(filled()).connect();
+    const first = (await session.keys('0', 60, Buffer.from('key:25'))) as KeysFound;
+    const second = (await session.keys(first.next, 60, Buffer.from('key:25'))) as KeysFound;
+    expect([String(first.keys[0]), String(second.keys[0]), second.next]).toEqual(['key:2500', 'key:2560', '0']);
+  });
+
+  test('is flushed with two requests for each page', async () => {
+    const table = filled();
+    const { connect, sent } = gatewayOn(table, { hasBulk: () => true });
+    expect(await connect().clear()).toBeUndefined();
+    expect([table.size, sent.length]).toEqual([0, 6]);
+  });
+
+  test.for([
+    ['key:2000', /^key:2000$/, 1],
+    ['key:2000, which has expired', /^key:2001$/, 1],
+    ['last', /^key:/, 4],
+  ] as const)('gives a stored key for the sample %s', async ([sample, expected, requests]) => {
+    const { connect, sent } = gatewayOn(filled(), { hasBulk: () => true, sampleKey: async () => Buffer.from(sample) });
+    expect(String(await connect().randomKey())).toMatch(expected);
+    expect(sent).toHaveLength(requests);
   });
 });

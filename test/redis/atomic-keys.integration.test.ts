@@ -64,6 +64,24 @@ describe.each([bulkVersion, bulkVersion - 1])('at protocol version %i', (version
     expect(await redis.unlink(...keys, keys[0], `${prefix}none`)).toBe(keys.length);
   });
 
+  it('RANDOMKEY weighs the owners by their keys, and KEYS follows a prefix across them', async () => {
+    const { move, redis } = await start(version);
+    for (const prefix of ['a', 'b', 'c', 'z']) {
+      const keys = range(500).map((i) => `${prefix}${i}`);
+      await redis.mset(pairs(keys, 1));
+    }
+    const picked: (string | null)[] = [];
+    for (const _ of range(120)) picked.push(await redis.randomkey());
+    // The mean is 30. A fair choice leaves these bounds less than once in a million runs.
+    expect(picked.filter((key) => key?.startsWith('z')).length).toSatisfy((count) => count > 7 && count < 56);
+    expect(new Set(picked).size).toBeGreaterThan(95);
+    await move('z25', 'z3', 0);
+    expect(await redis.keys('z2?')).toHaveLength(10);
+    expect(await redis.keys(`${'z'.repeat(70_000)}*`)).toEqual([]);
+    await redis.flushdb();
+    expect([await redis.dbsize(), await redis.randomkey()]).toEqual([0, null]);
+  });
+
   it('a read across owners shows one moment, while a range moves', async () => {
     const { connect, move, redis } = await start(version);
     const writer = connect();

@@ -8,13 +8,44 @@
 import { E } from '../../spec/prelude.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
-import { kindOf, type Primitive } from './kind.js';
+import { kindOf, type PlainObject, type Primitive } from './kind.js';
 
 /**
  * Converts `value` to a JSON-compatible form that shares no memory with it.
  * `fromPlain(JSON.parse(JSON.stringify(toPlain(v))))` restores a value equal to `v`.
  */
-export const toPlain = (value: unknown): unknown => {
+export const toPlain = (value: unknown): unknown => plainOf(value, toPlain, plainObject);
+
+/** `toPlain` with sorted fields and without `undefined` ones, unless an object needs the tag `#object`. */
+export const toSortedPlain = (value: unknown): unknown =>
+  typeof value === 'string' ? value : plainOf(value, toSortedPlain, sortedObject);
+
+type Convert = (value: unknown) => unknown;
+
+const plainObject = (object: PlainObject, convert: Convert): unknown => {
+  const fields = Object.entries(object).map(([key, item]): [string, unknown] => [key, convert(item)]);
+  return fields.some(([key]) => key.startsWith('#')) ? { '#object': fields } : Object.fromEntries(fields);
+};
+
+/** The names of the last record's fields, as they came and sorted. The records of a list usually have the same ones. */
+let lastNames: { readonly given: readonly string[]; readonly sorted: readonly string[] } = { given: [], sorted: [] };
+
+const sortedObject = (object: PlainObject, convert: Convert): unknown => {
+  const given = Object.keys(object);
+  if (given.length !== lastNames.given.length || given.some((name, i) => name !== lastNames.given[i])) {
+    if (given.some((name) => name.startsWith('#'))) return plainObject(object, convert);
+    lastNames = { given, sorted: given.toSorted() };
+  }
+  // Without a prototype, `__proto__` is an ordinary field.
+  const fields: Record<string, unknown> = Object.hasOwn(object, '__proto__') ? Object.create(null) : {};
+  for (const name of lastNames.sorted) {
+    const field = object[name];
+    if (field !== undefined) fields[name] = convert(field);
+  }
+  return fields;
+};
+
+const plainOf = (value: unknown, convert: Convert, convertObject: typeof plainObject): unknown => {
   const v = kindOf(value);
   switch (v.kind) {
     case 'primitive':
@@ -23,18 +54,16 @@ export const toPlain = (value: unknown): unknown => {
       return { '#bytes': base64Of(v.value) };
     case 'array':
       // `map` would keep the holes of a sparse array, which JSON turns into null.
-      return (v.value.includes(undefined) ? [...v.value] : v.value).map(toPlain);
+      return (v.value.includes(undefined) ? [...v.value] : v.value).map(convert);
     case 'map':
       return {
         [v.value instanceof OrderedMap ? '#ordered' : '#map']: Array.from(v.value, ([key, item]) => [
           key,
-          toPlain(item),
+          convert(item),
         ]),
       };
-    case 'object': {
-      const fields = Object.entries(v.value).map(([key, item]): [string, unknown] => [key, toPlain(item)]);
-      return fields.some(([key]) => key.startsWith('#')) ? { '#object': fields } : Object.fromEntries(fields);
-    }
+    case 'object':
+      return convertObject(v.value, convert);
   }
 };
 

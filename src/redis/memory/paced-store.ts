@@ -141,8 +141,8 @@ class PacedSession implements StoreSession {
       );
   }
 
-  keys(cursor: string, count: number): ReturnType<StoreSession['keys']> {
-    return this.#call(count * commandBytes, () => this.#session.keys(cursor, count), messageOf);
+  keys(cursor: string, count: number, prefix?: Uint8Array): ReturnType<StoreSession['keys']> {
+    return this.#call(count * commandBytes, () => this.#session.keys(cursor, count, prefix), messageOf);
   }
 
   randomKey(): ReturnType<StoreSession['randomKey']> {

@@ -71,8 +71,8 @@ export class ShardedSession implements StoreSession {
     this.#calls.add({ tag: 'versions', keys, settled, ...this.#next(keys[0]) });
   }
 
-  keys(cursor: string, count: number): ReturnType<StoreSession['keys']> {
-    return this.#onAllKeys((session) => session.keys(cursor, count));
+  keys(cursor: string, count: number, prefix?: Uint8Array): ReturnType<StoreSession['keys']> {
+    return this.#onAllKeys((session) => session.keys(cursor, count, prefix));
   }
 
   randomKey(): ReturnType<StoreSession['randomKey']> {

@@ -1,7 +1,7 @@
 /** A service's requests as lines of text, such as `pay ann bob 7`, and its replies as JSON. Logs store both forms. */
 import type { Call, Result, Value } from '../../checks/linearizability/value.js';
 import { askedOf, wordsOf } from '../../client/request-words.js';
-import { fromPlain, toPlain } from '../../protocol/values/plain.js';
+import { fromPlain, toSortedPlain } from '../../protocol/values/plain.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
 import { isRefusal, type Refusal, type Request } from './api.js';
@@ -27,17 +27,8 @@ export const failure = (why: string): Refusal => refusal(`${failurePrefix}${why}
 export const isFailure = (reply: unknown): reply is Refusal =>
   isRefusal(reply) && reply.error.startsWith(failurePrefix);
 
-const sortingFields = (_: string, value: unknown): unknown =>
-  typeof value !== 'object' || value === null || Array.isArray(value)
-    ? value
-    : Object.fromEntries(
-        Object.entries(value)
-          .filter(([, field]) => field?.['#undefined'] !== true)
-          .sort(([a], [b]) => (a < b ? -1 : 1)),
-      );
-
 /** JSON with sorted fields and without `undefined` ones, so that equal values have equal text. */
-export const jsonOf = (value: unknown): string => JSON.stringify(toPlain(value), sortingFields);
+export const jsonOf = (value: unknown): string => JSON.stringify(toSortedPlain(value));
 
 /** The inverse of `jsonOf`; `undefined` for other text. */
 export const fromJson = (text: string): unknown => {

@@ -45,7 +45,7 @@ export const machineOf = <A>(api: AnyService, service = definitionOf(api)): Serv
       if (E.isLeft(request)) return { state: before, reply: bytesOf(jsonOf(refusal(request.left))) };
       const executed = execute(service, before, request.right);
       reportFailure(service.name, request.right.tag, executed);
-      return { state: executed.state as A, reply: bytesOf(jsonOf(executed.reply)) };
+      return { state: executed.state as A, reply: bytesOf(executed.replyJson ?? jsonOf(executed.reply)) };
     },
     invariants: Object.fromEntries(invariants),
   };

@@ -47,7 +47,7 @@ export class ReferenceService {
     const mistakes = this.timers.flatMap((timer) => pendingTimerMistake(next, timer) ?? []);
     return mistakes[0] === undefined || executed.reply !== 'ok'
       ? executed
-      : { ...executed, reply: failure(mistakes[0]) };
+      : { ...executed, reply: failure(mistakes[0]), replyJson: undefined };
   }
 
   #run(name: string, nowMs: number, step: (state: unknown) => Executed): Executed {

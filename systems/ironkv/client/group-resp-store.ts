@@ -13,6 +13,7 @@ import { bulkVersion } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
 import { groupSessionsOn } from './gateway.js';
 import { countKeys, type RangeCounter } from './key-count.js';
+import { sampleKey } from './key-sample.js';
 import { tagProbeOf } from './moving-tags.js';
 import { withFills } from './owner-fills.js';
 import { openClientTransport } from './port.js';
@@ -41,8 +42,16 @@ export const groupRespStore = async ({
   const gateway = groupSessionsOn(transport.right, timeoutMs, { hosts, window: sessionWindowMax });
   const counted = (countIn: RangeCounter): Promise<number | undefined> =>
     countKeys(cluster, countKeysTimeoutMs, countIn);
+  const sampled = (): Promise<Uint8Array | undefined> => sampleKey(cluster, countKeysTimeoutMs);
   const tags = { probe: tagProbeOf(cluster), timeoutMs };
   const hasBulk = (): boolean => (activeVersion?.() ?? 1) >= bulkVersion;
-  const store = groupStoreOn(gateway, { keyBytesMax, valueBytesMax, countKeys: counted, tags, hasBulk });
+  const store = groupStoreOn(gateway, {
+    keyBytesMax,
+    valueBytesMax,
+    countKeys: counted,
+    sampleKey: sampled,
+    tags,
+    hasBulk,
+  });
   return E.right(withFills(store, config));
 };

@@ -74,11 +74,12 @@ const wholeAnswer = async (
   address: EndPoint,
   first: Message<'status'>,
   timeoutMs: number,
+  nonce: number | undefined,
 ): Promise<HostAnswer | undefined> => {
   const ranges = [...first.ranges];
   let page = first;
   while (page.next !== null) {
-    const next = (await askPage(transport, [address], page.next, timeoutMs)).get(address);
+    const next = (await askPage(transport, [address], page.next, timeoutMs, nonce)).get(address);
     // A page that makes no progress would cause an endless loop.
     if (next === undefined || (next.next !== null && Buffer.compare(next.next, page.next) <= 0)) return undefined;
     ranges.push(...next.ranges);
@@ -140,14 +141,16 @@ export const statusOver = async (
   transport: Transport<KvMessage>,
   hosts: readonly EndPoint[],
   timeoutMs: number,
+  nonce?: number,
 ): Promise<readonly HostStatus[]> => {
-  const firsts = new Map(await askPage(transport, hosts, lowestKey, timeoutMs));
+  const firsts = new Map(await askPage(transport, hosts, lowestKey, timeoutMs, nonce));
   const named = rosterIn(firsts.values());
   for (const { address, key } of named) if (key !== '') transport.know(address, key);
   const others = named.map(({ address }) => address).filter((address) => !hosts.includes(address));
   const running = others.filter((other) => named.some((h) => h.address === other && h.standing !== 'left'));
   if (running.length > 0)
-    for (const [address, first] of await askPage(transport, running, lowestKey, timeoutMs)) firsts.set(address, first);
+    for (const [address, first] of await askPage(transport, running, lowestKey, timeoutMs, nonce))
+      firsts.set(address, first);
   // The caller and the cluster may have different names for a host. Listing both would report its keys as contested.
   const identityOf = (host: EndPoint): EndPoint =>
     named.some(({ address }) => address === host)
@@ -158,7 +161,7 @@ export const statusOver = async (
   const statuses: HostStatus[] = [];
   for (const address of asked) {
     const first = firsts.get(address);
-    const whole = first === undefined ? undefined : await wholeAnswer(transport, address, first, timeoutMs);
+    const whole = first === undefined ? undefined : await wholeAnswer(transport, address, first, timeoutMs, nonce);
     const standing = named.find((host) => host.address === address)?.standing;
     statuses.push({ address, answer: whole && placed(whole, asked), standing });
   }
@@ -172,11 +175,12 @@ export const statusOver = async (
 export const askStatus = async (
   given: ClientOptions | WithGroups<ClientOptions>,
   timeoutMs: number,
+  nonce?: number,
 ): Promise<E.Either<string, readonly HostStatus[]>> => {
   const options = { ...given, ...addressingIn(given) };
   const opened = await openClientTransport(options);
   if (E.isLeft(opened)) return opened;
-  const statuses = await statusOver(opened.right, options.hosts, timeoutMs);
+  const statuses = await statusOver(opened.right, options.hosts, timeoutMs, nonce);
   await opened.right.close();
   return E.right(statuses);
 };

@@ -10,6 +10,7 @@ import { versionSource } from '../../../src/spec/version-source.js';
 import { bytesOfKey, isRead, longestIn, type Outcome, protocolVersionOf, textOfKey } from '../shared/commands.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { Delegate } from '../shared/delegate.js';
+import { asksForSample, sampledRank } from '../shared/key-sample.js';
 import {
   type Body,
   type HostEntry,
@@ -523,7 +524,19 @@ export class KvHost implements Host<KvMessage, KvAction> {
   #observerFor(nonce: number, from: Uint8Array): Observer {
     // Not simulated: only tools request size reports.
     if (asksForSizes(nonce)) return this.#sizeObserver(textOfKey(from));
-    return { loadAt: (position) => this.#loadAt(position), counters: { ...this.#counters } };
+    const counters = { ...this.#counters };
+    // Not simulated: a simulated gateway has no second socket, so it scans the keys.
+    if (asksForSample(nonce)) return { loadAt: (position) => this.#sampleAt(position, nonce), counters };
+    return { loadAt: (position) => this.#loadAt(position), counters };
+  }
+
+  // Not simulated: a simulated gateway has no second socket, so it scans the keys.
+  #sampleAt(position: number, nonce: number): Load {
+    const lo = this.#map.loAt(position);
+    const weight = this.#table.weigh(lo, this.#map.hiAt(position));
+    const below = sampledRank(nonce, weight.keys);
+    const key = weight.keys === 0 ? undefined : this.#table.keyAtRank(lo, below);
+    return { requests: 0, ...weight, cuts: key === undefined ? [] : [{ key: bytesOfKey(key), below }] };
   }
 
   // Not simulated: only tools request size reports.

@@ -152,6 +152,19 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     return { keys, bytes };
   }
 
+  // Not simulated: a simulated gateway requests no key samples.
+  /** The key that has `rank` keys from `lo` on below it, if any. Skips whole chunks. */
+  keyAtRank(lo: string, rank: number): string | undefined {
+    const first = floorPosition(this.#los, lo);
+    let at = lowerBound((this.#chunks[first] as Chunk).keys, lo) + rank;
+    for (let c = first; c < this.#chunks.length; c++) {
+      const { keys } = this.#chunks[c] as Chunk;
+      if (at < keys.length) return keys[at];
+      at -= keys.length;
+    }
+    return undefined;
+  }
+
   // Not simulated: only tools request size reports.
   /** What `[lo, hi)` counts toward the memory quota. */
   usedBytesIn(lo: string, hi: string | null): number {
