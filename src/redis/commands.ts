@@ -1,6 +1,7 @@
 /** The table of Redis commands that work on named keys. They can also run in transactions and scripts. */
 import type { Command } from '../key-value/commands.js';
 import type { Args } from './arguments.js';
+import { planDelex, planDigest } from './comparisons.js';
 import { planDump, planRestore, restoreExtraBytes } from './dump/commands.js';
 import { planExpire, planTtl } from './expiry.js';
 import { planCopy, planCount, planMget, planMset, planMsetnx, planRename } from './multi-key-commands.js';
@@ -74,6 +75,8 @@ export const keyCommands: ReadonlyMap<string, KeyCommand> = new Map<string, KeyC
     psetex: writes(4, planSetex('px', 'psetex')),
     getset: writes(3, (a) => asking(get(a), { tag: 'set', key: first(a), value: second(a), when: 'always' })),
     getdel: writes(2, (a) => asking(get(a), { tag: 'delete', key: first(a) })),
+    delex: writes(-2, planDelex),
+    digest: reads(2, planDigest),
     getex: writes(-2, planGetex),
     append: writes(3, (a) => asking({ tag: 'append', key: first(a), value: second(a) })),
     strlen: reads(2, (a) => asking({ tag: 'length', key: first(a) })),

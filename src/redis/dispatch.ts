@@ -18,7 +18,7 @@ import { type CommandTable, introspection } from './introspection.js';
 import { keySpaceCommands } from './key-space-commands.js';
 import { evalNames, scriptCommands } from './lua/commands.js';
 import { executeDependent } from './optimistic.js';
-import type { Plan } from './plans.js';
+import { operandsOf, type Plan } from './plans.js';
 import { errorReply, loadingReply, type Reply } from './resp-reply.js';
 import { serverCommands } from './server-commands.js';
 import type { Gathered, Queued } from './transaction.js';
@@ -146,9 +146,7 @@ const queueingErrorOf = (
   if (E.isLeft(at)) return loadingReply(at.left);
   if (connection.isElsewhere) return otherDatabase;
   if (expandsBeyond(command, args, at.right.store.valueBytesMax)) return valueTooLarge(at.right.store);
-  const plan = command.plan(args);
-  const used = 'commands' in plan ? plan.commands : keysOf(command, words).map((key) => ({ key, value: null }));
-  return refusalOf(used, at.right.store);
+  return refusalOf(operandsOf(command.plan(args), keysOf(command, words)), at.right.store);
 };
 
 /** A refused command makes its transaction fail. A refused EXEC ends the transaction at once. */

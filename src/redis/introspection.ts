@@ -1,20 +1,65 @@
 /** COMMAND: describes the served commands. */
 import { Budget } from '../key-value/budget.js';
 import { type Args, fitsArity, lower, syntaxError, textOf } from './arguments.js';
+import { commandTraits, type Traits } from './command-traits.js';
 import { keysOf } from './commands.js';
 import { type ConnectionCommand, helpOf, type ServedCommand } from './connection-state.js';
 import { costlyPattern, isMatch } from './glob.js';
-import { array, bulk, errorReply, integer, nil, type Reply } from './resp-reply.js';
+import { array, bulk, errorReply, integer, nil, type Reply, record } from './resp-reply.js';
 
 /** All commands by name, in lower case. */
 export type CommandTable = ReadonlyMap<string, ServedCommand>;
 
+const setOf = (items: readonly Reply[]): Reply => ({ tag: 'array', items, isSet: true });
+
+const wordSet = (words: readonly string[]): Reply => setOf(words.map((text) => ({ tag: 'simple', text })));
+
+const typed = (type: string, spec: Readonly<Record<string, number>>): Reply =>
+  record({
+    type: bulk(type),
+    spec: record(Object.fromEntries(Object.entries(spec).map(([name, value]) => [name, integer(value)]))),
+  });
+
+const keySpecs = ({ keys }: ServedCommand, { keyFlags }: Traits): readonly Reply[] =>
+  keyFlags.map((flags, i) =>
+    record({
+      flags: wordSet(flags),
+      // The keys of a script have no fixed positions. They follow their count.
+      begin_search: typed('index', { index: keys === undefined ? 2 : keys[0] + i }),
+      find_keys:
+        keys === undefined
+          ? typed('keynum', { keynumidx: 0, firstkey: 1, keystep: 1 })
+          : typed('range', { lastkey: Math.min(0, keys[1]), keystep: keys[2], limit: 0 }),
+    }),
+  );
+
+/** The ten fields of Redis 7. There are no tips, which tell clients of Redis Cluster how to route a command. */
+const entryOf = (name: string, command: ServedCommand, traits: Traits): Reply => {
+  const subcommands = [...(('run' in command && command.subcommands) || [])].map(([subcommand, arity]) =>
+    entryOf(`${name}|${subcommand}`, { arity, run: () => nil }, traits),
+  );
+  return array([
+    bulk(name),
+    integer(command.arity),
+    wordSet(traits.flags),
+    ...(command.keys ?? [0, 0, 0]).map(integer),
+    wordSet(traits.categories),
+    setOf([]),
+    setOf(keySpecs(command, traits)),
+    subcommands.length === 0 ? setOf([]) : array(subcommands),
+  ]);
+};
+
+/** Each entry is built once, because a client can ask for the same one thousands of times in a command. */
+const entries = new Map<string, Reply>();
+
 const described = (table: CommandTable, name: string): Reply => {
   const command = table.get(name);
-  if (command === undefined) return nil;
-  const access = 'plan' in command && (command.writes ? 'write' : 'readonly');
-  const flags: Reply = { tag: 'array', items: [{ tag: 'simple', text: access || 'fast' }], isSet: true };
-  return array([bulk(name), integer(command.arity), flags, ...(command.keys ?? [0, 0, 0]).map(integer)]);
+  const traits = commandTraits.get(name);
+  if (command === undefined || traits === undefined) return nil;
+  const entry = entries.get(name) ?? entryOf(name, command, traits);
+  entries.set(name, entry);
+  return entry;
 };
 
 const getKeys = (table: CommandTable, words: Args): Reply => {
@@ -42,11 +87,18 @@ const list = (names: readonly string[], filter: Args): Reply => {
     case 'module':
       return array([]);
     case 'aclcat':
-      return errorReply('ERR FILTERBY ACLCAT is not supported, because the gateway has no ACL categories');
+      return array(
+        names.filter((name) => commandTraits.get(name)?.categories.includes(`@${lower(filter[2])}`)).map(bulk),
+      );
     default:
       return syntaxError;
   }
 };
+
+/** An entry is about a hundred times as long as its name, so a longer list would stall the node. */
+const describedMax = 1024;
+
+const tooManyNames = errorReply(`ERR COMMAND INFO takes at most ${describedMax} names; omit them to get all commands`);
 
 const subcommands = new Map(Object.entries({ count: 2, list: -2, info: -2, docs: -2, getkeys: -4, help: 2 }));
 
@@ -63,6 +115,7 @@ export const introspection = (tableOf: () => CommandTable): ConnectionCommand =>
       case 'list':
         return list(names, args);
       case 'info':
+        if (args.length > describedMax) return tooManyNames;
         return array((args.length === 0 ? names : args.map(lower)).map((name) => described(table, name)));
       case 'docs':
         return { tag: 'map', pairs: [] };

@@ -27,6 +27,8 @@ export interface DependentPlan {
   readonly reads: readonly Uint8Array[];
   /** `decide` ignores TTLs. Comparing values is then enough, which is cheaper than asking for versions. */
   readonly valuesOnly?: boolean;
+  /** The commands that `decide` may return, if the arguments determine them. Their sizes are then checked early. */
+  readonly mayExecute?: readonly Command[];
   /**
    * Gets the state of each key in `reads`, and charges any long computation. It runs again after a conflict, so it must
    * have no other side effects.
@@ -41,6 +43,12 @@ export type Planned = Plan | DependentPlan | Reply;
 
 /** Plans a command whose number of arguments has been checked. */
 export type Planner = (args: Args) => Planned;
+
+/** The keys and values of a plan that can be checked against the store's limits before it runs. */
+export const operandsOf = (planned: Planned, keys: Args): readonly (Command | Expected)[] => {
+  if ('commands' in planned) return planned.commands;
+  return ('reads' in planned && planned.mayExecute) || keys.map((key) => ({ key, value: null }));
+};
 
 /** The reply to each error that a store command can have. */
 export const commandErrors: Readonly<Record<CommandError, Reply>> = {

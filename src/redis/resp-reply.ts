@@ -32,6 +32,11 @@ export const integer = (value: number | string): Reply => ({ tag: 'integer', val
 export const bulk = (value: Uint8Array | string | null): Reply => ({ tag: 'bulk', value });
 export const verbatim = (value: string): Reply => ({ tag: 'bulk', value, isVerbatim: true });
 export const array = (items: readonly Reply[]): Reply => ({ tag: 'array', items });
+/** A map with these fields, in order. */
+export const record = (fields: Readonly<Record<string, Reply>>): Reply => ({
+  tag: 'map',
+  pairs: Object.entries(fields).map(([name, value]) => [bulk(name), value]),
+});
 export const errorReply = (message: string): Reply => ({ tag: 'error', message });
 /** The error for a command that the node cannot execute yet. `why` is one sentence. */
 export const loadingReply = (why: string): Reply => errorReply(`LOADING ${why}`);

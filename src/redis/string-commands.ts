@@ -3,6 +3,7 @@ import type { Budget } from '../key-value/budget.js';
 import type { Command, Outcome, When } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
+import { type Comparison, compared, isComparison } from './comparisons.js';
 import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
 import { floatBytesMax, floatCharge, type LongDouble, longDoubleSum, parseLongDouble, zero } from './long-double.js';
 import { answering, asking, commandErrors, isPresent, type Plan, type Planner, plainReply } from './plans.js';
@@ -14,18 +15,29 @@ interface Options {
   returnsOld: boolean;
   expiry: TimeUnit | 'keepttl' | 'persist' | undefined;
   time: Uint8Array | undefined;
+  comparison: Comparison | undefined;
 }
 
 /** Options come in any order. Repeating one is allowed, and the last time counts. `undefined`: a syntax error. */
 const optionsOf = (args: Args, command: 'set' | 'getex'): Options | undefined => {
-  const options: Options = { when: 'always', returnsOld: false, expiry: undefined, time: undefined };
+  const options: Options = {
+    when: 'always',
+    returnsOld: false,
+    expiry: undefined,
+    time: undefined,
+    comparison: undefined,
+  };
   const isSet = command === 'set';
   for (let i = isSet ? 2 : 1; i < args.length; i++) {
     const word = lower(args[i]);
     if (isSet && word === 'get') options.returnsOld = true;
     else if (isSet && word === 'nx' && options.when !== 'present') options.when = 'absent';
     else if (isSet && word === 'xx' && options.when !== 'absent') options.when = 'present';
-    else if (options.expiry !== undefined && options.expiry !== word) return undefined;
+    else if (isSet && isComparison(word) && i + 1 < args.length) {
+      // Redis refuses NX and XX only before a comparison. After one, both conditions must hold.
+      if (options.when !== 'always' || (options.comparison?.kind ?? word) !== word) return undefined;
+      options.comparison = { kind: word, operand: args[++i] as Uint8Array };
+    } else if (options.expiry !== undefined && options.expiry !== word) return undefined;
     else if (word === (isSet ? 'keepttl' : 'persist')) options.expiry = isSet ? 'keepttl' : 'persist';
     else if (isTimeUnit(word) && i + 1 < args.length) {
       options.expiry = word;
@@ -47,14 +59,15 @@ export const planSet: Planner = (args) => {
   const value = args[1] as Uint8Array;
   const options = optionsOf(args, 'set');
   if (options === undefined) return syntaxError;
-  const { when, expiry } = options;
+  const { when, expiry, returnsOld, comparison } = options;
   let command: Command = { tag: 'set', key, value, when };
   if (expiry !== undefined) {
     const ttlMs = isTimeUnit(expiry) ? positiveTtlOf(expiry, options.time, 'set') : null;
     if (ttlMs !== null && typeof ttlMs !== 'number') return ttlMs;
     command = { tag: 'setWithTtl', key, value, when, ttlMs };
   }
-  return options.returnsOld ? asking({ tag: 'get', key }, command) : { commands: [command], reply: replyToSet };
+  const plan = returnsOld ? asking({ tag: 'get', key }, command) : { commands: [command], reply: replyToSet };
+  return comparison === undefined ? plan : compared(key, comparison, plan, returnsOld ? 'old' : nil);
 };
 
 /** SETEX and PSETEX. */

@@ -3,53 +3,19 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../src/platform/random.js';
 import { commandTable } from '../../src/redis/dispatch.js';
 import { sized } from '../campaign-size.js';
-import { Bench, logLines } from '../cli/command-line.js';
-import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
-import { openGateway } from './kv-gateway.js';
+import { engineGateways } from './engine-gateways.js';
 import { PipelinedClient, type Value, type Words } from './pipelined-client.js';
 import { type Burst, connections, SequenceGenerator } from './random-commands.js';
 import { redisServerVersion, startRedisServer } from './redis-server.js';
 import { type Exchange, ReplyComparison } from './reply-comparison.js';
-import { startGateways, stopGateways } from './rsm-gateways.js';
 
 const commandsPerSeed = 250;
 
 /**
- * Tests of their own cover these: the other script commands, and commands that end the connection or that redis-server
+ * Tests of their own cover these: the other script commands, and commands that end the connection or that Redis 7.0
  * lacks.
  */
-const notGenerated = /^(?:eval.+|script|quit|sentinel|cluster)$/;
-
-const systems = {
-  ironrsm: async (version: number): Promise<number> => {
-    onTestFinished(stopGateways);
-    return (await startGateways(1, {}, version)).ports[0] as number;
-  },
-  raft: async (version: number): Promise<number> => {
-    const bench = new Bench();
-    onTestFinished(() => bench.clean());
-    const config = await bench.cluster(1, 'system: raft\napplication: kv\n');
-    const node = await bench.serve(config, 'a', '--resp', '0', '--hold-version', String(version));
-    const port = Number(logLines(node.stderr).find(({ event }) => event === 'ready')?.resp);
-    if (version > 1) await node.printed('"event":"versionActive"');
-    const client = new PipelinedClient(port);
-    await expect
-      .poll(async () => (await client.send([['DBSIZE']])).join(), { timeout: 60_000 })
-      .not.toContain('LOADING');
-    client.close();
-    return port;
-  },
-  ironkv: async (version: number): Promise<number> => {
-    const cluster = await LoopbackCluster.start(1, {}, version);
-    const gateway = await openGateway(cluster, 0);
-    onTestFinished(async () => {
-      await gateway.close();
-      await cluster.stop();
-      expect(cluster.violations).toEqual([]);
-    });
-    return gateway.port;
-  },
-};
+const notGenerated = /^(?:eval.+|script|quit|sentinel|cluster|delex|digest)$/;
 
 const connectTo = (address: number | string): readonly PipelinedClient[] => {
   const clients = Array.from({ length: connections }, () => new PipelinedClient(address));
@@ -109,7 +75,7 @@ const compare = async (port: number, seeds: number, includes: (words: Words) => 
 };
 
 // Other versions of Redis word some errors differently, and other processors round INCRBYFLOAT differently.
-describe.skipIf(redisServerVersion !== 7.0 || process.arch !== 'x64').each(Object.entries(systems))(
+describe.skipIf(redisServerVersion !== 7.0 || process.arch !== 'x64').each(Object.entries(engineGateways))(
   '%s',
   (_, start) => {
     const seeds = sized(12, 400);

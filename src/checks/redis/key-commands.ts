@@ -24,6 +24,8 @@ export interface Scope extends Setting {
 const [int64Max, int64Min] = ['9223372036854775807', '-9223372036854775808'];
 const oddIntegers = [int64Max, int64Min, '9223372036854775808', '9007199254740993', '01', '+1', '-0', ' 1', '1.5', ''];
 const oddValues = [...oddIntegers, '', "it's", 'a\r\n\0\xff', 'abcd'];
+/** The digest of `1` in both cases, one that matches no value, and one that is too short. */
+const digests = ['65cd25028f98f158', '65CD25028F98F158', 'f'.repeat(16), '1'];
 const floats = ['0.1', '-0.5', '3', '-3', '1e2', '5e-20', '.25', '0x10', 'inf', 'nan', '1 '];
 
 /** Generates the key commands of one connection. */
@@ -33,9 +35,13 @@ export class KeyCommands {
   readonly #names: readonly string[];
 
   readonly #arguments: Readonly<Record<string, (name: string) => Words>> = {
-    'get get get strlen type getdel incr incr decr persist ttl pttl pttl expiretime pexpiretime': () => [this.key()],
+    'get get get digest strlen type getdel incr incr decr persist ttl pttl pttl expiretime pexpiretime': () => [
+      this.key(),
+    ],
     'set set setnx getset append': () => [this.key(), this.value()],
     'set set set': () => [this.key(), this.value(), ...this.#options('nx xx get keepttl ex px exat pxat')],
+    set: () => [this.key(), this.value(), ...this.#options('ifeq ifeq ifne ifdeq ifdne get px keepttl nx')],
+    delex: () => [this.key(), ...this.#options('ifeq ifeq ifne ifdeq ifdne')],
     getex: () => [this.key(), ...this.#options('persist ex px exat pxat')],
     'setex psetex': (name) => [this.key(), this.#time(name), this.value()],
     'expire pexpire expireat pexpireat': (name) => [this.key(), this.#time(name), ...this.#options('nx xx gt lt')],
@@ -99,6 +105,7 @@ export class KeyCommands {
     const random = this.#random;
     return Array.from({ length: random.pick([0, 1, 1, 1, 2, 2, 3]) }).flatMap(() => {
       const name = random.pick(random.chance(0.04) ? ['other', 'persist', 'keepttl'] : names.split(' '));
+      if (name.startsWith('if')) return [this.#anyCase(name), name[2] === 'd' ? random.pick(digests) : this.value()];
       if (name === 'db') return [name, random.pick(['0', '0', '1', 'a'])];
       return /^(ex|px)/.test(name) ? [this.#anyCase(name), this.#time(name)] : [this.#anyCase(name)];
     });

@@ -49,9 +49,14 @@ test('clients draw every command, subcommand and option that the gateway serves'
     for (const [name = '', ...args] of commands.next())
       for (const text of [name, ...args.map((arg) => `${name} ${arg}`)]) drawn.add(text.toLowerCase());
   const options: Record<string, string> = {
-    ...{ set: 'nx xx get keepttl ex px exat pxat', getex: 'persist ex px exat pxat', expire: 'nx xx gt lt' },
+    ...{
+      set: 'nx xx get keepttl ex px exat pxat ifeq ifne ifdeq ifdne',
+      getex: 'persist ex px exat pxat',
+      expire: 'nx xx gt lt',
+    },
     ...{ copy: 'replace db', scan: 'match count type', flushall: 'async sync', hello: '2 3 auth setname' },
     restore: 'replace absttl',
+    delex: 'ifeq ifne ifdeq ifdne',
   };
   const served = [...commandTable].flatMap(([name, command]) => {
     const words = ('run' in command && command.subcommands?.keys()) || (options[name]?.split(' ') ?? []);

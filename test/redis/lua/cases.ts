@@ -332,7 +332,13 @@ const sequences: Readonly<Record<string, readonly (readonly string[])[]>> = {
   ],
 };
 
-const results = (scriptsByTopic.results ?? []).map(exchangeOf).join('');
+/** Redis 7.0 writes a fraction with 17 digits. */
+const sinceOf = (script: string): number => (/double=0\.1|'a', 0\.1/.test(script) ? 7.2 : 0);
+
+const results = (scriptsByTopic.results ?? [])
+  .filter((script) => sinceOf(script) === 0)
+  .map(exchangeOf)
+  .join('');
 
 /** What Redis allows and the gateway does not. docs/redis-scripts.md lists these. */
 const differences: Readonly<Record<string, string>> = {
@@ -345,7 +351,7 @@ const differences: Readonly<Record<string, string>> = {
 /** The cases for the comparison with redis-server. */
 export const scriptCases = [
   ...Object.entries(scriptsByTopic).flatMap(([topic, scripts]) =>
-    scripts.map((script) => ({ name: `Lua ${topic}: ${script}`, sent: exchangeOf(script) })),
+    scripts.map((script) => ({ name: `Lua ${topic}: ${script}`, sent: exchangeOf(script), since: sinceOf(script) })),
   ),
   ...Object.entries(sequences).map(([name, commands]) => ({
     name: `Lua: ${name}`,

@@ -83,7 +83,7 @@ export const fixedLines: Readonly<Record<string, Expected | ((c: Context) => Exp
   'config help': like(/^\*,\+CONFIG .*\+GET/),
   'command count': like(/^:\d\d$/),
   'command docs': (c) => map(c),
-  'command info mset': like(/^\*,\*,\$mset,:-3,[*~],\+write,:1,:-1,:2$/),
+  'command info mset': like(/^\*,\*,\$mset,:-3,[*~],\+write,\+denyoom,:1,:-1,:2,[*~],\+@write,\+@string,\+@slow,/),
   'command getkeys mset a 1 b 2': ['*', '$a', '$b'],
   'command getkeys eval s 1 a b': ['*', '$a'],
   'command getkeys echo a': '-ERR The command has no key arguments',

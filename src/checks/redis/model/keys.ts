@@ -1,4 +1,5 @@
-/** Redis 7.0's commands on named keys. They share no code with the gateway or the stores. */
+/** Redis's commands on named keys. Apart from the hash, they share no code with the gateway or the stores. */
+import { xxh3 } from '../../../redis/xxh3.js';
 import type { Words } from '../wire.js';
 import { between, type Expected, integerOf, refuse } from './expected.js';
 import { floatSum } from './floats.js';
@@ -16,24 +17,48 @@ const dateOf = (c: Context, unit: string, text: string, command: string): number
   return isValid ? Number(date) : refuse(`invalid expire time in '${command}' command`);
 };
 
-const optionsOf = (words: string[], flags: Words): { given: Set<string>; unit: string | undefined; time: string } => {
+const comparisons = ['ifeq', 'ifne', 'ifdeq', 'ifdne'];
+
+const digestOf = (value: string): string => xxh3(Buffer.from(value, 'latin1')).toString(16).padStart(16, '0');
+
+const compares = (value: string | undefined, comparison: string, operand: string): boolean => {
+  if (value === undefined) return comparison.endsWith('ne');
+  if (!comparison.startsWith('ifd')) return (value === operand) === (comparison === 'ifeq');
+  if (operand.length !== 16) refuse('must be exactly 16 hexadecimal characters');
+  return (digestOf(value) === operand.toLowerCase()) === (comparison === 'ifdeq');
+};
+
+interface Options {
+  readonly given: Set<string>;
+  readonly unit: string | undefined;
+  readonly time: string;
+  readonly operand: string;
+}
+
+const optionsOf = (words: string[], flags: Words): Options => {
   const given = new Set<string>();
   let time = '';
+  let operand = '';
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     given.add(word.toLowerCase());
     if (timeUnits.includes(word.toLowerCase())) time = words.shift() ?? refuse();
     else if (!flags.includes(word.toLowerCase())) refuse();
+    else if (comparisons.includes(word.toLowerCase())) {
+      if (['nx', 'xx', ...comparisons].filter((option) => given.has(option)).length > 1) refuse();
+      operand = words.shift() ?? refuse();
+    }
   }
   const expiries = [...timeUnits, 'keepttl', 'persist'].filter((option) => given.has(option));
   if (expiries.length > 1 || (given.has('nx') && given.has('xx'))) refuse();
-  return { given, unit: timeUnits.find((unit) => given.has(unit)), time };
+  return { given, unit: timeUnits.find((unit) => given.has(unit)), time, operand };
 };
 
 const set: Modeled[1] = (c, key, value, ...options) => {
-  const { given, unit, time } = optionsOf(options, ['nx', 'xx', 'get', 'keepttl']);
+  const { given, unit, time, operand } = optionsOf(options, ['nx', 'xx', 'get', 'keepttl', ...comparisons]);
   const endsAtMs = unit ? dateOf(c, unit, time, 'set') : given.has('keepttl') ? c.endOf(key) : Infinity;
   const old = c.get(key);
-  const isStored = !given.has(old === undefined ? 'xx' : 'nx');
+  const holds = comparisons.every((comparison) => !given.has(comparison) || compares(old, comparison, operand));
+  const isStored = holds && !given.has(old === undefined ? 'xx' : 'nx');
   if (isStored) c.put(key, value, endsAtMs);
   if (given.has('get')) return c.bulk(old);
   return isStored ? '+OK' : c.bulk(undefined);
@@ -65,6 +90,18 @@ const getdel: Modeled[1] = (c, key) => {
   const value = c.get(key);
   c.remove(key);
   return c.bulk(value);
+};
+
+const delex: Modeled[1] = (c, key, ...condition) => {
+  const [comparison, operand = ''] = condition;
+  if (condition.length !== 0 && condition.length !== 2) refuse("wrong number of arguments for 'delex' command");
+  if (!c.has(key)) return ':0';
+  if (comparison !== undefined) {
+    if (!comparisons.includes(comparison.toLowerCase())) refuse('Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE');
+    if (!compares(c.get(key), comparison.toLowerCase(), operand)) return ':0';
+  }
+  c.remove(key);
+  return ':1';
 };
 
 const overwrite = (c: Context, key: string, at: number, piece: string): Expected => {
@@ -186,6 +223,7 @@ export const keyReads: Commands = {
   get: [2, (c, key) => c.bulk(c.get(key))],
   mget: [-2, (c, ...keys) => ['*', ...keys.map((key) => c.bulk(c.get(key)))]],
   dump: [2, (c, key) => c.bulk(c.has(key) ? payloadOf(c.get(key) ?? '') : undefined)],
+  digest: [2, (c, key) => c.bulk(c.has(key) ? digestOf(c.get(key) ?? '') : undefined)],
   strlen: [2, strlen],
   getrange: [4, getrange],
   substr: [4, getrange],
@@ -207,6 +245,7 @@ export const keyModels: Commands = {
   psetex: setex('px', 'psetex'),
   getset: [3, (c, key, value) => set(c, key, value, 'get')],
   getdel: [2, getdel],
+  delex: [-2, delex],
   getex: [-2, getex],
   append: [3, (c, key, piece) => overwrite(c, key, c.get(key)?.length ?? 0, piece)],
   setrange: [4, setrange],

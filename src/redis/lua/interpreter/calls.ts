@@ -5,6 +5,7 @@ import { expandsBeyond, type KeyCommand, keysOf } from '../../commands.js';
 import type { ConnectionCommand, ConnectionState } from '../../connection-state.js';
 import { commandTable } from '../../dispatch.js';
 import { refusalOf, valueTooLarge } from '../../execution.js';
+import { operandsOf } from '../../plans.js';
 import { bulk, errorReply, ok, type Reply } from '../../resp-reply.js';
 import type { Changes } from '../changes.js';
 import { Abort, type StoreLimits } from '../jobs.js';
@@ -34,10 +35,7 @@ const onKeys = (command: KeyCommand, words: Args, { changes, limits, isReadOnly 
   const planned = command.plan(args);
   if ('tag' in planned) return planned;
   const keys = keysOf(command, words);
-  const refused = refusalOf(
-    'commands' in planned ? planned.commands : keys.map((key) => ({ key, value: null })),
-    limits,
-  );
+  const refused = refusalOf(operandsOf(planned, keys), limits);
   if (refused !== undefined) return refused;
   const missing = keys.map(textOfKey).filter((key) => changes.get(key) === undefined);
   if (missing.length > 0) throw new Abort({ tag: 'needsKeys', keys: missing });

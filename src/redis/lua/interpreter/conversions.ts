@@ -4,7 +4,7 @@ import type { Reply, RespVersion } from '../../resp-reply.js';
 import { Abort, mebibytes, stopped } from '../jobs.js';
 import { ByteSink } from './byte-sink.js';
 import { type Lua, LuaType } from './lua.js';
-import { formatDouble, toInt64 } from './numbers.js';
+import { doubleText, toInt64 } from './numbers.js';
 
 /** The longest error message. The gateway's main thread handles it as text. */
 const messageBytesMax = 65_536;
@@ -138,7 +138,7 @@ class ResultEncoder {
     const lua = this.#lua;
     if (this.#has(table, 'err', LuaType.string)) this.#line(`-${errorLine(lua.text(-1))}`);
     else if (this.#has(table, 'ok', LuaType.string)) this.#line(`+${oneLine(lua.text(-1))}`);
-    else if (this.#has(table, 'double', LuaType.number)) this.#typed(',', formatDouble(lua, lua.number(-1), 17));
+    else if (this.#has(table, 'double', LuaType.number)) this.#typed(',', doubleText(lua, lua.number(-1)));
     else if (this.#has(table, 'big_number', LuaType.string)) this.#typed('(', oneLine(lua.text(-1)));
     else return this.#has(table, 'verbatim_string', LuaType.table) && this.#verbatim(lua.top);
     return true;

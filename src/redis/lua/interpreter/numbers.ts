@@ -1,4 +1,5 @@
 /** Numbers as a 64-bit Redis converts them. In WebAssembly, C's `long` has only 32 bits. */
+import { finiteText } from './grisu.js';
 import { type Lua, type LuaFunction, LuaType, registry } from './lua.js';
 import type { CFunction } from './machine.js';
 
@@ -20,6 +21,16 @@ export const formatDouble = (lua: Lua, number: number, digits: number): string =
   const text = lua.text(-1);
   lua.pop();
   return text;
+};
+
+/** A number as an argument of `redis.call`. Lua's own conversion keeps only 14 digits. */
+export const argumentText = (lua: Lua, number: number): string =>
+  Number.isFinite(number) ? finiteText(number) : formatDouble(lua, number, 1);
+
+/** A number in a reply of type double. */
+export const doubleText = (lua: Lua, number: number): string => {
+  if (Number.isNaN(number)) return 'nan';
+  return Object.is(number, -0) ? '-0' : argumentText(lua, number);
 };
 
 const radixes: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };

@@ -7,7 +7,7 @@ import { Abort, overBudget } from '../jobs.js';
 import { type CallContext, callCommand, isServed } from './calls.js';
 import { pushReply, pushTagged } from './conversions.js';
 import { type Lua, type LuaFunction, LuaType } from './lua.js';
-import { formatDouble } from './numbers.js';
+import { argumentText } from './numbers.js';
 
 /** The state of the script that is running. */
 export interface Run extends CallContext {
@@ -29,8 +29,7 @@ const wordsOf = (lua: Lua): readonly Uint8Array[] | Extract<Reply, { tag: 'error
   let bytes = 0;
   for (let at = 1; at <= count; at++) {
     if (!lua.isTextual(at)) return refuse('ERR Lua redis lib command arguments must be strings or integers');
-    // Lua's own conversion keeps only 14 digits.
-    const word = lua.type(at) === LuaType.number ? Buffer.from(formatDouble(lua, lua.number(at), 17)) : lua.view(at);
+    const word = lua.type(at) === LuaType.number ? Buffer.from(argumentText(lua, lua.number(at))) : lua.view(at);
     bytes += word.length;
     lua.limitBytes(bytes);
     words.push(new Uint8Array(word));
