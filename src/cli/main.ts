@@ -12,6 +12,7 @@ import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-proce
 import { environmentNotes, withEnvironmentFlags } from './environment-flags.js';
 import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
+import { refuseToReplaceInput } from './own-input.js';
 
 type LoadCommand = () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>;
 
@@ -80,6 +81,7 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .version(packageVersion())
     .showSuggestionAfterError(true)
     .configureOutput({ outputError: (text, write) => write(`ironkeel: ${printable(oneLine(text).trimEnd())}\n`) })
+    .hook('preAction', (_, command) => refuseToReplaceInput(command))
     .exitOverride();
   const [called = ''] = argv;
   if (called === '--version' || called === '-V') return program;

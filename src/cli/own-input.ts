@@ -1,0 +1,116 @@
+/**
+ * The rule that no command writes over its own input. It is checked before any command runs, and it compares files and
+ * not paths, so links and other spellings of a path count too.
+ */
+import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Command } from 'commander';
+import { UsageError } from '../system/define/tools/outcome.js';
+
+/** The flags that name a file to create or replace. A command that takes a new output path must use one, or add its own. */
+const fileOutputs: ReadonlySet<string> = new Set([
+  '--out',
+  '--junit',
+  '--dot',
+  '--checkpoint',
+  '--results',
+  '--svg',
+  '--export',
+]);
+
+/** The flags that name a directory, and the files that they may replace in it. */
+const directoryOutputs: Readonly<Record<string, RegExp>> = {
+  '--traces': /\.itf\.json$|^violation-\d+\.test\.ts$/,
+  '--dump': /\.smt2$/,
+};
+
+/** Files that a command reads without being given their names, such as a spec's `.cfg` and a module's imports. */
+const sourceName = /(?<!violation-\d+\.test)\.(tla|cfg|[cm]?[jt]s|ya?ml|key|journal|plant-seeds\.json)$/i;
+
+/** The files that a spec reads from the directories of `--data`. */
+const dataName = /(?<!\.itf)\.(json|ndjson|jsonl|csv|txt|log)$/i;
+
+/** A word on the command line. */
+interface Given {
+  /** Empty for an argument. */
+  readonly flag: string;
+  /** Its name in the help text, such as `file`. */
+  readonly placeholder: string;
+  readonly text: string;
+}
+
+/** A path that cannot be examined is left to the command, which reports why it cannot use it. */
+const orElse = <A>(fallback: A, look: () => A): A => {
+  try {
+    return look();
+  } catch {
+    return fallback;
+  }
+};
+
+/** Equal for all names of one regular file. `undefined` for anything else, such as a terminal. */
+const identityOf = (path: string): string | undefined =>
+  orElse(undefined, () => {
+    const stats = statSync(path, { bigint: true });
+    return stats.isFile() ? `${stats.dev} ${stats.ino}` : undefined;
+  });
+
+const filesIn = (directory: string, name: RegExp, recursive = false): readonly string[] =>
+  orElse<readonly Dirent[]>([], () => readdirSync(directory, { recursive, withFileTypes: true }))
+    .filter((entry) => name.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name));
+
+const givenTo = (command: Command): readonly Given[] => {
+  const words = (flag: string, placeholder: string, value: unknown): readonly Given[] =>
+    [value].flat().flatMap((text) => (typeof text === 'string' ? [{ flag, placeholder, text }] : []));
+  return [
+    ...command.registeredArguments.flatMap((argument, i) => words('', argument.name(), command.processedArgs[i])),
+    ...command.options.flatMap((option) =>
+      words(option.long ?? '', option.flags.split(' ').at(-1) ?? '', command.getOptionValue(option.attributeName())),
+    ),
+  ];
+};
+
+const isOutput = ({ flag }: Given): boolean => fileOutputs.has(flag) || Object.hasOwn(directoryOutputs, flag);
+
+const writtenBy = ({ flag, text }: Given): readonly string[] => {
+  const replaced = directoryOutputs[flag];
+  if (replaced !== undefined) return filesIn(text, replaced);
+  // A checkpoint is written under a temporary name first.
+  return flag === '--checkpoint' ? [text, `${text}.part`] : [text];
+};
+
+const readBy = ({ flag, placeholder, text }: Given): readonly string[] => {
+  // A plain word, such as the name of a system, is not a path even if a file has that name.
+  if (!/[./\\]/.test(text) && !/file|path|dir|history|journal/.test(placeholder)) return [];
+  const directory = identityOf(text) === undefined ? text : dirname(text);
+  return [text, ...filesIn(directory, sourceName), ...(flag === '--data' ? filesIn(text, dataName, true) : [])];
+};
+
+/** The input that writing `path` would destroy. */
+const victimOf = (path: string, output: Given, inputs: readonly Given[]): string | undefined => {
+  const identity = identityOf(path);
+  if (identity === undefined) return undefined;
+  // Resuming from a checkpoint and saving progress to it again is an update, which the user asked for.
+  const isUpdate = ({ flag }: Given): boolean =>
+    flag === '--resume' && output.flag === '--checkpoint' && path === output.text;
+  const read = inputs.filter((input) => !isUpdate(input));
+  const named = [...read.filter((input) => readBy(input).length > 0).map(({ text }) => text), ...read.flatMap(readBy)];
+  const target = orElse(path, () => realpathSync(path));
+  // A module can import from any directory, so no source file is replaced, wherever it is.
+  return named.find((input) => identityOf(input) === identity) ?? (sourceName.test(target) ? target : undefined);
+};
+
+/** Throws a `UsageError` if an output of the parsed `command` is a file that it reads. */
+export const refuseToReplaceInput = (command: Command): void => {
+  const given = givenTo(command);
+  const inputs = given.filter((word) => !isOutput(word));
+  for (const output of given.filter(isOutput))
+    for (const path of writtenBy(output)) {
+      const victim = victimOf(path, output, inputs);
+      if (victim !== undefined)
+        throw new UsageError(
+          `${output.flag} ${output.text} would replace ${victim}, which this command may read. Pass another path to ${output.flag}.`,
+        );
+    }
+};
