@@ -23,7 +23,12 @@ const replyBytesOf = ({ values }: KvState, request: Uint8Array): number => {
   let bytes = 0;
   for (const encoded of parted(request)) {
     const operation = operationCodec.decode(encoded);
+    if (bytes >= wireMax.valueBytes) break;
     if (E.isLeft(operation)) continue;
+    if (operation.right.tag === 'keys') {
+      const { from, count } = operation.right;
+      for (const [key] of BytesMap.borrowed(values).partFrom(from, count).entries) bytes += key.length;
+    }
     for (const command of 'commands' in operation.right ? operation.right.commands : [operation.right])
       if (command.tag === 'get') bytes += BytesMap.sizeAt(values, stateKey(command.key))?.length ?? 0;
   }

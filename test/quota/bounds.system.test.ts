@@ -156,6 +156,21 @@ it('requests with large replies are admitted a few at a time, and others always'
   await expect.poll(() => admits('get', 8), { timeout: 60_000 }).toBe(true);
 });
 
+it('scans count by the keys that they would return', () => {
+  const admitted = (keyBytes: number): number => {
+    let app = kv.initial;
+    for (let i = 0; i < 1000; i++) {
+      const key = Buffer.from(`${i}`.padEnd(keyBytes));
+      app = kv.apply(app, operationCodec.encode({ tag: 'set', key, value: key, when: 'always' }), 0).state;
+    }
+    const admission = replyAdmission(() => ({ app, replyBytes: 0 }), 8 * MiB);
+    const value = joined([operationCodec.encode({ tag: 'keys', from: 0, count: 1000 })]);
+    const request = { tag: 'request', session: 1, seqno: 1, floor: 0, until: 0, value };
+    return Array(20).fill(request).filter(admission).length;
+  };
+  expect([admitted(10), admitted(4096)]).toEqual([20, 2]);
+});
+
 it('reads that bypass the log are admitted a few at a time only if their replies are large', () => {
   const key = Buffer.from('page');
   const set = operationCodec.encode({ tag: 'set', key, value: new Uint8Array(MiB), when: 'always' });

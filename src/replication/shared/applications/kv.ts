@@ -360,7 +360,7 @@ const swept = (state: KvState, timeMs: number): KvState => {
 const visitBytes = 256;
 
 /** What each command, condition or key of a list is charged, so that long lists end a step too. */
-const partBytes = 64;
+const partBytes = 128;
 
 const partsIn = (command: KvOperation): number => {
   if (command.tag === 'versions') return command.keys.length;
