@@ -1,4 +1,5 @@
 /** The store behind a port's connections. It is absent at startup, and may then take time to become ready. */
+import type { StartupHold } from '../ports/startup-hold.js';
 import { E } from '../spec/prelude.js';
 import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';
@@ -16,6 +17,7 @@ export interface Relaxations {
 /** The store of a port, once it has one. */
 export class Backing {
   relaxations: Relaxations = {};
+  hold: StartupHold | undefined;
   #store: E.Either<string, RespStore> = E.left('the node is starting');
   #stopping: string | undefined;
   /** While it is set, commands are refused. Each would otherwise wait for its timeout, and have an unknown outcome. */

@@ -9,6 +9,7 @@ import { eventLoop } from '../network/event-loop.js';
 import { unmapped } from '../ports/address.js';
 import type { ClientMemory } from '../ports/memory/client-memory.js';
 import { Upload, uploadBytesMin } from '../ports/memory/upload.js';
+import type { Args } from './arguments.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayMetrics } from './connection-state.js';
 import { courseOf, runsScript } from './dispatch.js';
@@ -22,6 +23,7 @@ import {
   replyOfOne,
   tooLargeReply,
 } from './execution.js';
+import { heldMsMax, usesStore } from './held-commands.js';
 import { ScriptPipeline } from './lua/pipeline.js';
 import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
@@ -136,10 +138,13 @@ export class RespConnection {
   /** What later commands have to wait for: one command, or several scripts. */
   readonly #waitsFor = new Set<Slot>();
   #waitsForScripts = false;
-  /** The command behind those scripts, if it has been parsed. */
+  /** The command behind those scripts, if it has been parsed, or the command that waits for the node to start. */
   #deferred: Extract<Parsed, { tag: 'command' }> | undefined;
   /** Called once the commands before `#waitsFor` have been answered. */
   #onEarlierAnswered: (() => void) | undefined;
+  /** Its wait for the node's start has ended, or was refused because too many clients wait. */
+  #hasWaited = false;
+  #abandonWait: (() => void) | undefined;
   #turning = false;
   /** No further command is read; the connection ends with the last reply. */
   #ending = false;
@@ -255,6 +260,7 @@ export class RespConnection {
     this.#state.transaction.end();
     this.#parser.clear();
     this.#deferred = undefined;
+    this.#abandonWait?.();
     this.#store.close();
     this.#upload.end();
     this.#parts.all.tell(this, 0);
@@ -328,9 +334,24 @@ export class RespConnection {
         this.#ending = true;
         this.#finish(this.#newSlot(0), errorReply(parsed.message));
       } else if (this.#waitsFor.size > 0 && !runsScript(parsed.args)) this.#deferred = parsed;
-      else this.#start(parsed);
+      else if (this.#waitsForStart(parsed.args)) {
+        this.#deferred = parsed;
+        break;
+      } else this.#start(parsed);
     }
     return false;
+  }
+
+  /** A client that has closed its side may have given up, and its write must not run seconds later. */
+  #waitsForStart(words: Args): boolean {
+    const { hold } = this.#parts.backing;
+    if (hold?.isHolding !== true || this.#hasWaited || this.#draining || this.#clientEnded) return false;
+    if (this.#state.user === undefined || !usesStore(words)) return false;
+    this.#abandonWait ??= hold.wait(heldMsMax, () => {
+      this.#hasWaited = true;
+      this.#turnSoon();
+    });
+    return true;
   }
 
   #hasRoom(): boolean {

@@ -2,6 +2,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { GatewayAddress } from '../ports/address.js';
 import { ClientMemory } from '../ports/memory/client-memory.js';
+import type { StartupHold } from '../ports/startup-hold.js';
 import type { Handshake } from '../ports/tls.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -30,6 +31,8 @@ export interface GatewayOptions {
   readonly onHttp?: (address: string) => void;
   /** The memory of all connections. By default it has the size `allHeldBytesMax`. */
   readonly memory?: ClientMemory;
+  /** Makes commands on keys wait until `release`, instead of answering `LOADING` at once. */
+  readonly hold?: StartupHold;
   /** The users that may connect. Without it, authentication is off. */
   readonly users?: Users | undefined;
   /** Receives each command's latency in milliseconds. */
@@ -99,6 +102,7 @@ export class RespPort {
     this.#server = server;
     this.#order = options.order ?? 'connection';
     this.#backing.relaxations = options.relaxations ?? {};
+    this.#backing.hold = options.hold;
     const held = options.memory ?? new ClientMemory(limits.allHeldBytesMax);
     this.#held = held;
     const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits, runner);
@@ -206,6 +210,11 @@ export class RespPort {
     const { requests } = this.#held;
     this.#backing.serve(isSharded(store) ? routedStore(store, requests, this.#order) : pacedStore(store, requests));
     return new RespGateway(this, store);
+  }
+
+  /** Executes the commands that were held back. Call it once `whyLoading` has no reason. */
+  release(): void {
+    this.#backing.hold?.end('serving');
   }
 
   /**

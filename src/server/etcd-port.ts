@@ -4,6 +4,7 @@ import type { EtcdPort } from '../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { measuredVersion } from '../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../spec/endpoint.js';
+import { defaultStoreBytes } from '../system/config/memory-limit.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';
@@ -27,6 +28,7 @@ export interface EtcdFlags {
   readonly etcdAutoCompactionMode?: string;
   readonly etcdAutoCompactionRetention?: string;
   readonly holdVersion?: number;
+  readonly maxMemory?: number;
 }
 
 const etcdAddress = (text: string): GatewayAddress => {
@@ -82,6 +84,7 @@ export const openEtcdPort = async (
   const port = new EtcdPort({
     cluster: config.cluster,
     me,
+    storeBytesMax: flags.maxMemory ?? defaultStoreBytes(config.application),
     nameOf: (member) => config.nodes.find((node) => node.address === member)?.id ?? member,
     advertisedHost: host.includes(':') ? `[${host}]` : host,
     advertisedUrls: flags.etcdAdvertiseClientUrls,

@@ -161,6 +161,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     log('warn', 'http', { message, address });
   });
   const { RespPort } = await import('../redis/server.js');
+  const { expiringHold } = await import('../redis/held-commands.js');
   const { limitsWithin } = await import('../redis/memory/limits.js');
   const memory = gatewayMemory(log);
   const limits = limitsWithin(memory);
@@ -175,6 +176,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     handshake,
     onHttp,
     memory,
+    hold: expiringHold(),
     scriptLimits: limits.scripts,
     order: flags.respOrder,
     relaxations: { splits: flags.respSplit, watchesValues: flags.respWatchValues },

@@ -40,6 +40,7 @@ import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { consentFor } from './founding.js';
 import { openGatewayPort } from './gateway-port.js';
+import { gatewayCanServe } from './gateway-start.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
@@ -73,6 +74,8 @@ export interface NodeOwner {
   readonly events: NodeEvents;
   /** Comes before `onReady`, because a supervisor may stop a node as soon as it is ready. */
   readonly onStarted: (started: StartedNode) => void;
+  /** The node is a member. Its gateway may still have to wait for the replica to catch up. */
+  readonly onJoined?: () => void;
   readonly onReady: (node: ServedNode, place: ClusterNode) => void;
   readonly onStopped: (stats: NodeStats | undefined) => Promise<void>;
 }
@@ -91,6 +94,7 @@ export class NodeServer {
   #observer: NodeObserver | undefined;
   #metrics: OpenPort | undefined;
   #joinProgress: JoinProgress | undefined;
+  #isReady = false;
   #stopping = false;
   #ending = false;
   #end: (code: ExitCode) => void = () => undefined;
@@ -159,7 +163,7 @@ export class NodeServer {
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
-        onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
+        onLeft: () => this.#left(),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(joinProgress),
         memoryBytesMax: this.#flags.maxMemory,
@@ -205,9 +209,18 @@ export class NodeServer {
       dataDir,
       events: this.#owner.events,
       waitingFor: () => joinProgress.publicWaitingWords,
-      gatewayLoading: () => this.#port?.whyLoading ?? this.#etcd?.whyUnready,
+      gatewayLoading: () =>
+        this.#whyGatewayUnready() ?? (this.#hasGateway && !this.#isReady ? 'the gateway is starting' : undefined),
     });
     return this.#observer;
+  }
+
+  get #hasGateway(): boolean {
+    return (this.#port ?? this.#etcd) !== undefined;
+  }
+
+  #whyGatewayUnready(): string | undefined {
+    return this.#port?.whyLoading ?? this.#etcd?.whyUnready;
   }
 
   #bootstrapOptions(
@@ -324,7 +337,7 @@ export class NodeServer {
     };
   }
 
-  /** Opens the gateways and reports readiness, once the node has joined its cluster. */
+  /** Opens the gateways once the node has joined its cluster, and reports readiness once they serve. */
   async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
     if (port !== undefined) await this.#openGateway(port);
     const served = this.#node && (await this.#etcd?.serve(this.#node));
@@ -333,8 +346,13 @@ export class NodeServer {
     if (this.#node !== undefined && !isEnding()) {
       this.#observer?.enter(this.#node);
       await firstVersionAgreed(this.#node, isEnding);
+      this.#owner.onJoined?.();
+      await gatewayCanServe(() => this.#whyGatewayUnready(), isEnding, this.#log);
     }
     if (isEnding()) return;
+    this.#isReady = true;
+    port?.release();
+    this.#etcd?.release();
     const { address } = node;
     const { cluster, application } = config;
     this.#log('info', 'ready', {
@@ -450,6 +468,14 @@ export class NodeServer {
     } catch (error) {
       return `none: ${error instanceof Error ? error.message : String(error)}`;
     }
+  }
+
+  /** Stops a removed node. Its gateway first gets the replies to the writes that it has passed to the members. */
+  #left(): void {
+    const why = 'removed from the cluster, which no longer needs this node';
+    this.#etcd?.leave();
+    if (!this.#hasGateway) this.#stop(why);
+    else if (!this.#stopping) this.#drain(why);
   }
 
   /** Stops the node after it has answered its accepted requests. A second call stops it at once. */

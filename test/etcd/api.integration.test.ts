@@ -49,6 +49,9 @@ describe('JSON', () => {
     const before = await revision();
     const cases: readonly (readonly [string, number, string])[] = [
       ['"value":"no base64"', 400, 'illegal base64 data at input byte 2'],
+      ['"value":"YWFhY"', 400, 'illegal base64 data at input byte 4'],
+      ['"value":"YQ="', 400, 'illegal base64 data at input byte 2'],
+      ['"value":"+/-_"', 400, 'illegal base64 data at input byte 0'],
       ['"value":1234567890123456', 400, 'illegal base64'],
       ['"value":', 400, 'malformed JSON'],
       ['1234567890123456:1', 400, 'malformed JSON'],
@@ -71,7 +74,7 @@ describe('JSON', () => {
     expect((await get('/v3/lease/grant')).status).toBe(405);
     expect(await post(port, 'constructor')).toMatchObject({ status: 404 });
     expect(await post(port, 'auth/enable')).toMatchObject({ status: 501, code: 12 });
-    expect(await post(port, 'watch', '[')).toMatchObject({ status: 400, error: { grpc_code: 3 } });
+    expect(await post(port, 'watch', '[')).toMatchObject({ status: 400, error: { code: 3, grpc_code: 3 } });
     expect(await revision()).toBe(before);
   });
 
@@ -88,6 +91,11 @@ describe('JSON', () => {
     });
     expect(await Promise.all(replies)).toMatchObject([{ status: 408 }, { status: 408 }]);
     expect(await revision()).toBe(before);
+  });
+
+  test('base64 may be URL-safe, and may lack its padding', async () => {
+    await post(port, 'kv/put', { key: 'YjY0-_8', value: 'YQ' });
+    expect((await post(port, 'kv/range', { key: 'YjY0+/8=' })).kvs).toMatchObject([{ value: 'YQ==' }]);
   });
 
   test('pipelined requests run in order', async () => {
@@ -118,8 +126,13 @@ describe('JSON', () => {
   });
 
   test('probes and maintenance calls succeed', async () => {
-    for (const path of ['/livez', '/readyz']) expect(await (await get(path)).text()).toBe('ok\n');
-    expect(await (await get('/readyz?verbose&exclude=serializable_read')).text()).toBe('[+]linearizable_read ok\nok\n');
+    for (const path of ['/livez', '/livez/serializable_read', '/readyz', '/readyz/data_corruption'])
+      expect(await (await get(path)).text()).toBe('ok\n');
+    expect(await (await get('/readyz/non_learner?verbose')).text()).toBe('[+]non_learner ok\nok\n');
+    expect(await (await get('/readyz?verbose&exclude=serializable_read&exclude=data_corruption')).text()).toBe(
+      '[+]linearizable_read ok\n[+]non_learner ok\nok\n',
+    );
+    expect((await get('/livez/non_learner')).status).toBe(404);
     for (const path of [
       'maintenance/defragment',
       'maintenance/status',

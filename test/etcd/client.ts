@@ -15,6 +15,11 @@ import { expect, onTestFinished } from 'vitest';
 export const patiently = { timeout: 90_000, interval: 20 };
 
 const root = protobuf.loadSync(createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto'));
+// These definitions predate etcd 3.7.
+root.define('etcdserverpb', {
+  RangeStreamResponse: { fields: { rangeResponse: { type: 'RangeResponse', id: 1 } } },
+});
+root.lookupService('KV').add(new protobuf.Method('RangeStream', 'rpc', 'RangeRequest', 'RangeStreamResponse'));
 root.resolveAll();
 
 /** A version of a key. Integers are decimal, bytes are Latin-1, and fields with their default value are absent. */
@@ -88,12 +93,15 @@ export class TestStream {
 export class TestClient {
   readonly #client: Client;
 
-  constructor(port: number, security: ChannelCredentials = credentials.createInsecure()) {
-    this.#client = new Client(`127.0.0.1:${port}`, security, {
+  /** With several ports, it spreads its calls over those whose connection is up, as etcd's Go client does. */
+  constructor(port: number | readonly number[], security: ChannelCredentials = credentials.createInsecure()) {
+    this.#client = new Client(`ipv4:${[port].flat().map((one) => `127.0.0.1:${one}`)}`, security, {
+      'grpc.service_config': '{"loadBalancingConfig":[{"round_robin":{}}]}',
       'grpc.max_receive_message_length': -1,
       'grpc.use_local_subchannel_pool': 1,
       'grpc.enable_channelz': 0,
-      'grpc.enable_retries': 0,
+      // gRPC then repeats only the calls that the server has provably not received.
+      'grpc.enable_retries': Number(typeof port !== 'number'),
       'grpc.enable_http_proxy': 0,
       'grpc.initial_reconnect_backoff_ms': 100,
       'grpc.max_reconnect_backoff_ms': 200,
@@ -106,6 +114,18 @@ export class TestClient {
       this.#client.makeUnaryRequest(...methodOf(name), request, (error, reply) =>
         resolve(error ? failure(error) : (reply as Reply)),
       ),
+    );
+  }
+
+  /** The messages of a RangeStream, or its error. */
+  rangeStream(request: object): Promise<readonly Reply[]> {
+    const replies: Reply[] = [];
+    return new Promise((resolve) =>
+      this.#client
+        .makeServerStreamRequest(...methodOf('KV/RangeStream'), request)
+        .on('data', ({ rangeResponse }: Reply) => replies.push(rangeResponse as Reply))
+        .on('error', (error: ServiceError) => resolve([failure(error)]))
+        .on('end', () => resolve(replies)),
     );
   }
 

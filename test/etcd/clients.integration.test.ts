@@ -148,7 +148,7 @@ test('bad requests get their errors, and change nothing', async () => {
     expect((await client.stream(name).ask(Buffer.of(0xff))).error).toMatch(/^13 /);
   expect((await client.call('KV/Range', { key: 'k' })).header?.revision).toBe(header?.revision);
   expect(await client.call('KV/Txn', { success: puts(128) })).toMatchObject({ succeeded: true });
-  expect(await (await fetch(`http://127.0.0.1:${a}/version`)).json()).toMatchObject({ etcdcluster: '3.5.0' });
+  expect(await (await fetch(`http://127.0.0.1:${a}/version`)).json()).toMatchObject({ etcdcluster: '3.7.0' });
   expectHealthy(cluster.nodes);
 });
 

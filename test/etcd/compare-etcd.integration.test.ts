@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { Random } from '../../src/platform/random.js';
 import { sized } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
-import { patiently, type Reply, type TestClient, type TestStream } from './client.js';
+import { type Kv, patiently, type Reply, type TestClient, type TestStream } from './client.js';
 import { follow, post } from './json-client.js';
 import { connect, gatewaysForTest, isInstalled, portOf, startEtcd } from './processes.js';
 import { RandomCalls } from './random-calls.js';
@@ -20,6 +20,28 @@ const comparable = (reply: Reply): unknown =>
       return name === 'TTL' && reply.grantedTTL !== undefined ? Math.ceil(value / 1000) : value;
     }),
   );
+
+/** Whether this etcd is release 3.6 or later. */
+const isCurrent = async (port: number): Promise<boolean> => {
+  const { etcdserver } = (await (await fetch(`http://127.0.0.1:${port}/version`)).json()) as { etcdserver: string };
+  return !/^3\.[45]\./.test(etcdserver);
+};
+
+const mistakeInTxn = /(requested lease|key) not found|required revision/;
+
+/**
+ * Leaves out where the gateway keeps to 3.5 and later releases differ: the lease in a keys-only read, the field `error`
+ * in JSON, and which of a transaction's mistakes is reported.
+ */
+const comparableToCurrent = (reply: Reply, request: unknown): unknown => {
+  const asked = JSON.stringify(request);
+  const error = reply.message ?? reply.error;
+  if (/txn/i.test(asked) && mistakeInTxn.test(String(error))) return 'a mistake in the transaction';
+  if (error !== undefined) return { status: reply.status, code: reply.code, error };
+  const withoutLeases = (name: string, value: unknown): unknown =>
+    name === 'kvs' ? (value as readonly Kv[]).map((kv) => (kv.value ? kv : { ...kv, lease: undefined })) : value;
+  return comparable(/keys_?only/i.test(asked) ? JSON.parse(JSON.stringify(reply, withoutLeases)) : reply);
+};
 
 /** What each watch has received, however it was divided into responses. */
 const received = ({ replies }: TestStream): Record<string, unknown[]> => {
@@ -44,6 +66,7 @@ test.skipIf(!isInstalled('etcd')).each(sized([1], [1, 2, 3, 4]))(
   async (seed) => {
     const [cluster, port] = await Promise.all([gatewaysForTest({ nodes: 1, durable: false }), startEtcd()]);
     const [gateway, etcd] = await Promise.all([connect(portOf(cluster.node('r1'))), connect(port)]);
+    const shown: typeof comparableToCurrent = (await isCurrent(port)) ? comparableToCurrent : comparable;
     const random = new Random(seed);
     const calls = new RandomCalls(random);
     const errors = new Set<string | undefined>();
@@ -52,7 +75,7 @@ test.skipIf(!isInstalled('etcd')).each(sized([1], [1, 2, 3, 4]))(
       const [ours, theirs] = [sideOf(gateway), sideOf(etcd)];
       const both = async (request: unknown, ask: (side: typeof ours) => Promise<Reply>): Promise<Reply> => {
         const [actual, expected] = await Promise.all([ask(ours), ask(theirs)]);
-        expect(comparable(actual), `round ${round}: ${JSON.stringify(request)}`).toEqual(comparable(expected));
+        expect(shown(actual, request), `round ${round}: ${JSON.stringify(request)}`).toEqual(shown(expected, request));
         return expected;
       };
       const watchesAgree = async (): Promise<void> => {
@@ -138,11 +161,14 @@ test.skipIf(!isInstalled('etcd')).each(sized([5], [5, 6]))(
     const [cluster, etcd] = await Promise.all([gatewaysForTest({ nodes: 1, durable: false }), startEtcd()]);
     const gateway = portOf(cluster.node('r1'));
     await Promise.all([connect(gateway), connect(etcd)]);
+    const isNew = await isCurrent(etcd);
+    const shown: typeof comparableToCurrent = isNew ? comparableToCurrent : comparable;
     const both = async (path: string, body: object | string): Promise<Reply> => {
       const [actual, expected] = await Promise.all([post(gateway, path, body), post(etcd, path, body)]);
       // Builds of etcd differ in the HTTP status of FAILED_PRECONDITION.
       const status = expected.status === 412 ? 400 : expected.status;
-      expect(comparable(actual), `${path} ${JSON.stringify(body)}`).toEqual(comparable({ ...expected, status }));
+      const request = `${path} ${JSON.stringify(body)}`;
+      expect(shown(actual, request), request).toEqual(shown({ ...expected, status }, request));
       return expected;
     };
     const create_request = { key: 'AA==', range_end: 'AA==', prev_kv: true };
@@ -175,7 +201,9 @@ test.skipIf(!isInstalled('etcd')).each(sized([5], [5, 6]))(
         await both(`election/${step}`, { name, leader, value });
     }
     for (const path of ['lock/unlock', 'election/resign', 'auth/authenticate', 'kv/put']) await both(path, '');
-    for (const body of ['{"key":"YQ"}', '{"key":"YWFh-_-_"}', '{"key":', '{"key":"YW\\nFh","lease":null,"x":[1]}'])
+    await both('kv/put', '{"key":"YW\\nFh","lease":null,"x":[1]}');
+    // Older releases take only padded, standard base64. Newer ones word the errors of their parser differently.
+    for (const body of isNew ? ['{"key":"YQ"}', '{"key":"YWFh-_-_"}'] : ['{"key":"Y Q="}', '{"key":'])
       await both('kv/put', body);
     await watchesAgree();
     expect(eventsOf(theirs).length).toBeGreaterThan(50);

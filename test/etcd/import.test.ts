@@ -151,6 +151,8 @@ test('an import stops at the quota, and history that it leaves out does not coun
 test.each<[string, () => Buffer]>([
   ['has no checksum', () => databaseOf({ key: [], meta: [] })],
   ["without etcd's buckets", () => withHash(databaseOf({ other: [] }))],
+  ['storage version "3.8.0"', () => snapshot({ meta: [['storageVersion', '3.8.0']] })],
+  ['storage version "3.70.0"', () => snapshot({ meta: [['storageVersion', '3.70.0']] })],
   ['storage version "4.0.0"', () => snapshot({ meta: [['storageVersion', '4.0.0']] })],
   ['above the limit of 2^52', () => snapshot({ key: [put(2 ** 53)] })],
   ['bytes at the key "k2"', () => snapshot({ key: [put(2, { value: Buffer.alloc(1_600_000) })] })],
@@ -170,8 +172,8 @@ test("the revision survives etcd's own bump, and a compaction of the last delete
   expect(imported(snapshot({ meta: [['finishedCompactRev', revisionKey(9)]] })).report.revision).toBe(9);
 });
 
-test("the schema of 3.6 is read, and a lease's checkpoint keeps its remaining time", () => {
-  const file = snapshot({ meta: [['storageVersion', '3.6.0']], lease: [['7', Uint8Array.of(8, 7, 16, 60, 24, 5)]] });
+test.each(['3.6.0', '3.7.0'])("schema %s is read, and a lease's checkpoint keeps its remaining time", (version) => {
+  const file = snapshot({ meta: [['storageVersion', version]], lease: [['7', Uint8Array.of(8, 7, 16, 60, 24, 5)]] });
   expect(imported(file).state.leases.get('7')).toEqual({ ttl: 60, endsAtMs: 5000 });
 });
 

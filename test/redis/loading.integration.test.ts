@@ -1,5 +1,6 @@
 /** What a gateway of the Redis protocol answers while its node cannot serve: `LOADING`, as Redis while it loads. */
 import { afterEach, describe, expect, it } from 'vitest';
+import { StartupHold } from '../../src/ports/startup-hold.js';
 import { keyCommands } from '../../src/redis/commands.js';
 import { connectionLimits } from '../../src/redis/connection.js';
 import { RespPort } from '../../src/redis/server.js';
@@ -15,8 +16,8 @@ afterEach(async () => {
   for (const end of ended.splice(0).reverse()) await end();
 });
 
-const takePort = async (limits = connectionLimits): Promise<RespPort> => {
-  const taken = await RespPort.take({ host: '127.0.0.1', port: 0 }, limits);
+const takePort = async (limits = connectionLimits, hold?: StartupHold): Promise<RespPort> => {
+  const taken = await RespPort.take({ host: '127.0.0.1', port: 0 }, limits, hold && { hold });
   if (E.isLeft(taken)) throw new Error(taken.left);
   ended.push(() => taken.right.close());
   return taken.right;
@@ -70,6 +71,30 @@ describe('a port with a store', () => {
     await raw.says(command('CONFIG', 'GET', 'maxmemory'), '*2\r\n$9\r\nmaxmemory\r\n$4\r\n4096\r\n');
     raw.socket.end(command('INFO', 'memory'));
     expect(await raw.rest()).toMatch(/used_memory:100\r\n.*maxmemory:4096\r\n/s);
+  });
+});
+
+describe('a port that holds back the clients of a starting node', () => {
+  it('answers probes at once, and commands on keys once it serves', async () => {
+    const port = await takePort(connectionLimits, new StartupHold());
+    const raw = client(port);
+    await raw.says(command('PING') + command('GET', 'k') + command('PING'), starting);
+    port.serve(storeOf());
+    port.release();
+    await raw.says('', '$1\r\nv\r\n+PONG\r\n');
+  });
+
+  it.each<[string, (hold: StartupHold, port: RespPort, raw: RawClient) => unknown]>([
+    ['the hold expires', (hold) => hold.end('refusing')],
+    ['the node stops', (_, port) => port.drain('the node is starting')],
+    ['its client closes the connection', (_, __, raw) => raw.socket.end()],
+  ])('refuses a waiting command when %s', async (_, happen) => {
+    const hold = new StartupHold();
+    const port = await takePort(connectionLimits, hold);
+    const raw = client(port);
+    await raw.says(command('PING') + command('SET', 'k', 'v'), starting);
+    happen(hold, port, raw);
+    expect(await raw.read(starting.length)).toBe(starting);
   });
 });
 

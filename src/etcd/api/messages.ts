@@ -80,6 +80,8 @@ export const rangeRequest = message({
 export type RangeRequest = Decoded<typeof rangeRequest>;
 /** The response of KV.Range. */
 export const rangeResponse = message({ header, kvs: [2, list(keyValue)], more: [3, bool], count: [4, int] });
+/** The only field of a response of KV.RangeStream, which is a part of a `rangeResponse`. */
+export const rangeStreamField = 1;
 
 /** The request of KV.Put. */
 export const putRequest = message({
@@ -255,6 +257,10 @@ export const statusResponse = message({
   appliedIndex: [7, int, 'raftAppliedIndex'],
   errors: [8, list(text)],
   dbSizeInUse: [9, int, 'dbSizeInUse'],
+  isLearner: [10, bool, 'isLearner'],
+  storageVersion: [11, text, 'storageVersion'],
+  dbSizeQuota: [12, int, 'dbSizeQuota'],
+  downgradeInfo: [13, message({ enabled: [1, bool] }), 'downgradeInfo'],
 });
 
 const member = message({

@@ -55,6 +55,7 @@ export class Replica {
   /** While a barrier is in flight, the reads that wait for the next one. */
   #nextBarrier: Done<EtcdState>[] | undefined;
   #isCutOff = false;
+  #hasLeft = false;
   #ticks = 0;
   /** The last tick at which `state` advanced, or is known to have been current. */
   #contactTick = 0;
@@ -86,6 +87,13 @@ export class Replica {
   setCutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff;
     this.#contactTick = this.#ticks;
+  }
+
+  /** Reports that the node was removed. Its state no longer advances, so nothing waits for that. */
+  leave(): void {
+    this.#hasLeft = true;
+    for (const { done } of this.#waiters) done(errors.stopped);
+    this.#waiters.clear();
   }
 
   /** The length of a key's value in the latest state, which may not be durable yet. */
@@ -132,6 +140,7 @@ export class Replica {
   /** Gets the first durable state that satisfies `isReady`, or a timeout. */
   when(isReady: Waiter['isReady'], done: Done<EtcdState>): void {
     if (isReady(this.state)) done(this.state);
+    else if (this.#hasLeft) done(errors.stopped);
     else {
       this.#waiters.add({ isReady, done, untilMs: this.#turns.nowMs() + timeoutMs });
       this.follow();

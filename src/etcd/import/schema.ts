@@ -1,4 +1,4 @@
-/** The buckets in which etcd 3.4 to 3.6 store their data. Every function throws an `ImportRefusal`. */
+/** The buckets in which etcd 3.4 to 3.7 store their data. Every function throws an `ImportRefusal`. */
 import { attempt, EtcdError } from '../api/errors.js';
 import { type KeyValue, keyValue } from '../api/messages.js';
 import { type Decoded, id, int, type Message, message } from '../api/protobuf.js';
@@ -36,9 +36,9 @@ export const checkSchema = (file: BoltFile): void => {
     throw new ImportRefusal("is a bbolt database without etcd's buckets. Pass the file of `etcdctl snapshot save`");
   // Releases before 3.6 store no version.
   const version = file.get('meta', 'storageVersion')?.toString('latin1', 0, 32) ?? '';
-  if (version !== '' && !/^3\.[4-6]\./.test(version))
+  if (version !== '' && !/^3\.[4-7]\./.test(version))
     throw new ImportRefusal(
-      `has etcd's storage version ${JSON.stringify(version)}, but this build reads 3.4 to 3.6. Downgrade etcd, or copy its keys with \`etcdctl make-mirror\``,
+      `has etcd's storage version ${JSON.stringify(version)}, but this build reads 3.4 to 3.7. Downgrade etcd, or copy its keys with \`etcdctl make-mirror\``,
     );
 };
 

@@ -16,13 +16,17 @@ const integerOf = (value: unknown, name: string, type: 'int64' | 'uint64'): stri
   return String(n);
 };
 
-/** Node's decoder skips what it does not understand, so a client that forgot to encode a key would write another. */
+/**
+ * Like etcd, it takes the standard or the URL-safe alphabet, with or without padding. Node's decoder skips what it does
+ * not understand, so a client that forgot to encode a key would write another.
+ */
 const bytesOf = (value: unknown, name: string): Buffer => {
   if (typeof value !== 'string') throw mustBe(name, 'a string in base64');
   const text = value.replace(/[\r\n]+/g, '');
-  const stray = text.replace(/==?$/, '').search(/[^A-Za-z0-9+/]/);
-  const at = stray >= 0 ? stray : text.length - (text.length % 4);
-  if (at < text.length) throw invalid(`illegal base64 data at input byte ${at}`);
+  const digits = text.length % 4 === 0 ? text.replace(/==?$/, '') : text;
+  const stray = digits.search(/[-_]/.test(digits) ? /[^\w-]/ : /[^A-Za-z0-9+/]/);
+  const at = stray < 0 && digits.length % 4 === 1 ? digits.length - 1 : stray;
+  if (at >= 0) throw invalid(`illegal base64 data at input byte ${at}`);
   return Buffer.from(text, 'base64');
 };
 

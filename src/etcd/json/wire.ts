@@ -1,4 +1,4 @@
-/** The format of etcd's JSON gateway, as of release 3.5. */
+/** The format of etcd's JSON gateway. An error has the fields of release 3.7, and those that older clients read. */
 import { STATUS_CODES } from 'node:http';
 import { codes, type EtcdError } from '../api/errors.js';
 import { timeoutMs } from '../gateway/replica.js';
@@ -30,6 +30,7 @@ export const replyError = (exchange: Exchange, error: EtcdError, status = status
 const errorLine = (error: EtcdError): string => {
   const status = statusOf(error);
   const fields = {
+    code: error.code,
     grpc_code: error.code,
     http_code: status,
     message: error.details,

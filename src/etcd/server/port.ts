@@ -7,6 +7,7 @@ import type { LocalService } from '../../client/local-service.js';
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { GatewayAddress } from '../../ports/address.js';
 import type { ClientMemory } from '../../ports/memory/client-memory.js';
+import { StartupHold } from '../../ports/startup-hold.js';
 import type { Handshake } from '../../ports/tls.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import { E } from '../../spec/prelude.js';
@@ -43,7 +44,13 @@ const ticksPerNotification = 5;
 /** The first bytes of an HTTP/2 connection. No HTTP/1 method starts with them. */
 const preface = 'PRI';
 
-/** It listens from the start of the node, and answers UNAVAILABLE until `serve`. */
+/** gRPC gives up on a connection after 20 seconds. Closing it sooner would only make the client back off. */
+const heldConnectionMsMax = 20_000;
+
+/** How long a stopping node waits for idle gRPC clients to close their connections. */
+const goAwayMsMax = 1000;
+
+/** It listens from the start of the node, but answers only HTTP/1 probes until `release`. */
 export class EtcdPort {
   readonly #options: PortOptions;
   readonly #info: ClusterInfo;
@@ -52,6 +59,7 @@ export class EtcdPort {
   readonly #http2: Http2Connections;
   readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 120_000 });
   readonly #sockets = new Set<Socket>();
+  readonly #hold = new StartupHold();
   #node: ServedNode | undefined;
   #service: LocalService | undefined;
   #gateway: Gateway | undefined;
@@ -64,7 +72,7 @@ export class EtcdPort {
   constructor(options: PortOptions) {
     this.#options = options;
     this.#info = new ClusterInfo({ ...options, health: () => this.#node?.health?.() });
-    this.#services = new Services(this.#info, options.onAnswered);
+    this.#services = new Services(this.#info, this.#hold, options.onAnswered);
     const serve = (exchange: Exchange): void => dispatch(this.#services, exchange);
     this.#http1 = new Http1Connections(options.memory, serve);
     // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
@@ -91,7 +99,7 @@ export class EtcdPort {
     this.#port = (this.#listener.address() as AddressInfo).port;
   }
 
-  /** Starts to execute calls, once the node has joined its cluster. `Left`: one sentence. */
+  /** Starts to follow the replica, once the node has joined its cluster. `Left`: one sentence. */
   async serve(node: ServedNode): Promise<E.Either<string, void>> {
     const opened =
       (await node.openService?.(timeoutMs, () => this.#figures())) ?? E.left('this system has no etcd gateway');
@@ -100,6 +108,12 @@ export class EtcdPort {
     this.#node = node;
     this.#start(opened.right.service, opened.right.steps);
     return E.right(undefined);
+  }
+
+  /** Serves calls from now on, beginning with those that were held back. Call it once `whyUnready` has no reason. */
+  release(): void {
+    this.#services.gateway = this.#gateway ?? errors.noLeader;
+    this.#hold.end('serving');
   }
 
   /** Why the gateway of a running node cannot serve now; `undefined` if it can. */
@@ -118,9 +132,15 @@ export class EtcdPort {
     for (const [stream, requiresLeader] of this.#services.streams) if (requiresLeader) stream.fail(errors.noLeader);
   }
 
+  /** Reports that the node was removed from its cluster. Reads fail from now on, and clients repeat them elsewhere. */
+  leave(): void {
+    this.#gateway?.replica.leave();
+  }
+
   /** Sends clients to other nodes, and resolves once the calls in flight are answered. */
   async drain(): Promise<void> {
     this.#listener.close();
+    this.#hold.end('refusing');
     this.#http1.drain();
     this.#http2.drain();
     this.#services.endStreams();
@@ -128,6 +148,9 @@ export class EtcdPort {
     // Clients do not retry a write, so calls that were sent before the GOAWAY arrived are still served.
     do await sleep(10);
     while (this.#isBusy && performance.now() < untilMs);
+    // A call may have crossed the GOAWAY. Its client repeats it elsewhere, unless a TCP reset overtakes that frame.
+    const closeAtMs = performance.now() + goAwayMsMax;
+    while ((this.#http2.size > 0 || this.#isBusy) && performance.now() < closeAtMs) await sleep(10);
   }
 
   /** Closes all connections. May be called again. */
@@ -135,6 +158,7 @@ export class EtcdPort {
     clearInterval(this.#timer);
     this.#services.gateway = errors.stopped;
     this.#listener.close();
+    this.#hold.end('refusing');
     this.#services.endStreams();
     this.#http2.close();
     for (const socket of this.#sockets) socket.destroy();
@@ -147,14 +171,13 @@ export class EtcdPort {
     this.#info.stepped();
     this.#service = service;
     this.#gateway = gateway;
-    this.#services.gateway = gateway;
     this.#compaction = this.#options.retention && new AutoCompaction(gateway.replica, this.#options.retention);
     this.#timer = setInterval(() => this.#tick(gateway), tickMs);
     this.#tick(gateway);
   }
 
   get #isBusy(): boolean {
-    return this.#services.streams.size > 0 || (this.#services.calls > 0 && this.#sockets.size > 0);
+    return this.#services.streams.size > 0 || this.#http1.isBusy || this.#http2.isBusy;
   }
 
   #figures(): NodeHealth['figures'] {
@@ -195,8 +218,15 @@ export class EtcdPort {
       socket.off('readable', peek);
       socket.unshift(first);
       clearTimeout(deadline);
-      (first.toString('latin1') === preface ? this.#http2 : this.#http1).accept(socket);
+      if (first.toString('latin1') === preface) this.#acceptHttp2(socket);
+      else this.#http1.accept(socket);
     };
     socket.on('readable', peek);
   };
+
+  /** A gRPC client sends calls to every endpoint whose handshake has completed, so the handshake has to wait. */
+  #acceptHttp2(socket: Socket): void {
+    const resume = (isServing: boolean): void => void (isServing ? this.#http2.accept(socket) : socket.destroy());
+    socket.on('close', this.#hold.wait(heldConnectionMsMax, resume));
+  }
 }

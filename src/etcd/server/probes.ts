@@ -8,13 +8,20 @@ import { type Exchange, reply } from '../transport/wire.js';
 import { apiVersion } from './cluster.js';
 
 type Current = Gateway | EtcdError;
-type Probe = (gateway: Current, query: URLSearchParams) => Promise<readonly [status: number, body: object | string]>;
+
+/** What the probes read of their node. */
+export interface Probed {
+  readonly gateway: Current;
+  readonly isVoter: boolean;
+}
+
+type Probe = (node: Probed, query: URLSearchParams) => Promise<readonly [status: number, body: object | string]>;
 
 /** Reads as a client would. A node is ready if a linearizable read succeeds. */
 export const tryRead = (gateway: Current, kind: 'local' | 'linearizable'): Promise<EtcdState | EtcdError> =>
   new Promise((resolve) => (gateway instanceof EtcdError ? resolve(gateway) : gateway.replica[kind](resolve)));
 
-const health: Probe = async (gateway, query) => {
+const health: Probe = async ({ gateway }, query) => {
   const state = await tryRead(gateway, query.get('serializable') === 'true' ? 'local' : 'linearizable');
   if (state instanceof EtcdError) return [503, { health: 'false', reason: state.details }];
   if (state.alarm === alarms.none || query.getAll('exclude').includes('NOSPACE'))
@@ -22,43 +29,55 @@ const health: Probe = async (gateway, query) => {
   return [503, { health: 'false', reason: 'ALARM NOSPACE' }];
 };
 
-const readChecks = { serializable_read: 'local', linearizable_read: 'linearizable' } as const;
+/** Resolves to the reason for a failure, or to `undefined`. */
+type Check = (node: Probed) => Promise<string | undefined>;
+type Checks = Readonly<Record<string, Check>>;
 
-const checks =
-  (...names: readonly (keyof typeof readChecks)[]): Probe =>
-  async (gateway, query) => {
-    const chosen = names.filter((name) => !query.getAll('exclude').includes(name));
-    const results = await Promise.all(chosen.map((name) => tryRead(gateway, readChecks[name])));
-    const lines = results.map((result, i) =>
-      result instanceof EtcdError ? `[-]${chosen[i]} failed: ${result.details}\n` : `[+]${chosen[i]} ok\n`,
-    );
-    if (results.some((result) => result instanceof EtcdError)) return [503, lines.join('')];
-    return [200, `${query.has('verbose') ? lines.join('') : ''}ok\n`];
+const reads =
+  (kind: 'local' | 'linearizable'): Check =>
+  async ({ gateway }) => {
+    const state = await tryRead(gateway, kind);
+    return state instanceof EtcdError ? state.details : undefined;
   };
 
-const probeOf = (path: string): Probe | undefined => {
-  switch (path) {
-    case '/version':
-      return async () => [200, apiVersion];
-    case '/health':
-      return health;
-    case '/livez':
-      // A node serves no reads while it catches up, and a supervisor must not restart it for that.
-      return checks();
-    case '/readyz':
-      return checks('serializable_read', 'linearizable_read');
-    case '/readyz/serializable_read':
-      return checks('serializable_read');
-    case '/readyz/linearizable_read':
-      return checks('linearizable_read');
-    default:
-      return undefined;
-  }
+/** Passes as long as the process answers. */
+const runs: Check = async () => undefined;
+
+const registries: Readonly<Record<string, Checks>> = {
+  // A node serves no reads while it catches up, and a supervisor must not restart it for that.
+  '/livez': { serializable_read: runs },
+  '/readyz': {
+    // There is no CORRUPT alarm: a node that finds its data damaged stops, or copies it from its peers.
+    data_corruption: runs,
+    serializable_read: reads('local'),
+    linearizable_read: reads('linearizable'),
+    non_learner: async ({ isVoter }) => (isVoter ? undefined : 'not supported for learner'),
+  },
 };
 
+const run = async (checks: readonly [string, Check][], node: Probed, query: URLSearchParams): ReturnType<Probe> => {
+  const failures = await Promise.all(checks.map(([, check]) => check(node)));
+  const lines = checks.map(([name], i) => (failures[i] ? `[-]${name} failed: ${failures[i]}\n` : `[+]${name} ok\n`));
+  if (failures.some((failure) => failure !== undefined)) return [503, lines.join('')];
+  return [200, `${query.has('verbose') ? lines.join('') : ''}ok\n`];
+};
+
+const probes = new Map<string, Probe>([
+  ['/version', async () => [200, apiVersion]],
+  ['/health', health],
+]);
+for (const [root, registry] of Object.entries(registries)) {
+  const checks = Object.entries(registry);
+  probes.set(root, (node, query) => {
+    const chosen = checks.filter(([name]) => !query.getAll('exclude').includes(name));
+    return run(chosen, node, query);
+  });
+  for (const [name, check] of checks) probes.set(`${root}/${name}`, (node, query) => run([[name, check]], node, query));
+}
+
 /** Answers a probe. Returns false if `path` is none. */
-export const serveProbe = (exchange: Exchange, path: string, query: URLSearchParams, gateway: Current): boolean => {
-  const probe = probeOf(path);
+export const serveProbe = (exchange: Exchange, path: string, query: URLSearchParams, node: Probed): boolean => {
+  const probe = probes.get(path);
   if (probe === undefined) return false;
   if (exchange.method !== 'GET' && exchange.method !== 'HEAD') {
     reply(exchange, 405, { error: 'use GET', message: STATUS_CODES[405] });
@@ -66,6 +85,6 @@ export const serveProbe = (exchange: Exchange, path: string, query: URLSearchPar
   }
   const account = new CallAccount(exchange.connection);
   exchange.onClose = () => account.close();
-  void probe(gateway, query).then(([status, body]) => reply(exchange, status, body));
+  void probe(node, query).then(([status, body]) => reply(exchange, status, body));
   return true;
 };

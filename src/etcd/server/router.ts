@@ -38,7 +38,7 @@ export const dispatch = (services: Services, exchange: Exchange): void => {
   const route = routeOf(path);
   if (route === undefined) {
     if (services.has(path)) replyError(exchange, notGrpc, 415);
-    else if (!serveProbe(exchange, path, new URLSearchParams(search), services.gateway)) replyError(exchange, notFound);
+    else if (!serveProbe(exchange, path, new URLSearchParams(search), services)) replyError(exchange, notFound);
   } else if (isFromBrowser(exchange)) replyError(exchange, fromBrowser);
   else if (method !== 'POST') replyError(exchange, notPost, 405);
   else services.serve(route.method, new ServerCall(exchange, new JsonWire(exchange, route)));

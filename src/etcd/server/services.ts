@@ -1,11 +1,12 @@
 /** Binds the gateway to etcd's services, and limits the number of their calls. */
+import type { StartupHold } from '../../ports/startup-hold.js';
 import { attempt, codes, EtcdError, errors, overLimit } from '../api/errors.js';
 import { lengthOf } from '../api/protobuf.js';
 import type { Parts } from '../api/slices.js';
 import { unimplemented } from '../api/unimplemented.js';
 import { requestBytesMax } from '../api/validate.js';
 import type { Call, Gateway } from '../gateway/gateway.js';
-import { type Done, onSuccess } from '../gateway/replica.js';
+import { type Done, onSuccess, timeoutMs } from '../gateway/replica.js';
 import type { Response, WatchStream } from '../gateway/watch-stream.js';
 import type { ServerCall } from '../transport/call.js';
 import { sliceBytes } from '../transport/outbox.js';
@@ -14,6 +15,7 @@ import { Concurrency } from './concurrency.js';
 import { checkHealth, watchHealth } from './health.js';
 import { newLeaseId } from './lease-id.js';
 import { LongCall } from './long-call.js';
+import { checkRangeStream, rangeMessages } from './range-stream.js';
 import { chargeRetained } from './retained.js';
 import { Stream } from './streams.js';
 import { UnaryRoom } from './unary-room.js';
@@ -34,6 +36,11 @@ type Handler = (gateway: Gateway, call: Call) => void;
 
 const succeed: Handler = ({ replica }, { done }) =>
   replica.local(onSuccess(done, ({ revision }) => done({ revision, body: [] })));
+
+const streamRange: Handler = (gateway, call) => {
+  checkRangeStream(call.request);
+  gateway.operate('range', call);
+};
 
 const handlersOf = (info: ClusterInfo): Readonly<Record<string, Handler>> => ({
   'KV/Range': (gateway, call) => gateway.operate('range', call),
@@ -82,15 +89,18 @@ export class Services {
   calls = 0;
   readonly #methods = new Map<string, (call: ServerCall) => void>();
   readonly #info: ClusterInfo;
+  readonly #hold: StartupHold;
   readonly #onAnswered: (ms: number) => void;
   #isStopping = false;
 
-  constructor(info: ClusterInfo, onAnswered: (ms: number) => void) {
+  constructor(info: ClusterInfo, hold: StartupHold, onAnswered: (ms: number) => void) {
+    this.#hold = hold;
     this.#info = info;
     this.#onAnswered = onAnswered;
     const add = (name: string, serve: (call: ServerCall) => void) => this.#methods.set(`/etcdserverpb.${name}`, serve);
     for (const [name, handler] of Object.entries(handlersOf(info)))
       add(name, (call) => call.receiveOne((request) => this.#unary(handler, call, request)));
+    add('KV/RangeStream', (call) => call.receiveOne((request) => this.#unary(streamRange, call, request, true)));
     add('Watch/Watch', (call) => this.#open('watch', call));
     add('Lease/LeaseKeepAlive', (call) => this.#open('keepAlive', call));
     // A client that has a password continues without it after this error.
@@ -104,6 +114,11 @@ export class Services {
     this.#addLong('/grpc.health.v1.Health/Watch', 'open-ended', (call) => watchHealth(call, () => this.gateway));
   }
 
+  /** Whether the node is a voting member. */
+  get isVoter(): boolean {
+    return this.#info.isVoter;
+  }
+
   /** Whether `path` names a gRPC method. */
   has(path: string): boolean {
     return this.#methods.has(path);
@@ -113,7 +128,9 @@ export class Services {
   serve(path: string, call: ServerCall): void {
     const method = this.#methods.get(path);
     if (method === undefined) call.end(new EtcdError(codes.unimplemented, `unknown method ${path.slice(0, 200)}`));
-    else if (!call.hasEnded) method(call);
+    else if (call.hasEnded) return;
+    else if (!this.#hold.isHolding) method(call);
+    else call.onEnd(this.#hold.wait(timeoutMs, (serves) => (serves ? method(call) : call.end(errors.noLeader))));
   }
 
   /** Ends the open-ended calls, and refuses new ones. */
@@ -134,7 +151,8 @@ export class Services {
     if (this.streams.size >= streamsMax) throw tooManyStreams;
   }
 
-  #unary(handler: Handler, call: ServerCall, request: Uint8Array): void {
+  /** `isRangeStream`: the one response is sent as several messages. */
+  #unary(handler: Handler, call: ServerCall, request: Uint8Array, isRangeStream = false): void {
     const startMs = performance.now();
     this.calls++;
     const done: Done<Response<Parts>> = (result) => {
@@ -143,9 +161,10 @@ export class Services {
       const length = result instanceof EtcdError || call.hasEnded ? 0 : lengthOf(result.body);
       room.answered(Math.min(length, sliceBytes));
       if (result instanceof EtcdError) return call.end(result);
-      if (length > responseBytesMax) return call.end(responseTooLarge);
+      if (length > responseBytesMax && !isRangeStream) return call.end(responseTooLarge);
       if (length > sliceBytes && !(this.gateway instanceof EtcdError)) chargeRetained(this.gateway, call, result.body);
-      call.write(this.#info.withHeader(result));
+      if (isRangeStream) for (const message of rangeMessages(result, this.#info)) call.write(message);
+      else call.write(this.#info.withHeader(result));
       call.end();
     };
     const room = new UnaryRoom(call, () => done(errors.timeout));

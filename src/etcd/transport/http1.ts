@@ -68,10 +68,21 @@ export class Http1Connections {
   readonly #memory: ClientMemory;
   readonly #serve: (exchange: Exchange) => void;
   #isDraining = false;
+  #requests = 0;
+  readonly #onResponseClose = (): void => void this.#requests--;
 
   constructor(memory: ClientMemory, serve: (exchange: Exchange) => void) {
     this.#memory = memory;
-    this.#serve = serve;
+    this.#serve = (exchange) => {
+      this.#requests++;
+      exchange.output.once('close', this.#onResponseClose);
+      serve(exchange);
+    };
+  }
+
+  /** Whether a request is still arriving, or a response is unsent. */
+  get isBusy(): boolean {
+    return this.#requests > 0;
   }
 
   accept(socket: Socket): void {

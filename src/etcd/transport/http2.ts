@@ -36,6 +36,8 @@ const keepAlive = (session: ServerHttp2Session): void => {
 export class Http2Connections {
   readonly #server: Http2Server;
   readonly #sessions = new Set<ServerHttp2Session>();
+  #streams = 0;
+  readonly #onStreamClose = (): void => void this.#streams--;
 
   constructor(memory: ClientMemory, maxConcurrentStreams: number, serve: (exchange: Http2Exchange) => void) {
     this.#server = createServer({ ...limits, settings: { maxConcurrentStreams } });
@@ -48,10 +50,22 @@ export class Http2Connections {
       keepAlive(session);
       session.on('close', () => this.#sessions.delete(session));
       session.on('stream', (stream, headers) => {
+        this.#streams++;
+        stream.on('close', this.#onStreamClose);
         const exchange = new Http2Exchange(stream, headers, account, guard?.opened(headers));
         if (exchange.isOpen) serve(exchange);
       });
     });
+  }
+
+  /** The connections that their clients have not closed yet. */
+  get size(): number {
+    return this.#sessions.size;
+  }
+
+  /** Whether a request is still arriving, or a response is unsent. */
+  get isBusy(): boolean {
+    return this.#streams > 0;
   }
 
   accept(socket: Socket): void {
