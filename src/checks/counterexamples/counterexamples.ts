@@ -179,7 +179,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
 
   async #systemOf(file: Counterexample): Promise<ScheduledSystem<T>> {
     const { run, violation } = file;
-    if (run.episodes) return protocolOnly(this.#system, run.episodes.requests);
+    if (run.episodes) return protocolOnly(this.#system, run.episodes.requests, violation.code === monitorRefused);
     // The schedules of simulator versions 1 and 2 were recorded without hints.
     return { ...(await this.#systemFor(violation)), lacksLinks: lacksLinks(run) || simulatorVersionIn(file) < 3 };
   }

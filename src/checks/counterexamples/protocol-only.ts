@@ -7,6 +7,7 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { RequestHistory, requestMessage, type SentRequest } from './request-history.js';
+import type { ScheduledSystem } from './scheduled-run.js';
 
 export type RunnerOf<T extends SystemTypes> = ProtocolRunner<T['constants'], T['state'], T['message']>;
 
@@ -25,13 +26,15 @@ export const newRunner = <T extends SystemTypes>(
 export const protocolOnly = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   requests: readonly SentRequest[],
-): SimulatedSystem<T> => {
+  isMonitored: boolean,
+): ScheduledSystem<T> => {
   const { scheduledClients: _, ...same } = system;
   const { definition, askedService } = system;
   const packetKey = packetKeyBy<T['message']>(definition.refinement.codec.encode);
   const keyOf = (source: EndPoint, message: T['message']): string => packetKey({ source, target: source, message });
   return {
     ...same,
+    isMonitored,
     definition: {
       ...continuedAlone(definition, undefined),
       createHost: (constants, me) => newRunner(system, constants, me) as never,

@@ -13,6 +13,7 @@ import {
   judgeRecordedBy,
   type Result,
 } from '../linearizability/index.js';
+import type { CheckExceptions } from '../simulator/exceptions.js';
 import type { ScheduledClients } from '../simulator/simulated-system.js';
 import type { ClientParts } from '../simulator/users/service.js';
 
@@ -54,6 +55,17 @@ export class RequestHistory<M> implements ScheduledClients<M> {
 
   get latest(): ReadonlyMap<string, Readonly<LatestRequest>> {
     return this.#latest;
+  }
+
+  /**
+   * The requests that the `running` nodes must still answer. A client gives up a pinned request if its node is down, or
+   * if nodes may abandon requests.
+   */
+  owedBy(running: readonly EndPoint[], exceptions: CheckExceptions | undefined): readonly Readonly<LatestRequest>[] {
+    const isGivenUp = ({ request, node }: LatestRequest): boolean =>
+      this.#words.isPinned?.(request.asked) === true &&
+      (exceptions?.abandonedRequests !== undefined || !running.includes(node));
+    return [...this.#latest.values()].filter((latest) => !latest.isAnswered && !isGivenUp(latest));
   }
 
   sends(packet: Packet<M>): boolean {

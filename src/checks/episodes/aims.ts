@@ -10,10 +10,15 @@ const roundsPerSeed = 12;
 /** A behavior's aim, and the faults that it may use. */
 export type Aimed = readonly [aim: Aim, may: Tolerated];
 
-/** One entry for each behavior of a seed. */
+/** Whether the simulator requires a reply for each client of this cluster, which must be one that checks liveness. */
+const owesReplies = <T extends SystemTypes>({ clients, progress }: SimulatedCluster<T>): boolean =>
+  progress !== undefined && clients.some(({ restingUsers }) => restingUsers !== undefined);
+
+/** One entry for each behavior of a seed. The behaviors that heal run on `healedCluster`. */
 export const aimsOf = <T extends SystemTypes>(
   { claims, definition, eventually, model }: SimulatedSystem<T>,
   { constants, hosts, roles }: SimulatedCluster<T>,
+  healedCluster: SimulatedCluster<T>,
 ): readonly Aimed[] => {
   const tolerated = (allows: (fault: FaultName) => boolean): Tolerated => ({
     loss: allows('loss'),
@@ -27,7 +32,7 @@ export const aimsOf = <T extends SystemTypes>(
   const isSafe = (fault: FaultName): boolean => safeFaults(claims, [fault]).length > 0;
   const [safe, live] = [tolerated(isSafe), tolerated((fault) => isSafe(fault) && claimsLiveness(claims, [fault]))];
   const isTimed = claims.clocks !== undefined || model(constants).invariants.some((invariant) => invariant.isTimed);
-  const converges = eventually !== undefined && claims.liveUnder.length > 0;
+  const converges = (eventually !== undefined || owesReplies(healedCluster)) && claims.liveUnder.length > 0;
   const hasQuorums = safe.reorder && hosts.length > 2;
   const aimIn = (round: number): Aim => {
     if (hasQuorums && (round === 5 || (round === 8 && !isTimed))) return 'quorums';

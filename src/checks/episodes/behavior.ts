@@ -6,6 +6,7 @@ import { bootSource, seedMax } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { versionSource } from '../../spec/version-source.js';
+import { goalOf } from '../counterexamples/healed-run.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { RunOptions } from '../simulator/run-result.js';
@@ -37,6 +38,7 @@ const usualStepsMax = 500;
 const silentTimersMax = 40;
 
 export class Behavior<T extends SystemTypes> {
+  readonly setting: Setting<T>;
   readonly plan: Plan;
   readonly cluster: ProtocolCluster<T>;
   readonly clients: EpisodeClients<T['message']> | undefined;
@@ -47,7 +49,6 @@ export class Behavior<T extends SystemTypes> {
   convergence: Convergence | undefined;
   readonly expiry: Expiry<T>;
   readonly #stage: Stage<T>;
-  readonly #setting: Setting<T>;
   readonly #network: EpisodeNetwork<T['message']>;
   readonly #clocks: Clocks;
   #random: Random;
@@ -57,8 +58,8 @@ export class Behavior<T extends SystemTypes> {
   constructor(setting: Setting<T>, plan: Plan) {
     const { system, cluster, requests } = setting;
     this.plan = plan;
-    this.clients = requests && new EpisodeClients(requests, plan, (packet, onTaken) => this.#offer(packet, onTaken));
-    this.#setting = setting;
+    this.clients = requests && new EpisodeClients(requests, plan, (...offered) => this.#offer(...offered));
+    this.setting = setting;
     this.#random = new Random(plan.seed);
     this.#network = new EpisodeNetwork(plan, cluster.hosts);
     this.#clocks = new Clocks(cluster.hosts, system.claims.clocks, this.#random);
@@ -88,7 +89,7 @@ export class Behavior<T extends SystemTypes> {
       this.cluster.checkAll();
       this.verdict = this.clients?.history.judge();
       if (this.verdict?.answer === 'not') return this.verdict.violation.rule;
-      return typeof this.convergence === 'object' ? 'eventually' : undefined;
+      return typeof this.convergence === 'object' ? 'progress' : undefined;
     } catch (error) {
       if (!(error instanceof OverLimit)) return error instanceof Error ? error.message : String(error);
       this.isCutShort = true;
@@ -97,7 +98,7 @@ export class Behavior<T extends SystemTypes> {
   }
 
   #start(): void {
-    const { system, cluster } = this.#setting;
+    const { system, cluster } = this.setting;
     const { versions } = system.definition;
     for (const node of cluster.hosts) this.#boot(node);
     const message = this.#random.chance(0.5) ? versions?.switchover?.message(versions.current) : undefined;
@@ -108,12 +109,12 @@ export class Behavior<T extends SystemTypes> {
   #heal(goesOn: () => boolean): void {
     const { healing } = this.plan;
     const { system, constants, cluster } = this.#stage;
-    if (healing === undefined || system.eventually === undefined) return;
+    if (healing === undefined) return;
     cluster.checkDeferred();
     // This also turns off the faults of `#step`, and stays if a limit ends the behavior.
     this.convergence = 'undecided';
-    const goal = system.eventually(constants, { running: healing.running, stateOf: cluster.stateOf });
-    this.convergence = new Healing(this.#stage, healing, goal).run(goesOn);
+    const goal = goalOf(system, constants, { running: healing.running, stateOf: cluster.stateOf });
+    this.convergence = new Healing(this.#stage, healing, goal, this.plan.retries).run(goesOn);
   }
 
   #take(event: PlannedEvent): void {
@@ -160,7 +161,7 @@ export class Behavior<T extends SystemTypes> {
 
   /** A node's whole state is durable, so a restart shows to its protocol only as the boot input. */
   #boot(target: EndPoint): void {
-    const message = this.#setting.system.definition.refinement.protocol.boot?.(this.#random.int(0, seedMax));
+    const message = this.setting.system.definition.refinement.protocol.boot?.(this.#random.int(0, seedMax));
     this.#step(target, message && { source: bootSource, target, message });
   }
 
@@ -230,10 +231,12 @@ export class Behavior<T extends SystemTypes> {
       this.#route(this.cluster.step(node, packet, true) ?? []);
   }
 
-  #offer(packet: Packet<T['message']>, onTaken: () => void): boolean {
-    const sends = this.cluster.step(packet.target, packet, true);
+  #offer(packet: Packet<T['message']>, isTentative: boolean, onReceived: () => void): boolean {
+    const before = this.cluster.stateOf(packet.target);
+    const sends = this.cluster.step(packet.target, packet, isTentative);
     if (sends === undefined) return false;
-    onTaken();
+    onReceived();
+    if (sends.length === 0 && this.cluster.stateOf(packet.target) === before) return false;
     if (sends.some(({ target }) => this.cluster.has(target))) this.#passedOn++;
     this.#network.mayDuplicate(packet, this.#random);
     this.#route(sends);
@@ -254,12 +257,12 @@ export class Behavior<T extends SystemTypes> {
 
   /** A reply arrives at once or never. The shorter a request takes, the fewer orders can explain its reply. */
   #route(sends: readonly Packet<T['message']>[]): void {
+    const lossChance = this.plan.healing?.replyLossChance ?? this.plan.holdChance;
     const late = this.plan.splitsBroadcasts ? this.#beyondMajority(sends) : undefined;
     for (const packet of sends) {
       if (late?.includes(packet.target)) this.#network.hold(packet);
       else if (this.cluster.has(packet.target)) this.#network.send(packet);
-      else if (!this.#strikes(this.plan.holdChance) && this.clients?.history.receives(packet))
-        this.cluster.clientStep(packet);
+      else if (!this.#strikes(lossChance) && this.clients?.history.receives(packet)) this.cluster.clientStep(packet);
     }
   }
 }

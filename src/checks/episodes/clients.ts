@@ -3,7 +3,13 @@ import { wordsOf } from '../../client/request-words.js';
 import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
-import { RequestHistory, requestMessage, type SentRequest } from '../counterexamples/request-history.js';
+import {
+  type LatestRequest,
+  RequestHistory,
+  requestMessage,
+  type SentRequest,
+} from '../counterexamples/request-history.js';
+import type { CheckExceptions } from '../simulator/exceptions.js';
 import type { ClientParts, SimulatedService } from '../simulator/users/service.js';
 import { Workload } from '../simulator/users/workload.js';
 import { type Plan, shuffled } from './plan.js';
@@ -14,9 +20,13 @@ export interface Requests<M> {
   /** If no request is known to be a read, all count as writes. */
   readonly writes: readonly string[];
   readonly reads: readonly string[];
+  readonly exceptions?: CheckExceptions | undefined;
 }
 
 const requestCount = 24;
+
+/** Clients that all retry at the same instant could keep competing proposers from ever finishing. */
+const retryChance = 0.3;
 
 export const drawRequests = <M>(service: SimulatedService<M>, random: Random): Requests<M> => {
   const { clients: words, exceptions } = service;
@@ -26,11 +36,14 @@ export const drawRequests = <M>(service: SimulatedService<M>, random: Random): R
     writes.push(workload.next(random, workload.hasRoles ? 'writer' : undefined));
     if (workload.hasRoles) reads.push(workload.next(random, 'reader'));
   }
-  return { words, writes, reads };
+  return { words, writes, reads, exceptions };
 };
 
-/** Hands a request to its node. Unless the node ignores it, calls `onTaken` before any reply, and returns true. */
-type Offer<M> = (packet: Packet<M>, onTaken: () => void) => boolean;
+/**
+ * Hands a request to its node, and returns false if the node ignores it. A tentative request is then forgotten.
+ * Otherwise `onReceived` is called before any reply.
+ */
+type Offer<M> = (packet: Packet<M>, isTentative: boolean, onReceived: () => void) => boolean;
 
 export class EpisodeClients<M> {
   readonly history: RequestHistory<M>;
@@ -42,6 +55,8 @@ export class EpisodeClients<M> {
   /** The last write, if all nodes so far have only redirected it. */
   #redirected: SentRequest | undefined;
   #abandonedWrites = 0;
+  /** The retries of each client since the heal. */
+  readonly #retries = new Map<string, number>();
 
   constructor(requests: Requests<M>, plan: Plan, offer: Offer<M>) {
     this.history = new RequestHistory(requests.words);
@@ -93,31 +108,57 @@ export class EpisodeClients<M> {
       this.#submit(random.pick(choices ?? writes), [node], random, [node]);
   }
 
+  /** The number of requests that the `running` nodes must still answer. */
+  owedBy(running: readonly EndPoint[]): number {
+    return this.history.owedBy(running, this.#requests.exceptions).length;
+  }
+
   /**
-   * Retries every unanswered request on a healed network, because a protocol may leave retransmission to its clients.
-   * Sends each kind of write that has had no reply, because a goal such as "a value is chosen" needs one.
+   * Retries some unanswered requests on a healed network, each at its next node. The schedule keeps the retries that a
+   * node ignores, so that a replay on code that handles them no longer shows the stall.
    */
-  persist(running: readonly EndPoint[], random: Random): void {
-    const targets = shuffled(
-      random,
-      this.#requests.words.targets.filter((node) => running.includes(node)),
-    );
-    const isStuck = (request: SentRequest): boolean =>
-      this.#isPinned(request) && !running.includes(this.#nodeOf(request));
+  retrySome(running: readonly EndPoint[], random: Random): void {
+    const all = this.#targetsAmong(running);
+    for (const { client } of this.#waiting) {
+      const { request, node, isAnswered } = this.history.latest.get(client) as LatestRequest;
+      if (isAnswered || !random.chance(retryChance)) continue;
+      const count = (this.#retries.get(client) ?? random.int(0, all.length)) + 1;
+      this.#retries.set(client, count);
+      const inTurn = all.map((_, i) => all[(count + i) % all.length] as EndPoint);
+      this.#send(request, this.#isPinned(request) ? all.filter((one) => one === node) : inTurn, running, false);
+    }
+  }
+
+  /** Sends a new client's request to any running node. It waits for a reply even if that node ignores it. */
+  probe(running: readonly EndPoint[], random: Random): void {
+    const { reads, writes } = this.#requests;
+    const asked = random.pick(reads.length > 0 && random.chance(0.3) ? reads : writes);
+    const targets = shuffled(random, this.#targetsAmong(running)).slice(0, 1);
+    this.#send({ client: this.#newClient, seqno: 1, asked, transmission: 0 }, targets, running, false);
+  }
+
+  /** Sends a kind of write that has had no reply, because a goal such as "a value is chosen" needs one. */
+  writeMissing(running: readonly EndPoint[], random: Random): void {
     const waiting = this.#waiting;
-    for (const request of this.#plan.retries ? waiting : [])
-      if (!isStuck(request)) this.#send(request, this.#isPinned(request) ? [this.#nodeOf(request)] : targets, running);
     const isOpen = ({ client, seqno }: SentRequest): boolean =>
       waiting.some((one) => one.client === client && one.seqno === seqno);
     const answered = new Set(this.sent.filter((request) => !isOpen(request)).map(({ asked }) => wordsOf(asked)[0]));
     const missing = this.#requests.writes.filter((asked) => !answered.has(wordsOf(asked)[0]));
     if (missing.length > 0 && waiting.length < this.#plan.openWritesMax)
-      this.#submit(random.pick(missing), targets, random, running);
+      this.#submit(random.pick(missing), shuffled(random, this.#targetsAmong(running)), random, running);
   }
 
   #readsAfter(write = ''): readonly string[] {
     const [, ...written] = wordsOf(write);
     return this.#requests.reads.filter((read) => written.some((word) => read.endsWith(` ${word}`)));
+  }
+
+  get #newClient(): string {
+    return `10.9.9.9:${50_000 + this.history.latest.size}`;
+  }
+
+  #targetsAmong(running: readonly EndPoint[]): readonly EndPoint[] {
+    return this.#requests.words.targets.filter((node) => running.includes(node));
   }
 
   #isPinned({ asked }: SentRequest): boolean {
@@ -149,32 +190,37 @@ export class EpisodeClients<M> {
     const { latest } = this.history;
     const free = [...latest.values()].filter(({ isAnswered }) => isAnswered !== abandons);
     const last = isNew || free.length === 0 ? undefined : random.pick(free).request;
-    const client = last?.client ?? `10.9.9.9:${50_000 + latest.size}`;
+    const client = last?.client ?? this.#newClient;
     const isTaken = this.#send({ client, seqno: (last?.seqno ?? 0) + 1, asked, transmission: 0 }, targets, reachable);
     if (isTaken && abandons && last && this.#isWrite(last)) this.#abandonedWrites++;
   }
 
   /** Sends to the first of `targets` that does not ignore the request, and follows redirects. */
-  #send(request: SentRequest, targets: readonly EndPoint[], reachable?: readonly EndPoint[]): boolean {
-    let node = targets.find((target) => this.#transmit(request, target));
+  #send(
+    request: SentRequest,
+    targets: readonly EndPoint[],
+    reachable?: readonly EndPoint[],
+    isTentative = true,
+  ): boolean {
+    let node = targets.find((target) => this.#transmit(request, target, isTentative));
     if (node === undefined) return false;
     for (let hops = 0; hops < 2; hops++) {
       const next = this.#nodeOf(request);
-      if (next === node || reachable?.includes(next) === false || !this.#transmit(request, next)) break;
+      if (next === node || reachable?.includes(next) === false || !this.#transmit(request, next, isTentative)) break;
       node = next;
     }
     if (this.#isWrite(request)) this.#redirected = this.#nodeOf(request) === node ? undefined : request;
     return true;
   }
 
-  #transmit(request: SentRequest, target: EndPoint): boolean {
+  #transmit(request: SentRequest, target: EndPoint, isTentative: boolean): boolean {
     const transmission = (this.sent.findLast(({ client }) => client === request.client)?.transmission ?? 0) + 1;
     const sent = { ...request, transmission };
     const packet = { source: sent.client as EndPoint, target, message: requestMessage(this.#requests.words, sent) };
     // The step may throw, and its replay needs the request.
     this.sent.push(sent);
-    const isTaken = this.#offer(packet, () => this.history.called(sent, packet));
-    if (!isTaken) this.sent.pop();
+    const isTaken = this.#offer(packet, isTentative, () => this.history.called(sent, packet));
+    if (!isTaken && isTentative) this.sent.pop();
     return isTaken;
   }
 }

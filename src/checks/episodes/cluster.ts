@@ -1,5 +1,5 @@
 /**
- * Nodes that run only their protocol, under the cluster's judge. Without a main loop and a host judge, a step is
+ * Nodes that run only their protocol, under their monitors and the cluster's judge. Without a main loop and a host judge, a step is
  * many times cheaper than a simulated one. The steps are recorded, so that the ordinary checks can repeat them.
  */
 import type { ActionRecord } from '../../host/action-record.js';
@@ -8,6 +8,7 @@ import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import { checkStepInvariants } from '../../refinement/host/macro-step.js';
 import type { Transition } from '../../refinement/host/transition.js';
+import { linkFor, Monitor } from '../../refinement/monitor/monitor.js';
 import type { ModelOf, SystemTypes } from '../../refinement/system-types.js';
 import type { Check } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -35,6 +36,8 @@ const nothing = (): number => 0;
 export class ProtocolCluster<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
   readonly #runners: ReadonlyMap<EndPoint, RunnerOf<T>>;
+  readonly #constants: T['constants'];
+  readonly #monitors = new Map<EndPoint, Monitor<T>>();
   readonly #judge: ClusterJudge<T>;
   readonly #deferred: ModelOf<T>['invariants'];
   readonly #steps: {
@@ -61,6 +64,7 @@ export class ProtocolCluster<T extends SystemTypes> {
     this.#sent = new LazySentPackets(codec.encode);
     this.#system = system;
     this.#clocks = clocks;
+    this.#constants = constants;
     this.#runners = new Map(hosts.map((me) => [me, newRunner(system, constants, me)]));
     this.#deferred = model.invariants.filter(
       ({ check, checkChange, isTimed }) => defers && !isTimed && check === checkChange,
@@ -149,7 +153,9 @@ export class ProtocolCluster<T extends SystemTypes> {
       this.#fromOutside.add(packet);
       assertHolds(this.#judge.environmentSends(packet));
     }
-    const { stepInvariants } = this.#system.definition.refinement;
+    const { stepInvariants, protocol } = this.#system.definition.refinement;
+    const monitor = this.#monitorOf(node, before);
+    if (monitor) assertHolds(monitor.follow(runner.taken as readonly Transition<T>[], protocol.consumes));
     for (const taken of runner.taken) {
       assertHolds(checkStepInvariants(stepInvariants, taken.before, taken.after));
       assertHolds(this.#judge.observe(taken as Transition<T>));
@@ -171,6 +177,15 @@ export class ProtocolCluster<T extends SystemTypes> {
   checkAll(): void {
     this.checkDeferred();
     if (!this.#sent.isLazy) assertHolds(this.#judge.full());
+  }
+
+  /** A monitor starts with its node's first step, so that an exception of its link ends the behavior like any other. */
+  #monitorOf(node: EndPoint, state: T['state']): Monitor<T> | undefined {
+    const { monitor, refinement } = this.#system.definition;
+    const link = linkFor(monitor, refinement.protocol);
+    if (link && !this.#monitors.has(node))
+      this.#monitors.set(node, new Monitor(link, this.#constants, node, state, 'initial'));
+    return this.#monitors.get(node);
   }
 
   /** Measures a sample of the messages, and all of them once they are large. */

@@ -30,7 +30,9 @@ const numbersIn = (root: unknown): { readonly numbers: readonly Named<number>[];
       const isFull = count === limits.perCollection || queue.length === limits.values;
       isPartial ||= isFull;
       if (isFull) break;
-      queue.push({ value: part, isTime: timeName.test(names[count++] ?? '') || isTime });
+      const name = names[count++] ?? '';
+      // A random seed would sometimes pass for a clock reading.
+      if (name !== 'seed') queue.push({ value: part, isTime: timeName.test(name) || isTime });
     }
   }
   return { numbers: queue.filter((one): one is Named<number> => typeof one.value === 'number'), isPartial };

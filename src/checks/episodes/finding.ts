@@ -1,6 +1,7 @@
 /** Confirms a failing behavior with the ordinary checks, and shrinks it to a counterexample. */
 import { withoutPurityChecks } from '../../protocol/purity/pure.js';
 import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
+import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { bootSource } from '../../spec/boot.js';
 import type { Made } from '../counterexamples/counterexample-results.js';
@@ -31,12 +32,11 @@ export interface Confirmed<T extends SystemTypes> {
 }
 
 export const confirm = <T extends SystemTypes>(
-  setting: Setting<T>,
-  { plan, cluster, clients, convergence }: Behavior<T>,
+  { setting, plan, cluster, clients, convergence }: Behavior<T>,
   stepMsMax = stepMsMaxDefault,
 ): Confirmed<T> | undefined => {
   const requests = clients?.sent ?? [];
-  const system = protocolOnly(setting.system, requests);
+  const system = protocolOnly(setting.system, requests, true);
   const healed = typeof convergence === 'object' ? convergence : undefined;
   const execution = executeHealed(system, setting.cluster, cluster.schedule, { clients: true, stepMsMax, healed });
   const { found } = execution;
@@ -59,7 +59,7 @@ const withFewerEvents = <T extends SystemTypes>(first: Confirmed<T>, goesOn: () 
     fewer(plan.events, fails, goesOn);
   };
   withoutPurityChecks(() => endsWithin(stepMsMaxDefault, search));
-  return confirm(setting, best) ?? first;
+  return confirm(best) ?? first;
 };
 
 /** A real node takes no step before its boot input. */
@@ -74,7 +74,7 @@ const withFewerSteps = <T extends SystemTypes>(
   plain: PlainConstants<T['constants']> | undefined,
   limits: SearchLimits,
 ) => {
-  const replayed = protocolOnly(system, requests);
+  const replayed = protocolOnly(system, requests, found.code === monitorRefused);
   const subject = subjectOf(replayed, plain);
   const boots = system.definition.refinement.protocol.boot !== undefined;
   // The clients' rules apply whatever the violation is.

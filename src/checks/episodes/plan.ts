@@ -19,16 +19,18 @@ export interface Episode {
 
 type Kind = 'timer' | 'wait' | 'write' | 'insist' | 'read' | 'retry' | 'release' | 'restart' | 'expire' | 'tick';
 
-/** What a behavior aims at: elections, deadlines, quorums that change within an operation, or `eventually`. */
+/** What a behavior aims at: elections, deadlines, quorums that change within an operation, or liveness. */
 export type Aim = 'elections' | 'deadlines' | 'quorums' | 'convergence';
 
-/** How a behavior ends that checks `eventually`. */
+/** How a behavior ends that checks liveness. */
 export interface HealingPlan {
   readonly seed: number;
   /** The other nodes have crashed. */
   readonly running: readonly EndPoint[];
   /** The chance that a packet from before the heal never arrives. */
   readonly lossChance: number;
+  /** The chance that a reply from before the heal never arrives. */
+  readonly replyLossChance: number;
 }
 
 /** Each event has its own seed, so that shrinking can remove one without changing the choices of the others. */
@@ -170,6 +172,7 @@ const drawHealing = (random: Random, hosts: readonly EndPoint[], hasClients: boo
     running: hosts.filter((host) => !crashed.includes(host)),
     // Clients that may not retry could not make up for a loss.
     lossChance: may.loss && (may.duplicate || !hasClients) ? random.pick([1, 1, 0.5, 0]) : 0,
+    replyLossChance: may.loss && may.duplicate ? random.pick([0, 0, 0.3]) : 0,
   };
 };
 

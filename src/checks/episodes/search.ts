@@ -10,14 +10,15 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
 import type { FaultName } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
+import { livenessSeed } from '../simulator/light/light-run.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import { drawSetup } from '../simulator/run-setup.js';
-import type { SimulatedSystem } from '../simulator/simulated-system.js';
-import { type Aimed, aimsOf } from './aims.js';
+import type { SimulatedCluster, SimulatedSystem } from '../simulator/simulated-system.js';
+import { aimsOf } from './aims.js';
 import { Behavior, type Setting } from './behavior.js';
 import { drawRequests } from './clients.js';
 import { type Confirmed, confirm } from './finding.js';
-import { drawPlan } from './plan.js';
+import { drawPlan, type Plan } from './plan.js';
 
 export interface EpisodeCounts {
   behaviors: number;
@@ -36,7 +37,9 @@ export interface EpisodeCounts {
   largeStates: number;
   /** Behaviors in which `eventually` was false, and came to hold on a healed network. */
   converged: number;
-  /** Behaviors that met a limit of the search while they waited for `eventually`. */
+  /** Behaviors in which every request was answered on a healed network. */
+  answered: number;
+  /** Behaviors that met a limit of the search while they waited for replies or for `eventually`. */
   unsettled: number;
 }
 
@@ -78,31 +81,46 @@ export const hasTimedInvariant = <T extends SystemTypes>(system: SimulatedSystem
 const drawSetting = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   random: Random,
-): Setting<T> & { readonly aims: readonly Aimed[] } => {
+  seedOf: (drawn: number) => number,
+): Setting<T> & { readonly simulated: SimulatedCluster<T> } => {
   // Most bugs show in the smallest cluster, where each of them is far more likely.
   const { run, cluster } = Array.from({ length: random.pick([1, 6, 6, 6, 6]) }, () =>
-    drawCluster(system, random.int(0, 2 ** 31 - 1)),
+    drawCluster(system, seedOf(random.int(0, 2 ** 31 - 1))),
   ).reduce((a, b) => (b.cluster.hosts.length < a.cluster.hosts.length ? b : a));
   const { constants, hosts } = cluster;
   const service = system.askedService?.(constants);
-  return {
-    system,
-    run,
-    cluster: { constants, hosts },
-    requests: service && drawRequests(service, random),
-    aims: aimsOf(system, cluster),
-  };
+  const requests = service && drawRequests(service, random);
+  return { system, run, cluster: { constants, hosts }, requests, simulated: cluster };
+};
+
+/**
+ * The behaviors of one seed. Those that heal have a cluster of their own, because a correct protocol may stall with a
+ * parameter at its bound, such as a timeout of 1 ms.
+ */
+const drawBehaviors = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  ofCluster: Random,
+  ofPlans: Random,
+  ofHealed: Random,
+): readonly (readonly [Setting<T>, Plan])[] => {
+  const any = drawSetting(system, ofCluster, (seed) => seed);
+  const healed = drawSetting(system, ofHealed, livenessSeed);
+  return aimsOf(system, any.simulated, healed.simulated).map(([aim, may]) => {
+    const [setting, random] = aim === 'convergence' ? [healed, ofHealed] : [any, ofPlans];
+    return [setting, drawPlan(random.fork(), setting.cluster.hosts, setting.requests !== undefined, may, aim)];
+  });
 };
 
 const count = <T extends SystemTypes>(
   counts: EpisodeCounts,
-  { cluster, isCutShort, verdict, expiry, convergence }: Behavior<T>,
+  { cluster, clients, isCutShort, verdict, expiry, convergence }: Behavior<T>,
 ): void => {
   counts.behaviors++;
   counts.steps += cluster.stepCount;
   counts.deadlines += expiry.reached;
   if (expiry.isPartial) counts.largeStates++;
   if (convergence === 'converged') counts.converged++;
+  if (clients && (convergence === 'converged' || convergence === 'held')) counts.answered++;
   if (convergence === 'undecided') counts.unsettled++;
   if (isCutShort) counts.cutShort++;
   if (verdict?.answer === 'unknown') counts.undecided++;
@@ -125,29 +143,30 @@ export const searchEpisodes = <T extends SystemTypes>(
     deadlines: 0,
     largeStates: 0,
     converged: 0,
+    answered: 0,
     unsettled: 0,
   };
   for (let seed = first; goesOn(counts); ) {
     const random = new Random(seed);
-    const setting = drawSetting(system, random.fork());
-    const { cluster, requests, aims } = setting;
+    const ofCluster = random.fork();
+    const next = random.int(0, 2 ** 31 - 1);
+    const behaviors = drawBehaviors(system, ofCluster, random, new Random(next).fork().fork());
     let suspect: Behavior<T> | undefined;
     const runBehaviors = (): void => {
-      for (const [aim, may] of aims) {
+      for (const [setting, plan] of behaviors) {
         if (!goesOn(counts)) return;
         // It stays the suspect if one of its steps never ends.
-        suspect = new Behavior(setting, drawPlan(random.fork(), cluster.hosts, requests !== undefined, may, aim));
+        suspect = new Behavior(setting, plan);
         if (suspect.run(() => goesOn(counts)) !== undefined) return;
         count(counts, suspect);
         suspect = undefined;
       }
     };
-    const next = random.int(0, 2 ** 31 - 1);
     // The replay and the simulator check that steps are pure, which would make each of them several times as slow.
     const hasEnded = withoutPurityChecks(() => endsWithin(stepMsMax, runBehaviors));
     if (suspect !== undefined) {
       count(counts, suspect);
-      const confirmed = confirm(setting, suspect, stepMsMax);
+      const confirmed = confirm(suspect, stepMsMax);
       if (confirmed !== undefined) return { counts, finding: { ...confirmed, seed } };
       if (hasEnded) counts.unconfirmed++;
     }

@@ -45,6 +45,7 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
       ),
     );
   const [differentialTests] = inner.flatMap(([exceptions]) => exceptions?.differentialTests ?? []);
+  const [abandonedRequests] = inner.flatMap(([exceptions]) => exceptions?.abandonedRequests ?? []);
   const [understudy] = inner.flatMap(([exceptions]) => exceptions?.understudy ?? []);
   const [hostFailures] = inner.flatMap(([exceptions]) => exceptions?.hostFailures ?? []);
   return {
@@ -52,6 +53,7 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
     lazyTimers: renamed('lazyTimers'),
     uncompared: renamed('uncompared'),
     ...(differentialTests !== undefined && { differentialTests }),
+    ...(abandonedRequests !== undefined && { abandonedRequests }),
     ...(understudy !== undefined && { understudy }),
     ...(hostFailures !== undefined && { hostFailures }),
   };

@@ -93,6 +93,7 @@ const pings = (holds: (a: Notes, b: Notes) => boolean, claims: object, echoes = 
         : { ...s, received: [...s.received, ping.n], lagMs: Math.max(s.lagMs, ping.sentMs - nowMs) };
     },
     invariants: { assumed: (nodes) => holds(...([...nodes.values()] as [Notes, Notes])) },
+    liveUnder: [],
     ...claims,
   });
 

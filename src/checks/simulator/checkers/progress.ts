@@ -23,6 +23,8 @@ export interface Progress {
   readonly reached: () => boolean;
   /** Describes the unmet parts of the goal. */
   readonly waitingFor: () => readonly string[];
+  /** The clients that wait for a reply. The report follows the request of the first. */
+  readonly waitingClients?: (() => readonly EndPoint[]) | undefined;
   /** An additional condition, such as a bound on view changes. Called once, at the end. */
   readonly check?: () => Check;
   /** The next goal after this one is reached, for example that the cluster stays stable. */

@@ -28,6 +28,9 @@ export const isLightFault = (name: AnyFaultName): name is keyof typeof faultShar
 
 const checksLiveness = ({ seed }: RunOptions): boolean => seed % 3 === 1;
 
+/** A seed near `seed` whose light run checks liveness, and therefore keeps the system's own parameters. */
+export const livenessSeed = (seed: number): number => seed - (seed % 3) + 1;
+
 /**
  * Removes the faults that only full runs support. If the run checks liveness, it also removes the faults under which
  * the system does not claim liveness. Faults are so frequent in a light run that one of those would nearly always

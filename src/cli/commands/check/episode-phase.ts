@@ -13,8 +13,8 @@ import { counted, type Notes, type Phase, workClock } from './phase.js';
 import { livenessGaps, neverChecked, unexercised } from './warnings.js';
 
 const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase => {
-  const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates, converged, unsettled } =
-    counts;
+  const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates } = counts;
+  const { answered, converged, unsettled } = counts;
   const some = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${counted(count, 'behavior')} of the episode search: ${what}`];
   return {
@@ -23,12 +23,13 @@ const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase 
     details: [
       `the protocol alone, ${counted(steps, 'step')}, ${counted(replies, 'result')} checked`,
       ...(deadlines > 0 ? [`time moved to ${counted(deadlines, 'deadline')}`] : []),
+      ...(answered > 0 ? [`every request was answered in ${counted(answered, 'healed behavior')}`] : []),
       ...(converged > 0 ? [`"eventually" came to hold in ${counted(converged, 'healed behavior')}`] : []),
     ],
     notCovered: [
       ...some(cutShort, 'the nodes kept sending, so delivery stopped at a limit'),
       ...some(largeStates, 'a state was too large to search for all of its deadlines'),
-      ...some(unsettled, 'the search met a limit while it waited for "eventually"'),
+      ...some(unsettled, 'the search met a limit while it waited for replies or for "eventually"'),
       ...some(undecided, 'the replies had too many possible orders to check'),
       ...some(unconfirmed, 'a failure did not recur in the replay'),
       ...gaps,
@@ -37,11 +38,14 @@ const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase 
   };
 };
 
-/** Searches the protocol of the system `name`. A string says why the search does not apply. */
+/**
+ * Searches the protocol of the system `name`. It takes `repliesMs` longer if it also checks that requests are answered.
+ * A string says why the search does not apply.
+ */
 export const episodePhase = async (
   name: string,
   seed: number,
-  timeLimitMs: number,
+  { timeLimitMs, repliesMs }: { readonly timeLimitMs: number; readonly repliesMs: number },
   notes: Notes,
 ): Promise<Phase | string> => {
   const typed = (await checkedAlone(await systemNamed(name))) as Partial<TypedSystem<ActionTypes & SystemTypes>>;
@@ -49,10 +53,8 @@ export const episodePhase = async (
   const { plain, ...system } = await typed.simulated();
   notes.doubts.push(...neverChecked(system));
   const clock = workClock();
-  const searched = E.tryCatch(
-    () => whyNoEpisodes(system) ?? searchEpisodes(system, { seed, goesOn: () => clock() < timeLimitMs }),
-    String,
-  );
+  const goesOn = ({ answered }: EpisodeCounts): boolean => clock() < timeLimitMs + (answered > 0 ? repliesMs : 0);
+  const searched = E.tryCatch(() => whyNoEpisodes(system) ?? searchEpisodes(system, { seed, goesOn }), String);
   // The system could not generate a cluster or its requests. The simulator follows, and usually says more.
   if (E.isLeft(searched)) return { name: 'episode search', extent: 'no result', error: [searched.left], fields: {} };
   notes.warnings.push(...unexercised(system, typeof searched.right === 'string' ? undefined : searched.right.counts));

@@ -32,6 +32,9 @@ export interface CheckOptions {
 const shares = { application: 0.45, api: 0.05, spec: 0.35, breadthFirst: 0.1, episodes: 0.3, random: 0.2 };
 const simulationShareMin = 0.35;
 
+/** The episodes that wait for replies come on top, so that they displace no search for a safety violation. */
+const repliesShare = 0.15;
+
 const specPhase = async (path: string, ms: number, isAlone: boolean, safetyOnly: boolean): Promise<Phase> =>
   (await import('./tla/spec-phase.js')).specPhase(path, ms, isAlone, safetyOnly);
 
@@ -62,7 +65,12 @@ async function* searchesOf(
     yield search;
     if (!search.error && (search.fields.complete !== true || entry.sampled !== undefined)) sampled = entry;
   }
-  const episodes = await episodePhase(name, seed, ms * shares.episodes, notes);
+  const episodes = await episodePhase(
+    name,
+    seed,
+    { timeLimitMs: ms * shares.episodes, repliesMs: ms * repliesShare },
+    notes,
+  );
   const isSkipped = typeof episodes === 'string';
   yield isSkipped ? `episode search: ${episodes}` : episodes;
   if (sampled)
@@ -111,7 +119,8 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
     else phases.push(search);
     if (phases.some(endsCheck)) return verdictOf(name, phases, skipped);
   }
-  const leftMs = Math.max(ms - clock(), ms * simulationShareMin);
+  const repliesMs = phases.some(({ fields }) => fields.answered) ? ms * repliesShare : 0;
+  const leftMs = Math.max(ms + repliesMs - clock(), ms * simulationShareMin);
   phases.push(await simulationPhase(name, options, leftMs));
   return verdictOf(name, phases, skipped, safetyOnly ? { ...notes, doubts: [] } : notes);
 };
