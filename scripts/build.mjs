@@ -53,7 +53,13 @@ const removeOrphans = () => {
 
 if (!process.argv.includes('--if-stale')) rmSync('dist', { recursive: true, force: true });
 
-const incremental = ['--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'];
+const incremental = [
+  '--incremental',
+  '--tsBuildInfoFile',
+  'dist/.tsbuildinfo',
+  '--declarationDir',
+  'dist/.declarations',
+];
 const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json', ...incremental];
 const sources = sourceDirectories.flatMap((directory) => filesIn(directory, /\.[cm]?ts$/));
 update('dist/.inputs-sha256', [...sources, ...settings], compiler, removeOrphans);
@@ -65,10 +71,13 @@ for (const module of filesIn('systems', /\.(tla|cfg)$/)) {
 }
 
 const licenses = 'scripts/build-licenses.mjs';
+const declarations = 'scripts/build-declarations.mjs';
 const cliBundler = 'scripts/build-bundle.mjs';
 // The compiler's stamp stands for all sources. A failed compilation leaves none.
-if (process.exitCode === undefined)
+if (process.exitCode === undefined) {
+  update('dist/.declarations-sha256', ['dist/.inputs-sha256', 'package.json', declarations], [declarations]);
   update('dist/.bundle-sha256', ['dist/.inputs-sha256', cliBundler, licenses], [cliBundler]);
+}
 
 // The pages import only types from src, so a change there does not change them.
 const bundler = 'scripts/build-web.mjs';

@@ -46,6 +46,9 @@ describe('the built package', () => {
     expect(paths).toEqual(expect.arrayContaining(['dist/systems/lock/index.js', 'dist/systems/ironrsm/index.js']));
     expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'CHANGELOG.md']));
     expect(paths.filter((path) => /^(dist\/)?(test|bench|node_modules)\//.test(path))).toEqual([]);
+    expect(paths.filter((path) => path.endsWith('.map'))).toEqual(['dist/bundle/chunks.js.map']);
+    expect(paths).toContain('dist/src/redis/glob.js');
+    expect(paths, 'no entry point reaches this declaration').not.toContain('dist/src/redis/glob.d.ts');
     expect(files.find(({ path }) => path === 'bin/ironkeel.js')?.mode).toBe(0o755);
   });
 });
