@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { UsageError } from '../system/define/tools/outcome.js';
 
-/** The flags that name a file to create or replace. A command that takes a new output path must use one, or add its own. */
+/** The flags that name a file to create or replace. Add the flag of any new output here. */
 const fileOutputs: ReadonlySet<string> = new Set([
   '--out',
   '--junit',

@@ -38,14 +38,15 @@ export const contextOf = ({ config, system }: LoadedCluster): ToolContext => ({
   },
 });
 
-/** Opens a monitor of the cluster. Unless `withShards` is false, it also reads the ranges of a sharded system. */
+/** Opens a monitor of the cluster. Unless `withShards` is false, it also uses the system's tools, such as `shards`. */
 export const openMonitor = async (
   loaded: LoadedCluster,
   { userData, withShards = true }: Pick<MonitorOptions, 'userData'> & { readonly withShards?: boolean },
 ): Promise<ClusterMonitor> => {
   const { ClusterMonitor } = await import('../system/monitoring/cluster-monitor.js');
-  const shards = withShards ? await (await toolsOf(loaded.system)).shards?.(contextOf(loaded)) : undefined;
-  const opened = await ClusterMonitor.open(loaded.config, { userData, shards });
+  const tools = withShards ? await toolsOf(loaded.system) : undefined;
+  const shards = await tools?.shards?.(contextOf(loaded));
+  const opened = await ClusterMonitor.open(loaded.config, { userData, shards, needsEveryNode: tools?.needsEveryNode });
   if (E.isRight(opened)) return opened.right;
   await shards?.close();
   throw new UsageError(`Cannot open a client socket: ${opened.left}.`);

@@ -8,9 +8,12 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Shows control and formatting characters by their number, because they can hide or reorder the text around them. */
+/** Shows control characters and unusual spaces by their number, because they can hide a difference or reorder text. */
 const visible = (text: string): string =>
-  text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  text.replace(
+    /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]|(?! )\p{Zs}/gu,
+    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 
 /** `text` as HTML, for use in an element or a quoted attribute. */
 export const escapeHtml = (text: string): string => visible(text).replace(/[&<>"']/g, (c) => entities[c] as string);

@@ -71,7 +71,8 @@ export interface TraceView {
 /** One place in a state, before and after a step. */
 export interface StateRow {
   readonly path: string;
-  readonly change: 'same' | 'changed' | 'added' | 'removed';
+  /** `omitted` stands for changes that are too many to list. */
+  readonly change: 'same' | 'changed' | 'added' | 'removed' | 'omitted';
   /** Empty if the place did not exist. */
   readonly before: string;
   readonly after: string;
@@ -116,7 +117,10 @@ export interface StepDetail {
 /** One operation of a history. Times are ranks among the calls and returns, because only their order matters. */
 export interface OperationView {
   readonly client: string;
+  /** Long values are abbreviated to the places that tell them apart. */
   readonly text: string;
+  /** Present if `text` is abbreviated. */
+  readonly wholeText?: string;
   /** The key, or the empty string. */
   readonly part: string;
   readonly call: number;
@@ -128,17 +132,30 @@ export interface OperationView {
   readonly line?: number;
 }
 
-export interface HistoryView {
-  readonly tag: 'history';
-  readonly heading: Heading;
+/** The verdict on one key, or on a history whose operations are ordered together. */
+export interface PartView {
+  /** The `part` of its operations. */
+  readonly name: string;
   readonly answer: 'linearizable' | 'not' | 'unknown';
-  /** Sentences that explain the answer. */
-  readonly explanation: readonly string[];
-  readonly operations: readonly OperationView[];
   /** The index of the operation that cannot be placed. */
   readonly failing?: number;
   /** The state after the longest valid order. */
   readonly state?: string;
+  /** Sentences on why it is not linearizable, or on why that is unknown. */
+  readonly explanation: readonly string[];
+}
+
+export interface HistoryView {
+  readonly tag: 'history';
+  readonly heading: Heading;
+  readonly answer: PartView['answer'];
+  /** Sentences that explain the answer. */
+  readonly explanation: readonly string[];
+  readonly operations: readonly OperationView[];
+  /** Sorted by name. */
+  readonly parts: readonly PartView[];
+  /** The index of the operation that `lincheck` reports. */
+  readonly failing?: number;
 }
 
 /** A file that cannot be shown. */

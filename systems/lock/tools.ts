@@ -43,3 +43,6 @@ export const service: ServiceTool = {
     };
   },
 };
+
+/** The lock stops at the first node of the ring that cannot take it. */
+export const needsEveryNode = true;

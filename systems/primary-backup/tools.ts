@@ -33,3 +33,6 @@ export const service: ServiceTool = {
     };
   },
 };
+
+/** Neither node continues alone. */
+export const needsEveryNode = true;

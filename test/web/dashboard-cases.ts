@@ -6,11 +6,11 @@ import { lastJson } from '../cli/command-line.js';
 import { addressOf, axeViolations, expectUsable, patiently, screenshot } from './browser.js';
 import type { Fixture } from './viewer-cases.js';
 
-const region = (page: Page, name: string): Locator => page.getByRole('region', { name, exact: true });
+export const region = (page: Page, name: string): Locator => page.getByRole('region', { name, exact: true });
 
-const card = (page: Page, id: string): Locator => region(page, `Node ${id}`);
+export const card = (page: Page, id: string): Locator => region(page, `Node ${id}`);
 
-const healthIs = (page: Page, name: string): Promise<void> => page.getByRole('heading', { name }).waitFor();
+export const healthIs = (page: Page, name: string): Promise<void> => page.getByRole('heading', { name }).waitFor();
 
 /** Presses a button with the keyboard. It retries, because a node on a slow machine can seem down for a moment. */
 const press = async (within: Locator, name: string): Promise<void> => {
@@ -106,10 +106,33 @@ export const dashboardCases = (fixture: Fixture): void => {
       .getByText(/Cannot reach/)
       .waitFor({ state: 'detached' });
 
+    // Without a quorum nobody leads, whichever node the followers last heard from.
+    for (const id of ['r1', 'r2', 'r3']) await press(card(page, id), 'Partition');
+    await region(page, 'Health').getByText('No quorum').waitFor();
+    expect(await region(page, 'Health').innerText()).not.toContain('The leader is');
+    expect(await page.getByText('leader', { exact: true }).count()).toBe(0);
+    await screenshot(page, 'no-quorum', ['light', 1440, 900]);
+
     await page.getByRole('button', { name: 'ironkv' }).press('Enter');
     await press(card(page, 'r2'), 'Move a shard here');
     await page.getByRole('row', { name: /key-500 → end r2 \d+ %/ }).waitFor();
     await expectUsable(page, 'shards');
+
+    // Keys that are sent to a partitioned host have no owner, and the move waits until the host is back.
+    await press(card(page, 'r3'), 'Partition');
+    await card(page, 'r3')
+      .getByText(/Cannot reach r1/)
+      .waitFor();
+    await card(page, 'r3').getByRole('button', { name: 'Move a shard here', disabled: false }).click();
+    await region(page, 'Health').getByText('Some keys are unavailable until their move from r1 to r3').waitFor();
+    await healthIs(page, 'The cluster is unavailable');
+    await screenshot(page, 'stuck-move', ['light', 1440, 900]);
+    expect(await card(page, 'r3').getByRole('button', { disabled: true }).allInnerTexts()).toEqual([
+      'Move a shard here',
+    ]);
+    await press(card(page, 'r3'), 'Reconnect');
+    await page.getByRole('row', { name: /key-400 → key-500 r3/ }).waitFor();
+    await healthIs(page, 'Healthy');
 
     expect(await pages.closePages()).toEqual([]);
     demo.child.kill('SIGINT');
@@ -162,6 +185,8 @@ export const dashboardCases = (fixture: Fixture): void => {
 
     second?.child.kill('SIGKILL');
     await card(page, 'b').getByText('down', { exact: true }).waitFor();
+    await healthIs(page, 'The cluster is unavailable');
+    expect(await region(page, 'Health').innerText()).toContain('makes no progress without b');
     await region(page, 'Recent events').getByText('Node b does not answer.').first().waitFor();
     await screenshot(page, 'node-down', ['light', 1440, 900]);
     expect(await axeViolations(page)).toEqual([]);
@@ -169,7 +194,7 @@ export const dashboardCases = (fixture: Fixture): void => {
 
     dashboard.child.kill('SIGINT');
     expect(await dashboard.ended).toMatchObject({ code: 130, stderr: '' });
-    expect(await page.getByRole('alert').innerText()).toContain('The server does not answer');
+    await page.getByRole('alert').getByText('The server does not answer').waitFor();
     // The browser itself logs each failed connection.
     expect((await pages.closePages()).filter((problem) => !problem.includes('net::ERR_'))).toEqual([]);
   });

@@ -188,7 +188,9 @@ describe('a file that cannot be shown', () => {
       stderr: expect.stringContaining('no such file'),
     });
     expect((await bench.run('view', out, '--listen', 'http')).stderr).toContain('--listen takes PORT');
-    expect((await bench.run('view', stored('journals/lock'), out, '--out', out)).stderr).toContain('is not a journal');
+    expect(
+      (await bench.run('view', stored('journals/lock'), bench.file('other', 'text'), '--out', out)).stderr,
+    ).toContain('is not a journal');
     expect((await bench.run('demo', '--listen', '0')).stderr).toContain('needs --keep');
   });
 });

@@ -3,7 +3,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vi
 import { Bench } from '../cli/command-line.js';
 import { chromiumPath, Pages } from './browser.js';
 import { dashboardCases } from './dashboard-cases.js';
+import { navigationCases } from './navigation-cases.js';
+import { outageCases } from './outage-cases.js';
 import { systemCases } from './system-cases.js';
+import { valueCases } from './value-cases.js';
 import { viewerCases } from './viewer-cases.js';
 
 describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PATH)', () => {
@@ -22,6 +25,9 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
   afterAll(() => fixture.pages?.close());
 
   describe('the viewer', () => viewerCases(fixture));
+  describe('the values in the viewer', () => valueCases(fixture));
+  describe('moving through a trace', () => navigationCases(fixture));
   describe('for every system, the viewer', () => systemCases(fixture));
   describe('the dashboard', () => dashboardCases(fixture));
+  describe('in an outage, the dashboard', () => outageCases(fixture));
 });

@@ -16,12 +16,21 @@ it('a change at the end of a long list or in a large map gets a row of its own',
   ]);
 });
 
-it('too many changes are cut, and the last row says so', () => {
-  const rows = stateRows(
-    numbers,
-    numbers.map((n) => n + 1),
-  );
-  expect([rows.length, rows.at(-1)?.after]).toEqual([301, 'only the first 300 places are listed']);
+it('too many changes of one variable are cut, and hide no other variable', () => {
+  const log = [...numbers, ...numbers];
+  const rows = stateRows({ log, z: 0 }, { log: log.map((n) => n + 1), z: 1 });
+  expect(rows.slice(1_000).map(({ path, change, after }) => [path, change, after])).toEqual([
+    ['log.…', 'omitted', '1000 more changed entries are not listed'],
+    ['z', 'changed', '1'],
+  ]);
+});
+
+it.each([
+  ['strings', (text: string) => text],
+  ['bytes', (text: string) => new TextEncoder().encode(text)],
+])('long %s are shown from their first difference', (_, of) => {
+  const [row] = stateRows({ v: of(`${'a'.repeat(600)}x`) }, { v: of(`${'a'.repeat(600)}y`) });
+  expect([row.before, row.after]).toEqual([/^\(580 equal .*ax"$/, /ay"$/].map((text) => expect.stringMatching(text)));
 });
 
 it('an unchanged row is marked if host and protocol disagree inside it', () => {

@@ -13,19 +13,20 @@ export interface Fixture {
   readonly pages: Pages;
 }
 
-const stored = (path: string): string => fileURLToPath(new URL(`../upgrade/earlier/4e1366ef/${path}`, import.meta.url));
+export const stored = (path: string): string =>
+  fileURLToPath(new URL(`../upgrade/earlier/4e1366ef/${path}`, import.meta.url));
 
 /** Writes the self-contained page, which needs no process of its own, and opens it. */
-const openExported = async ({ bench, pages }: Fixture, ...args: readonly string[]): Promise<Page> => {
+export const openExported = async ({ bench, pages }: Fixture, ...args: readonly string[]): Promise<Page> => {
   const out = join(bench.folder, 'page.html');
   expect(await bench.run('view', ...args, '--out', out)).toMatchObject({ code: 0 });
   return pages.open(pathToFileURL(out).href);
 };
 
-const selection = (page: Page): Promise<string | null> =>
+export const selection = (page: Page): Promise<string | null> =>
   page.getByRole('option', { selected: true }).getAttribute('aria-label');
 
-const pane = (page: Page, name: string) => page.getByRole('region', { name: `${name} state` });
+export const pane = (page: Page, name: string) => page.getByRole('region', { name: `${name} state` });
 
 /** The page starts at the failing step, and has the states of all three layers. */
 const expectCounterexample = async (page: Page, file: string): Promise<void> => {

@@ -5,7 +5,7 @@ import type { ClusterView } from '../../src/system/monitoring/cluster-view.js';
 import { capitalized } from '../shared/page.js';
 import { Chart } from './chart.js';
 import { Events, Refusal } from './events.js';
-import { bytes, count, milliseconds } from './format.js';
+import { bytes, count, milliseconds, timeOfDay } from './format.js';
 import { Group } from './group.js';
 import { type Act, Buttons, NodeCard } from './nodes.js';
 import { Shards } from './shards.js';
@@ -16,7 +16,12 @@ const healths = {
   unavailable: ['bad', 'The cluster is unavailable'],
 } as const;
 
-const summaryOf = ({ nodes, leader, problems }: ClusterView): string => {
+const headlineOf = (view: ClusterView, isStale: boolean): readonly [tone: string, text: string] => {
+  if (isStale) return ['warn', 'The state of the cluster is unknown'];
+  return view.mayBeUnavailable ? ['warn', 'Degraded, and possibly unavailable'] : healths[view.health];
+};
+
+const summaryOf = ({ nodes, leader, problems, mayBeUnavailable }: ClusterView): string => {
   const members = nodes.filter(({ state }) => state !== 'removed');
   const up = members.filter(({ state }) => state === 'up').length;
   const understudies = nodes.filter(({ understudy }) => understudy !== undefined).map(({ id }) => id);
@@ -26,6 +31,7 @@ const summaryOf = ({ nodes, leader, problems }: ClusterView): string => {
     // A bug usually strikes every replica, and one sentence is enough for all of them.
     ...problems.filter((problem) => understudies.length === 0 || !problem.includes('has taken over')),
     ...(understudies.length === 0 ? [] : [`the protocol has replaced faulty host code on ${understudies.join(', ')}`]),
+    ...(mayBeUnavailable ? ['this system does not report which nodes it needs to serve clients'] : []),
   ];
   return sentences.map((sentence) => `${capitalized(sentence)}.`).join(' ');
 };
@@ -63,7 +69,13 @@ const Figures = ({ panel: { view, samples } }: { readonly panel: ClusterPanel })
     ...series: readonly (number | undefined)[][]
   ): VNode => <Chart times={times} series={series} marks={marks} format={format} />;
   const checkedPerSecond = sumOf(nodes.map((node) => node.stepsCheckedPerSecond));
-  const stored = sumOf(nodes.map((node) => node.storageBytes));
+  const members = nodes.filter(({ state }) => state !== 'removed' && state !== 'not a member');
+  const scopeOf = (figure: 'storageBytes' | 'stepsChecked'): string => {
+    const reporting = members.filter((node) => node[figure] !== undefined).length;
+    return reporting === members.length ? 'on all nodes' : `on ${reporting} of ${members.length} nodes`;
+  };
+  const checked = sumOf(members.map((node) => node.stepsChecked));
+  const stored = sumOf(members.map((node) => node.storageBytes));
   return (
     <div class="figures">
       <Figure
@@ -90,13 +102,17 @@ const Figures = ({ panel: { view, samples } }: { readonly panel: ClusterPanel })
       <div class="totals">
         <Figure
           name="Steps checked"
-          value={count(sumOf(nodes.map((node) => node.stepsChecked)))}
-          aside={checkedPerSecond === undefined ? undefined : `${count(checkedPerSecond)} per second`}
+          value={count(checked)}
+          aside={
+            checked === undefined
+              ? undefined
+              : `${scopeOf('stepsChecked')}${checkedPerSecond === undefined ? '' : `, ${count(checkedPerSecond)} per second`}`
+          }
         />
         <Figure
           name="Storage"
           value={bytes(stored)}
-          aside={stored === undefined ? 'no data directory reported' : 'on all nodes'}
+          aside={stored === undefined ? 'no data directory reported' : scopeOf('storageBytes')}
         />
       </div>
     </div>
@@ -105,13 +121,14 @@ const Figures = ({ panel: { view, samples } }: { readonly panel: ClusterPanel })
 
 interface ClusterProps {
   readonly panel: ClusterPanel;
+  readonly isStale: boolean;
   readonly result: ActionResult | undefined;
   readonly act: Act;
 }
 
-export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
+export const Cluster = ({ panel, isStale, result, act }: ClusterProps): VNode => {
   const { view, controls } = panel;
-  const [tone, health] = healths[view.health];
+  const [tone, health] = headlineOf(view, isStale);
   const controlsOf = (node: string | undefined) => controls?.filter((control) => control.node === node) ?? [];
   const cards = (nodes: ClusterView['nodes'], leader: string | undefined): VNode => (
     <div class="nodes">
@@ -126,7 +143,7 @@ export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
       <section class={`banner health ${tone}`} aria-label="Health">
         <div aria-live="polite">
           <h2>{health}</h2>
-          <p>{summaryOf(view)}</p>
+          <p>{isStale ? `The figures below are from ${timeOfDay(view.timeMs)}.` : summaryOf(view)}</p>
         </div>
         <Buttons controls={controlsOf(undefined)} act={act} />
       </section>

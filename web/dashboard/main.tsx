@@ -2,20 +2,42 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ActionResult, Control, DashboardState } from '../../src/cli/dashboard/model.js';
-import { addressOf, fetchJson, start, TopBar, token } from '../shared/page.js';
+import { addressOf, classes, fetchJson, start, TopBar, token } from '../shared/page.js';
 import { Cluster } from './cluster.js';
 import { timeOfDay } from './format.js';
 import './dashboard.css';
 
 const periodMs = 1_000;
 
+/** While nodes are down, a poll takes longer, and figures that are up to date can be three seconds old. */
+const ageMsMax = 4_000;
+
+interface Received {
+  readonly state: DashboardState;
+  /** By the browser's clock. */
+  readonly atMs: number;
+}
+
+/** Whether figures from the time `measuredMs` are too old. It needs no reply, because a suspended server sends none. */
+const useIsOld = (measuredMs: number): boolean => {
+  const [, setTicks] = useState(0);
+  const isOld = Date.now() - measuredMs >= ageMsMax;
+  useEffect(() => {
+    const timer = setInterval(() => Date.now() - measuredMs >= ageMsMax && setTicks((n) => n + 1), 250);
+    if (isOld) clearInterval(timer);
+    return () => clearInterval(timer);
+  }, [measuredMs, isOld]);
+  return isOld;
+};
+
 /** The server's state, why it cannot be fetched if so, and a function that fetches it at once. */
-const useDashboard = (initial: DashboardState): readonly [DashboardState, string | undefined, () => Promise<void>] => {
-  const [state, setState] = useState(initial);
+const useDashboard = (initial: DashboardState): readonly [Received, string | undefined, () => Promise<void>] => {
+  const [received, setReceived] = useState<Received>({ state: initial, atMs: Date.now() });
   const [problem, setProblem] = useState<string>();
   const refresh = async (): Promise<void> => {
     try {
-      setState(await fetchJson<DashboardState>(addressOf('state')));
+      const state = await fetchJson<DashboardState>(addressOf('state'));
+      setReceived({ state, atMs: Date.now() });
       setProblem(undefined);
     } catch (error) {
       setProblem((error as Error).message);
@@ -29,16 +51,20 @@ const useDashboard = (initial: DashboardState): readonly [DashboardState, string
     poll();
     return () => clearTimeout(timer);
   }, []);
-  return [state, problem ?? state.problem, refresh];
+  return [received, problem ?? received.state.problem, refresh];
 };
 
 const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => {
-  const [{ clusters }, problem, refresh] = useDashboard(initial);
+  const [{ state, atMs }, failure, refresh] = useDashboard(initial);
+  const { clusters } = state;
   const [tab, setTab] = useState(0);
   const [result, setResult] = useState<ActionResult>();
   const panel = clusters[tab];
+  const isOld = useIsOld(atMs - (panel?.ageMs ?? 0));
   if (panel === undefined) return <main class="card empty">The clusters are starting.</main>;
   const { cluster, system, timeMs } = panel.view;
+  const silence = 'No new figures have arrived. Check that the command is running, and that it is not suspended.';
+  const problem = failure ?? (isOld ? silence : undefined);
   const act = async ({ action, node, label }: Control): Promise<void> => {
     setResult({ ok: true, text: `${label}${node === undefined ? '' : `: ${node}`}…` });
     const address = addressOf('action', { cluster, action, ...(node !== undefined && { node }) });
@@ -70,7 +96,7 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
         )}
         <span class="muted push">Updated {timeOfDay(timeMs)}</span>
       </TopBar>
-      <main>
+      <main class={classes(problem !== undefined && 'stale')}>
         {problem !== undefined && (
           <section class="banner bad" role="alert">
             <h2>These figures are out of date</h2>
@@ -80,7 +106,13 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
         {panel.controls !== undefined && token === null && (
           <p class="banner warn">The buttons need a token. Open the full address that the demo printed.</p>
         )}
-        <Cluster key={cluster} panel={panel} result={result} act={token === null ? undefined : act} />
+        <Cluster
+          key={cluster}
+          panel={panel}
+          isStale={problem !== undefined}
+          result={result}
+          act={token === null ? undefined : act}
+        />
       </main>
     </>
   );

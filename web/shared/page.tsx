@@ -30,6 +30,12 @@ export const formatCount = (value: number): string => Math.round(value).toLocale
 
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
+/** `text` in at most `length` characters. Its end stays, because names often differ only there. */
+export const cut = (text: string, length: number): string => {
+  const tail = Math.floor(length / 2);
+  return text.length > length ? `${text.slice(0, length - tail - 1)}…${text.slice(-tail)}` : text;
+};
+
 export const clamp = (value: number, low: number, high: number): number => Math.max(low, Math.min(high, value));
 
 export const classes = (...names: readonly (string | false | undefined)[]): string => names.filter(Boolean).join(' ');

@@ -2,12 +2,15 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { TraceView } from '../../src/web/viewer-model.js';
-import { clamp, classes, useViewport } from '../shared/page.js';
+import { clamp, classes, cut, useViewport } from '../shared/page.js';
 import { lowerBound, type Stepping } from './stepping.js';
 
 const gutter = 56;
 const headHeight = 44;
 const arrowsMax = 1_500;
+
+/** Of more arrows that meet at one place, only those of the selected step are labelled. */
+const labelledTiersMax = 3;
 
 /** Browsers cut off larger elements. */
 const heightMax = 16_000_000;
@@ -25,47 +28,56 @@ interface Frame {
   readonly y: (row: number) => number;
 }
 
-const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
-
 const radiusOf = (rowHeight: number): number => clamp(rowHeight / 6, 1.5, 7);
 
+const labelHeight = 12;
+
+/** Returns the height for a label, which it moves up until it is clear of the earlier ones. */
+type Place = (x: number, y: number) => number;
+
+const newPlace = (laneWidth: number): Place => {
+  const taken: { readonly x: number; readonly y: number }[] = [];
+  return (x, wanted) => {
+    let y = wanted;
+    while (taken.some((other) => Math.abs(other.x - x) < laneWidth / 2 && Math.abs(other.y - y) < labelHeight)) y -= 3;
+    taken.push({ x, y });
+    return y;
+  };
+};
+
 /** An end that is hidden or not in the trace is drawn as a dashed stub, close to the other end. */
-const Arrow = ({
-  frame,
-  index,
-  tier,
-}: {
-  readonly frame: Frame;
-  readonly index: number;
-  readonly tier: number;
-}): VNode => {
+const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode => {
   const { view, selected, rowHeight, rowOf, x, y } = frame;
   const of = (column: keyof TraceView['arrows']): number => view.arrows[column][index] as number;
   const [from, to] = [rowOf[of('from')] ?? -1, rowOf[of('to')] ?? -1];
   const [x1, x2] = [x(of('fromLane')), x(of('toLane'))];
   const [y1, y2] = [from < 0 ? y(to - 0.4) : y(from), to < 0 ? y(from + 0.4) : y(to)];
-  const length = Math.hypot(x2 - x1, y2 - y1) || 1;
-  const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];
-  const gap = to < 0 ? 1 : radiusOf(rowHeight) + 2;
   const isNear = of('from') === selected || of('to') === selected;
   const isStub = from < 0 || to < 0;
+  // A straight arrow across a lane could run through another step and cover that step's arrow, so it is bent.
+  const bend = isStub || Math.abs(of('fromLane') - of('toLane')) < 2 ? 0 : Math.min(rowHeight, (y2 - y1) / 2);
+  const bendX = (x1 + x2) / 2;
+  const bendY = (y1 + y2) / 2 - bend;
+  const along = (t: number, start: number, middle: number, end: number): number =>
+    (1 - t) ** 2 * start + 2 * t * (1 - t) * middle + t ** 2 * end;
+  const gap = (to < 0 ? 1 : radiusOf(rowHeight) + 2) / (Math.hypot(x2 - bendX, y2 - bendY) || 1);
   // The label stays near the end that the reader is looking at.
-  const along = Math.min(length / 2, frame.laneWidth * 0.55);
+  const share = Math.min(0.5, (frame.laneWidth * 0.55) / (Math.hypot(x2 - x1, y2 - y1) || 1));
   const atSender = to < 0 || (of('from') === selected && y2 > frame.height);
-  const [labelX, labelY] = atSender ? [x1 + dx * along, y1 + dy * along] : [x2 - dx * along, y2 - dy * along];
+  const labelAt = atSender ? share : 1 - share;
   const count = of('count') > 1 ? ` ×${of('count')}` : '';
   return (
-    <g class={classes('arrow', isStub && 'stub', isNear && 'near')}>
-      <line
-        x1={x1}
-        y1={y1}
-        x2={x2 - dx * gap}
-        y2={y2 - dy * gap}
+    <g key={index} class={classes('arrow', isStub && 'stub', isNear && 'near')}>
+      <path
+        d={`M${x1} ${y1}Q${bendX} ${bendY} ${x2 - (x2 - bendX) * gap} ${y2 - (y2 - bendY) * gap}`}
         marker-end={rowHeight >= 16 ? `url(#${isNear ? 'near' : 'head'})` : undefined}
       />
-      {(isNear || (rowHeight >= 44 && tier === 0 && to >= 0)) && (
-        <text x={labelX} y={labelY - 4 - tier * 12}>
-          {cut(view.labels[of('label')] ?? '', 24) + count}
+      {(isNear || (rowHeight >= 44 && tier < labelledTiersMax && to >= 0)) && (
+        <text
+          x={along(labelAt, x1, bendX, x2)}
+          y={place(along(labelAt, x1, bendX, x2), along(labelAt, y1, bendY, y2) - 4)}
+        >
+          {cut(view.labels[of('label')] ?? '', 32) + count}
         </text>
       )}
     </g>
@@ -76,17 +88,17 @@ const arrowsIn = (frame: Frame, first: number, last: number): readonly VNode[] =
   const { view, rowOf, selected } = frame;
   const { from, to, fromLane, toLane } = view.arrows;
   const [far, near]: [VNode[], VNode[]] = [[], []];
+  const place = newPlace(frame.laneWidth);
   const tiers = new Map<string, number>();
   for (let i = 0; i < from.length; i++) {
     const [a, b] = [rowOf[from[i] as number] ?? -1, rowOf[to[i] as number] ?? -1];
     const isNear = from[i] === selected || to[i] === selected;
     const hasEndInView = (a >= first && a <= last) || (b >= first && b <= last);
     if ((a < 0 && b < 0) || !(isNear || (hasEndInView && far.length < arrowsMax))) continue;
-    // Labels that would share a place are stacked.
-    const place = `${b < 0 ? `s${a}` : b} ${(fromLane[i] as number) < (toLane[i] as number)}`;
-    const tier = tiers.get(place) ?? 0;
-    tiers.set(place, tier + 1);
-    (isNear ? near : far).push(<Arrow key={i} frame={frame} index={i} tier={tier} />);
+    const end = `${b < 0 ? `s${a}` : b} ${(fromLane[i] as number) < (toLane[i] as number)}`;
+    const tier = tiers.get(end) ?? 0;
+    tiers.set(end, tier + 1);
+    (isNear ? near : far).push(arrowOf(frame, i, tier, place));
   }
   return [...far, ...near];
 };

@@ -1,7 +1,7 @@
 /** A history: the verdict, the operations as intervals, and the order that explains them. */
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { HistoryView, OperationView } from '../../src/web/viewer-model.js';
+import type { HistoryView, OperationView, PartView } from '../../src/web/viewer-model.js';
 import { clamp, classes, Facts, formatCount } from '../shared/page.js';
 import { Intervals, statusOf } from './intervals.js';
 import { KeyHints, Stepper, type Stepping } from './stepping.js';
@@ -14,11 +14,24 @@ const verdicts = {
   unknown: ['warn', 'The result is unknown'],
 } as const;
 
+const emptyOrders = {
+  linearizable: 'No operation needs to take effect.',
+  not: 'No order was found that starts with any of these operations.',
+  unknown: 'The search reached its limits before it found an order.',
+} as const;
+
 /** The order is listed this far on each side of the selected operation. */
 const reach = 12;
 
-const Order = ({ view, stepping }: { readonly view: HistoryView; readonly stepping: Stepping }): VNode => {
-  const { operations, failing, state } = view;
+const keyMarks = { linearizable: '', not: ' (not linearizable)', unknown: ' (unknown)' } as const;
+
+interface OrderProps {
+  readonly operations: readonly OperationView[];
+  readonly part: PartView;
+  readonly stepping: Stepping;
+}
+
+const Order = ({ operations, part: { answer, failing, state }, stepping }: OrderProps): VNode => {
   const { shown, selected, select } = stepping;
   const at = (index: number): OperationView => operations[index] as OperationView;
   const order = useMemo(
@@ -30,7 +43,7 @@ const Order = ({ view, stepping }: { readonly view: HistoryView; readonly steppi
   );
   const middle = at(selected).position ?? order.length;
   const [from, to] = [Math.max(0, middle - reach), Math.min(order.length, middle + reach)];
-  const hasFailing = failing !== undefined && at(failing).part === at(selected).part;
+  const hasFailing = failing !== undefined;
   const entry = (index: number): VNode => (
     <li key={index}>
       <button
@@ -60,9 +73,9 @@ const Order = ({ view, stepping }: { readonly view: HistoryView; readonly steppi
           The state after the longest valid order is <code>{state}</code>.
         </p>
       )}
-      <h3>{view.answer === 'not' ? 'Longest valid order' : 'Valid order'}</h3>
+      <h3>{answer === 'not' ? 'Longest valid order' : 'Valid order'}</h3>
       <ol class="order">
-        {order.length === 0 && <li class="muted">No operation here is in the order.</li>}
+        {order.length === 0 && <li class="muted">{emptyOrders[answer]}</li>}
         {from > 0 && <li class="muted">{formatCount(from)} earlier</li>}
         {order.slice(from, to).map(entry)}
         {to < order.length && <li class="muted">{formatCount(order.length - to)} later</li>}
@@ -72,22 +85,33 @@ const Order = ({ view, stepping }: { readonly view: HistoryView; readonly steppi
 };
 
 export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => {
-  const { operations, failing } = view;
-  const [selected, select] = useState(failing ?? 0);
+  const { operations, parts } = view;
+  const [selected, select] = useState(view.failing ?? 0);
   const [level, setLevel] = useState(columnWidths.length - (operations.length < 8 ? 2 : 3));
   const operation = operations[selected] as OperationView;
-  const { part } = operation;
-  const parts = useMemo(() => [...new Set(operations.map((each) => each.part))].sort(), [operations]);
-  const shown = useMemo(() => [...operations.keys()].filter((i) => operations[i]?.part === part), [operations, part]);
+  const partNamed = (key: string): PartView => parts.find(({ name }) => name === key) as PartView;
+  const part = partNamed(operation.part);
+  const shown = useMemo(
+    () => [...operations.keys()].filter((i) => operations[i]?.part === part.name),
+    [operations, part],
+  );
+  const open = (key: string): void =>
+    select(partNamed(key).failing ?? operations.findIndex((each) => each.part === key));
   const zoom = (by: number): void => setLevel((now) => clamp(now + by, 0, columnWidths.length - 1));
-  const stepping: Stepping = { shown, selected, select, failing, zoom };
+  const stepping: Stepping = { shown, selected, select, failing: part.failing ?? view.failing, zoom };
   const [tone, verdict] = verdicts[view.answer];
+  const isValidKey = part.answer === 'linearizable' && view.answer !== part.answer && parts.length > 1;
   const line = operation.line === undefined ? [] : [`line ${operation.line}`];
   return (
     <>
       <section class={`banner ${tone}`} aria-label="Verdict">
         <h2>{verdict}</h2>
-        <p>{view.explanation.join(' ')}</p>
+        <p>
+          {[
+            ...view.explanation,
+            ...(isValidKey ? [`The operations on "${part.name}" are linearizable.`] : part.explanation),
+          ].join(' ')}
+        </p>
       </section>
       <div class="split wide">
         <section class="card canvas" aria-label="Diagram">
@@ -96,15 +120,10 @@ export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => 
             {parts.length > 1 && (
               <label class="row muted">
                 Key
-                <select
-                  value={part}
-                  onChange={({ currentTarget }) =>
-                    select(operations.findIndex((each) => each.part === currentTarget.value))
-                  }
-                >
-                  {parts.map((name) => (
+                <select value={part.name} onChange={({ currentTarget }) => open(currentTarget.value)}>
+                  {parts.map(({ name, answer }) => (
                     <option key={name} value={name}>
-                      {name}
+                      {name + keyMarks[answer]}
                     </option>
                   ))}
                 </select>
@@ -121,7 +140,13 @@ export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => 
             <h2>{operation.text}</h2>
             <Facts facts={[`client ${operation.client}`, statusOf(operation), ...line]} />
           </div>
-          <Order view={view} stepping={stepping} />
+          {operation.wholeText !== undefined && (
+            <details>
+              <summary>In full</summary>
+              <code>{operation.wholeText}</code>
+            </details>
+          )}
+          <Order operations={operations} part={part} stepping={stepping} />
         </section>
       </div>
     </>

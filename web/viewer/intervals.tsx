@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { OperationView } from '../../src/web/viewer-model.js';
-import { clamp, classes, useViewport } from '../shared/page.js';
+import { clamp, classes, cut, useViewport } from '../shared/page.js';
 import { lowerBound, type Stepping } from './stepping.js';
 
 const gutter = 96;
@@ -152,7 +152,8 @@ export const Intervals = ({ operations, stepping, columnWidth: wanted }: Interva
             <rect width={gutter} height={height} />
             {clients.map((client, i) => (
               <text key={client} x={gutter / 2} y={(i + 0.5) * rowHeight + 4}>
-                {(/^\d+$/.test(client) ? `client ${client}` : client).slice(0, 15)}
+                <title>{client}</title>
+                {cut(/^\d+$/.test(client) ? `client ${client}` : client, 15)}
               </text>
             ))}
           </g>

@@ -5,18 +5,18 @@ import type { ItemList, StatePane, StateRow, StepDetail, TraceView, ViewerData }
 import { Marked } from '../shared/difference.js';
 import { addressOf, classes, Facts, fetchJson, formatCount } from '../shared/page.js';
 
-/** The details of a step, or a sentence on why there are none. While a step loads, the previous one stays. */
+/** The details of a step, or a sentence on why there are none. */
 const useDetail = (details: ViewerData['details'], at: number): StepDetail | string => {
-  const [fetched, setFetched] = useState<StepDetail | string>('Loading…');
+  const [fetched, setFetched] = useState<{ readonly at: number; readonly result: StepDetail | string }>();
   useEffect(() => {
     let isCurrent = details === undefined;
-    const keep = (result: StepDetail | string): void => void (isCurrent && setFetched(result));
+    const keep = (result: StepDetail | string): void => void (isCurrent && setFetched({ at, result }));
     if (isCurrent) fetchJson<StepDetail>(addressOf('step', { at })).then(keep, (error: Error) => keep(error.message));
     return () => {
       isCurrent = false;
     };
   }, [details, at]);
-  if (details === undefined) return fetched;
+  if (details === undefined) return fetched?.at === at ? fetched.result : 'Loading…';
   const { first, steps } = details;
   const range = `${formatCount(first + 1)} to ${formatCount(first + steps.length)}`;
   return steps[at - first] ?? `This page has the details of steps ${range}. Run "ironkeel view" without --out for all.`;
@@ -62,7 +62,10 @@ const Row = ({ row: { path, change, before, after, differs } }: { readonly row: 
   <li class={classes(change, differs && 'differs')}>
     <code class="path">{path}</code> {differs && <span class="badge bad">differs</span>}{' '}
     {change === 'same' && <code>{after}</code>}
-    {(change === 'changed' || change === 'removed') && <del>{before}</del>}
+    {change === 'omitted' && <span class="badge warn">{after}</span>}
+    {(change === 'changed' || change === 'removed') && (
+      <del>{change === 'removed' ? before : <Marked text={before} other={after} />}</del>
+    )}
     {(change === 'changed' || change === 'added') && (
       <ins>{change === 'added' ? after : <Marked text={after} other={before} />}</ins>
     )}
@@ -71,15 +74,28 @@ const Row = ({ row: { path, change, before, after, differs } }: { readonly row: 
 
 const weightOf = ({ change, differs }: StateRow): number => (differs ? 0 : change === 'same' ? 2 : 1);
 
+/** A variable with more changes than this goes after the others, which it would push out of view. */
+const briefChangesMax = 20;
+
+/** Disagreements first, then changes, then the rest. */
+const sorted = (rows: readonly StateRow[]): readonly StateRow[] => {
+  const variableOf = ({ path }: StateRow): string => path.split('.', 1)[0] ?? '';
+  const counts = new Map<string, number>();
+  for (const row of rows) counts.set(variableOf(row), (counts.get(variableOf(row)) ?? 0) + 1);
+  const isLong = (row: StateRow): number => Number((counts.get(variableOf(row)) ?? 0) > briefChangesMax);
+  return rows.toSorted((a, b) => weightOf(a) - weightOf(b) || isLong(a) - isLong(b));
+};
+
 const Pane = ({ pane, onlyChanges }: { readonly pane: StatePane; readonly onlyChanges: boolean }): VNode => {
-  const changes = pane.rows.filter(({ change }) => change !== 'same').length;
-  const rows = pane.rows.filter((row) => !onlyChanges || weightOf(row) < 2).sort((a, b) => weightOf(a) - weightOf(b));
+  const changes = pane.rows.filter(({ change }) => change !== 'same' && change !== 'omitted').length;
+  const more = pane.rows.some(({ change }) => change === 'omitted') ? 'over ' : '';
+  const rows = sorted(pane.rows).filter((row) => !onlyChanges || weightOf(row) < 2);
   return (
     <section class="pane" aria-label={`${pane.name} state`}>
       <div class="row">
         <h3>{pane.name}</h3>
         {pane.note === undefined && (
-          <span class="muted push">{changes === 0 ? 'unchanged' : `${changes} changed`}</span>
+          <span class="muted push">{changes === 0 ? 'unchanged' : `${more}${formatCount(changes)} changed`}</span>
         )}
       </div>
       {pane.note !== undefined && <p class="muted">{pane.note}</p>}

@@ -59,8 +59,9 @@ export const Stepper = ({ stepping, noun }: { readonly stepping: Stepping; reado
   latest.current = stepping;
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
-      // Fields and scrolling panels need the same keys.
-      const isTaken = (event.target as Element).closest('input, select, .scrolls') !== null;
+      // Fields need the same keys. A scrolling panel keeps Page Up and Page Down, so that the keyboard can scroll it.
+      const owners = event.key.startsWith('Page') ? 'input, select, .scrolls' : 'input, select';
+      const isTaken = (event.target as Element).closest(owners) !== null;
       if (isTaken || event.ctrlKey || event.metaKey || event.altKey) return;
       if (press(latest.current, event.key)) event.preventDefault();
     };

@@ -1,6 +1,6 @@
 /** A trace: the violation, the diagram with its filters, and the selected step. */
 import type { VNode } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { TraceView, ViewerData, ViolationView } from '../../src/web/viewer-model.js';
 import { DifferencePairs, Pair } from '../shared/difference.js';
 import { clamp, Facts, formatCount } from '../shared/page.js';
@@ -122,14 +122,24 @@ export const TracePage = ({
   const [filter, setFilter] = useState(noFilter);
   const shown = useMemo(() => filtered(view, filter), [view, filter]);
   useEffect(() => {
+    const { hash } = location;
+    // If the user has changed the address meanwhile, its `hashchange` event is still to come.
+    const save = (): void => {
+      if (count > 0 && location.hash === hash) history.replaceState(null, '', `#step=${selected + 1}`);
+    };
     // Browsers limit how often the address may change, and a held key steps faster than that.
-    const timer = setTimeout(() => count > 0 && history.replaceState(null, '', `#step=${selected + 1}`), 300);
+    const timer = setTimeout(save, 300);
     return () => clearTimeout(timer);
   }, [selected, count]);
   const select = (step: number): void => {
     if (!shown.includes(step)) setFilter(noFilter);
     setSelected(step);
   };
+  useLayoutEffect(() => {
+    const follow = (): void => select(clamp(linkedStep() ?? selected, 0, count - 1));
+    window.addEventListener('hashchange', follow);
+    return () => window.removeEventListener('hashchange', follow);
+  });
   const zoom = (by: number): void => setLevel((now) => clamp(now + by, 0, rowHeights.length - 1));
   const stepping: Stepping = { shown, selected, select, failing: view.failing, zoom };
   return (

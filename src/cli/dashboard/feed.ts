@@ -9,8 +9,10 @@ const periodMs = 1_000;
 /** A busy node can take more than a period to answer, and must not be shown as down then. */
 const timeoutMs = 1_500;
 
-/** Five minutes. */
-const samplesMax = 300;
+/** Polls end closer together than this, unless the process was suspended or starved. */
+const gapMsMin = 2 * timeoutMs + periodMs;
+
+const keptMs = 5 * 60_000;
 
 const slowest = ({ nodes }: ClusterView, kind: 'command' | 'step'): Percentiles | undefined => {
   const all = nodes.flatMap(({ latency }) => latency?.[kind] ?? []);
@@ -22,7 +24,7 @@ const slowest = ({ nodes }: ClusterView, kind: 'command' | 'step'): Percentiles 
 export class Feed {
   readonly #monitor: ClusterMonitor;
   readonly #requestLatency: (() => Percentiles | undefined) | undefined;
-  readonly #samples: Sample[] = [];
+  #samples: Sample[] = [];
   readonly #stop = new AbortController();
   readonly #loop: Promise<void>;
   #view: ClusterView;
@@ -42,7 +44,7 @@ export class Feed {
   }
 
   get panel(): ClusterPanel {
-    return { view: this.#view, samples: this.#samples };
+    return { view: this.#view, ageMs: Math.max(0, Date.now() - this.#view.timeMs), samples: this.#samples };
   }
 
   async close(): Promise<void> {
@@ -56,7 +58,9 @@ export class Feed {
     for (let tookMs = 0; await sleep(Math.max(0, periodMs - tookMs), true, { signal }).catch(() => false); ) {
       const startMs = performance.now();
       try {
-        this.#add(await this.#monitor.poll(timeoutMs));
+        const view = await this.#monitor.poll(timeoutMs);
+        // A poll that was suspended halfway has old answers under a new time.
+        if (performance.now() - startMs < gapMsMin) this.#add(view);
         this.problem = undefined;
       } catch (error) {
         this.problem = `The cluster cannot be polled: ${error instanceof Error ? error.message : String(error)}.`;
@@ -66,13 +70,16 @@ export class Feed {
   }
 
   #add(view: ClusterView): void {
-    this.#view = view;
-    this.#samples.push({
-      timeMs: view.timeMs,
+    const { timeMs } = view;
+    const isAfterGap = timeMs - this.#view.timeMs >= gapMsMin;
+    const sample: Sample = {
+      timeMs,
       requestsPerSecond: view.requestsPerSecond,
       request: this.#requestLatency?.() ?? slowest(view, 'command'),
       step: slowest(view, 'step'),
-    });
-    if (this.#samples.length > samplesMax) this.#samples.shift();
+    };
+    this.#view = view;
+    // An empty sample breaks the chart's line, which would otherwise claim traffic at times that nobody measured.
+    this.#samples = [...this.#samples.filter((old) => timeMs - old.timeMs < keptMs), isAfterGap ? { timeMs } : sample];
   }
 }

@@ -28,6 +28,8 @@ export interface Control {
 
 export interface ClusterPanel {
   readonly view: ClusterView;
+  /** The age of `view` by the server's clock, which may differ from the browser's. */
+  readonly ageMs: number;
   /** Oldest first. */
   readonly samples: readonly Sample[];
   /** Only the demo has them. Its server also opens the traces of refused steps. */

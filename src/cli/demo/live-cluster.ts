@@ -31,6 +31,9 @@ const restartWaitMs = 5_000;
 
 const done = (text: string): ActionResult => ({ ok: true, text });
 
+/** Actions with the same subject exclude each other. A move that waits for a partition must not block Reconnect. */
+const subjectOf = ({ action, node = '' }: Control): string => `${node} ${action === 'kill' ? 'restart' : action}`;
+
 export class LiveCluster {
   readonly processes: ProcessCluster;
   readonly #exhibit: Exhibit;
@@ -38,8 +41,8 @@ export class LiveCluster {
   readonly #load: SteadyLoad;
   readonly #feed: Feed;
   readonly #isolated = new Set<string>();
-  /** The nodes with an action in progress; `undefined` stands for the whole cluster. */
-  readonly #busy = new Set<string | undefined>();
+  /** The subjects of the actions in progress. */
+  readonly #busy = new Set<string>();
   #isStopping = false;
 
   private constructor(exhibit: Exhibit, processes: ProcessCluster, file: string, load: SteadyLoad, feed: Feed) {
@@ -81,13 +84,13 @@ export class LiveCluster {
   async act(name: string | null, node: string | undefined): Promise<ActionResult> {
     const action = this.#actions().find((each) => each.action === name && each.node === node);
     if (action?.isEnabled !== true) return { ok: false, text: 'That action is not available now.' };
-    this.#busy.add(node);
+    this.#busy.add(subjectOf(action));
     try {
       return await action.run();
     } catch (error) {
       return { ok: false, text: error instanceof Error ? error.message : String(error) };
     } finally {
-      this.#busy.delete(node);
+      this.#busy.delete(subjectOf(action));
     }
   }
 
@@ -102,7 +105,7 @@ export class LiveCluster {
       ...this.processes.nodes.flatMap((node) => this.#actionsOn(node)),
       ...this.#exhibit.actions(this.processes, this.#feed.panel.view),
     ];
-    return all.map((action) => ({ ...action, isEnabled: action.isEnabled && !this.#busy.has(action.node) }));
+    return all.map((action) => ({ ...action, isEnabled: action.isEnabled && !this.#busy.has(subjectOf(action)) }));
   }
 
   #actionsOn(node: NodeProcess): readonly Action[] {

@@ -10,6 +10,7 @@ import {
   NotExecutable,
   openCounterexample,
 } from '../commands/counterexamples/counterexample-file.js';
+import { traceOf } from '../commands/simulate/violation-report.js';
 
 export interface ShownCounterexample {
   readonly execution: ShownExecution;
@@ -63,6 +64,8 @@ export const showCounterexample = async (
       seed: file.run.seed,
       traceHash: file.traceHash,
       notes: [fallback, shortcoming].filter((note) => note !== undefined),
+      // Clients are numbered in the order in which the terminal's trace mentions them.
+      rename: traceOf(execution).shorten,
     },
     isConclusive: shortcoming === undefined,
   };

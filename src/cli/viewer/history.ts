@@ -1,13 +1,17 @@
 /** Checks a history of client operations, and lays it out for the viewer. */
 import { basename } from 'node:path';
-import type { Linearizability, RecordedHistory } from '../../checks/linearizability/index.js';
+import { judgeByName, type Linearizability, type RecordedHistory } from '../../checks/linearizability/index.js';
+import { monotonicNowMs } from '../../host/real-time.js';
+import { E } from '../../spec/prelude.js';
 import { fromFile } from '../../system/define/tools/input-file.js';
 import { openFile } from '../../text/file.js';
 import { counted } from '../../web/trace/trace.js';
-import type { HistoryView, OperationView } from '../../web/viewer-model.js';
-import { checkHistoryFile, type LincheckRequest } from '../commands/lincheck/report.js';
+import type { HistoryView, OperationView, PartView } from '../../web/viewer-model.js';
+import { type CheckedHistory, checkHistoryFile, type LincheckRequest, limitsOf } from '../commands/lincheck/report.js';
+import { abbreviated } from './long-values.js';
 
-const textLengthMax = 500;
+const wholeTextLengthMax = 20_000;
+const namedKeysMax = 5;
 
 /** The rank of each call and each return. Operations that only touch are concurrent, so a call goes first on a tie. */
 const ranksOf = ({ operations }: RecordedHistory): { readonly calls: number[]; readonly returns: number[] } => {
@@ -21,43 +25,123 @@ const ranksOf = ({ operations }: RecordedHistory): { readonly calls: number[]; r
   return ranks;
 };
 
-const ordersOf = (result: Linearizability): readonly (readonly number[])[] => {
-  if (result.answer === 'linearizable') return result.linearizations.map(({ order }) => order);
-  return result.answer === 'not' ? [result.explanation.partials[0]?.order ?? []] : [];
+/** The result for one part. Its numbers are indices into the whole history. */
+interface Verdict {
+  readonly name: string;
+  readonly answer: PartView['answer'];
+  readonly order: readonly number[];
+  readonly unplaced: readonly number[];
+  readonly failing?: number;
+  readonly state?: string | undefined;
+  readonly explain: (operations: readonly OperationView[]) => readonly string[];
+}
+
+const valid = (name: string, order: readonly number[]): Verdict => ({
+  name,
+  answer: 'linearizable',
+  order,
+  unplaced: [],
+  explain: () => [],
+});
+
+const undecided = (name: string, limit: string): Verdict => ({
+  name,
+  answer: 'unknown',
+  order: [],
+  unplaced: [],
+  explain: () => [`The search ran out of ${limit}${name === '' ? '' : ` on "${name}"`} before it found a violation.`],
+});
+
+/** The verdict on a part with `size` operations. `indexOf` maps the numbers in `result` to the whole history. */
+const verdictOf = (name: string, size: number, result: Linearizability, indexOf: (i: number) => number): Verdict => {
+  if (result.answer === 'unknown') return undecided(name, result.limit);
+  if (result.answer === 'linearizable')
+    return valid(name, result.linearizations.flatMap(({ order }) => order).map(indexOf));
+  const { partials, smallest, part, culprit, among, unplaced } = result.explanation;
+  const [longest] = partials;
+  const explain = (operations: readonly OperationView[]): readonly string[] => {
+    const { text, client } = operations[indexOf(culprit)] as OperationView;
+    const isSubset = among.length < size;
+    return [
+      `No order of the operations${part === undefined ? '' : ` on "${part}"`} explains ${text} of client ${client}.`,
+      ...(isSubset
+        ? [`${counted(among.length, 'operation')} are enough to show this, and only those are ordered.`]
+        : []),
+      ...(longest === undefined ? [] : [`The longest valid order has ${counted(longest.order.length, 'operation')}.`]),
+      ...(smallest ? [] : ['An earlier operation may fail too: the search reached its limits.']),
+    ];
+  };
+  return {
+    name,
+    answer: 'not',
+    order: (longest?.order ?? []).map(indexOf),
+    unplaced: unplaced.map(indexOf),
+    failing: indexOf(unplaced.includes(culprit) ? culprit : (unplaced[0] ?? culprit)),
+    state: longest?.state,
+    explain,
+  };
 };
 
-const explanationOf = (result: Linearizability, operations: readonly OperationView[]): readonly string[] => {
-  if (result.answer === 'linearizable')
-    return ['Every operation can take effect at one moment between its call and its return.'];
-  if (result.answer === 'unknown') return [`The search ran out of ${result.limit} before it found a violation.`];
-  const { partials, smallest, part, culprit, among } = result.explanation;
-  const { text, client, part: key } = operations[culprit] as OperationView;
-  const [longest] = partials;
-  const isSubset = among.length < operations.filter((operation) => operation.part === key).length;
+/**
+ * A verdict for each of `parts`, starting with the one that the check reported. A check ends at its first violation, so
+ * the other keys are checked here, within `seconds` together.
+ */
+const verdictsOf = (
+  { history, model, judged: { result } }: CheckedHistory,
+  parts: ReadonlyMap<string, readonly number[]>,
+  seconds: number,
+): readonly Verdict[] => {
+  if (parts.size === 1) return [...parts].map(([name, { length }]) => verdictOf(name, length, result, (i) => i));
+  const deadlineMs = monotonicNowMs() + seconds * 1000;
+  const checkedAlone = (name: string, indices: readonly number[]): Verdict => {
+    const leftMs = deadlineMs - monotonicNowMs();
+    const operations = indices.flatMap((index) => history.operations[index] ?? []);
+    const judged = leftMs > 0 ? judgeByName(model, { ...history, operations }, limitsOf(leftMs / 1000)) : undefined;
+    if (judged === undefined || E.isLeft(judged)) return undecided(name, 'time');
+    return verdictOf(name, indices.length, judged.right.result, (i) => indices[i] as number);
+  };
+  if (result.answer === 'linearizable') return result.linearizations.map(({ part, order }) => valid(part ?? '', order));
+  const reported = result.answer === 'not' ? [result.explanation.part] : result.unknownParts;
+  const names = new Set(reported.map((name) => name ?? ''));
   return [
-    `No order of the operations${part === undefined ? '' : ` on "${part}"`} explains ${text} of client ${client}.`,
-    ...(isSubset ? [`${counted(among.length, 'operation')} are enough to show this, and only those are ordered.`] : []),
-    ...(longest === undefined ? [] : [`The longest valid order has ${counted(longest.order.length, 'operation')}.`]),
-    ...(smallest ? [] : ['An earlier operation may fail too: the search reached its limits.']),
+    ...[...names].map((name) => verdictOf(name, parts.get(name)?.length ?? 0, result, (i) => i)),
+    ...[...parts].flatMap(([name, indices]) => (names.has(name) ? [] : [checkedAlone(name, indices)])),
   ];
+};
+
+const explanationOf = (answer: PartView['answer'], parts: readonly PartView[]): readonly string[] => {
+  if (answer === 'linearizable')
+    return ['Every operation can take effect at one moment between its call and its return.'];
+  if (parts.length === 1) return [];
+  const names = parts.flatMap((part) => (part.answer === answer ? [`"${part.name}"`] : []));
+  const listed = [...names.slice(0, namedKeysMax), ...(names.length > namedKeysMax ? ['…'] : [])].join(', ');
+  return [`It ${answer === 'not' ? 'fails' : 'is undecided'} on ${names.length} of ${parts.length} keys: ${listed}.`];
 };
 
 /** Throws a `UsageError` if the history cannot be read. */
 export const openHistory = (request: LincheckRequest): HistoryView => {
-  const { history, model, judged } = checkHistoryFile(fromFile(request.path, openFile), request);
-  const { result, words } = judged;
-  const explanation = result.answer === 'not' ? result.explanation : undefined;
-  const { calls, returns } = ranksOf(history);
-  const positions = new Map(ordersOf(result).flatMap((order) => order.map((index, i) => [index, i + 1] as const)));
-  const unplaced = new Set(explanation?.unplaced);
+  const checked = checkHistoryFile(fromFile(request.path, openFile), request);
+  const { history, model } = checked;
+  const { result, words } = checked.judged;
   // Some models order the operations on all keys together.
   const isByKey = result.answer === 'not' ? result.explanation.part !== undefined : result.parts > 1;
-  const operations = history.operations.map(({ client, call, line }, index): OperationView => {
-    const [text = '', end, position] = [words[index], returns[index], positions.get(index)];
+  const keys = history.operations.map(({ call }) => (isByKey ? String(call.key ?? '') : ''));
+  const indices = new Map<string, number[]>(keys.map((key) => [key, []]));
+  for (const [index, key] of keys.entries()) indices.get(key)?.push(index);
+  const verdicts = verdictsOf(checked, indices, request.timeLimit);
+  const { calls, returns } = ranksOf(history);
+  const positions = new Map(verdicts.flatMap(({ order }) => order.map((index, i) => [index, i + 1] as const)));
+  const unplaced = new Set(verdicts.flatMap((verdict) => verdict.unplaced));
+  const texts = abbreviated([...words, ...verdicts.map(({ state }) => state ?? '')]);
+  const operations = history.operations.map(({ client, line }, index): OperationView => {
+    const whole = words[index] ?? '';
+    const end = returns[index];
+    const position = positions.get(index);
     return {
       client,
-      text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
-      part: isByKey ? String(call.key ?? '') : '',
+      text: texts[index] as string,
+      ...(whole !== texts[index] && whole.length <= wholeTextLengthMax && { wholeText: whole }),
+      part: keys[index] as string,
       call: calls[index] as number,
       ...(end !== undefined && { return: end }),
       ...(position !== undefined && { position }),
@@ -65,10 +149,20 @@ export const openHistory = (request: LincheckRequest): HistoryView => {
       ...(line !== undefined && { line }),
     };
   });
-  const isVacuous = history.operations.every(({ answer }) => answer === undefined);
+  const parts = verdicts.map(
+    ({ name, answer, failing, state, explain }, i): PartView => ({
+      name,
+      answer,
+      explanation: explain(operations),
+      ...(failing !== undefined && { failing }),
+      ...(state !== undefined && { state: texts[words.length + i] as string }),
+    }),
+  );
+  const failing = parts.find((part) => part.failing !== undefined)?.failing;
+  const answer = failing === undefined ? result.answer : 'not';
+  const isVacuous = history.operations.every((operation) => operation.answer === undefined);
   const clients = new Set(operations.map(({ client }) => client)).size;
-  const state = explanation?.partials[0]?.state;
-  const failing = explanation && (unplaced.has(explanation.culprit) ? explanation.culprit : explanation.unplaced[0]);
+  parts.sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     tag: 'history',
     heading: {
@@ -78,12 +172,10 @@ export const openHistory = (request: LincheckRequest): HistoryView => {
       facts: [`${counted(operations.length, 'operation')} of ${counted(clients, 'client')}`],
       notes: [],
     },
-    answer: isVacuous ? 'unknown' : result.answer,
-    explanation: isVacuous
-      ? ['No operation completed, so there is nothing to check.']
-      : explanationOf(result, operations),
+    answer: isVacuous ? 'unknown' : answer,
+    explanation: isVacuous ? ['No operation completed, so there is nothing to check.'] : explanationOf(answer, parts),
     operations,
+    parts,
     ...(failing !== undefined && { failing }),
-    ...(state !== undefined && { state }),
   };
 };

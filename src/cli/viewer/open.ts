@@ -15,6 +15,7 @@ import { isItf, itfTrace } from '../../web/trace/itf.js';
 import { layOut } from '../../web/trace/layout.js';
 import type { Viewable } from '../../web/viewer-page.js';
 import { readJson } from '../commands/counterexamples/counterexample-file.js';
+import { shortNodeNames } from '../output/traces/short-names.js';
 import { showCounterexample } from './counterexample.js';
 import { openHistory } from './history.js';
 import { openJournals } from './journals.js';
@@ -55,7 +56,7 @@ const openJson = async (path: string, options: OpenOptions): Promise<Viewable> =
     return viewableOf(execution, facts);
   }
   if (isItf(parsed)) {
-    const trace = itfTrace(parsed, basename(path));
+    const trace = itfTrace(parsed, basename(path), shortNodeNames);
     if (E.isLeft(trace)) throw new UsageError(`${path} cannot be shown as an ITF trace: ${trace.left}.`);
     return layOut(trace.right);
   }

@@ -10,6 +10,7 @@ import { ReportClient } from '../admin/reports/report-client.js';
 import { type ClusterConfig, clientSocketFor } from '../config/cluster-file.js';
 import type { ShardsReader } from '../define/tools/shards.js';
 import type { ShardsView } from '../define/tools/shards-view.js';
+import { serviceHealthOf } from './cluster-health.js';
 import type { ClusterView } from './cluster-view.js';
 import { EventHistory } from './event-history.js';
 import { type Answers, statesIn } from './node-views.js';
@@ -21,6 +22,8 @@ export interface MonitorOptions {
   readonly userData: boolean;
   /** For a sharded system. The monitor closes it. */
   readonly shards?: ShardsReader | undefined;
+  /** See `SystemTools`. */
+  readonly needsEveryNode?: boolean | undefined;
 }
 
 const hidden = '(hidden)';
@@ -39,6 +42,7 @@ export class ClusterMonitor {
   readonly #history = new EventHistory();
   #layout: Layout;
   #before: ReadonlyMap<EndPoint, ReportedState> = new Map();
+  #shardsBefore: ShardsView | undefined;
   #isKeyRefused = false;
 
   private constructor(config: ClusterConfig, options: MonitorOptions, socket: Transport<unknown>) {
@@ -89,12 +93,20 @@ export class ClusterMonitor {
       return [id, answer?.tag === 'report' ? answer.report.events : []] as const;
     });
     this.#history.add(timeMs, new Map(reported), nodes, shards);
+    const service = serviceHealthOf(summary, {
+      hasQuorum: this.#layout.sections.some(({ roster }) => roster.quorum !== undefined),
+      needsEveryNode: this.#options.needsEveryNode,
+      shards,
+      shardsBefore: this.#shardsBefore,
+    });
     this.#before = statesIn(answers);
+    this.#shardsBefore = shards;
     return {
       cluster,
       system,
       timeMs,
       ...summary,
+      ...service,
       ...(shards && { shards: this.#options.userData ? shards : withoutKeys(shards) }),
       events: this.#history.events,
     };

@@ -195,6 +195,8 @@ export interface ClusterView {
   readonly timeMs: number;
   /** `degraded`: the cluster serves, but a member is not up or runs its understudy. */
   readonly health: 'healthy' | 'degraded' | 'unavailable';
+  /** Set if the cluster is `degraded`, and its system does not report which nodes it needs to serve. */
+  readonly mayBeUnavailable?: true;
   /** Each problem is one sentence without a final period. */
   readonly problems: readonly string[];
   /** The ID of the leader. A cluster with groups has one in each group instead. */

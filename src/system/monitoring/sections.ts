@@ -3,7 +3,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { groupNameOf, groupsOf } from '../../spec/groups.js';
 import type { ClusterConfig } from '../config/cluster-file.js';
 import type { ShardsView } from '../define/tools/shards-view.js';
-import { healthOf, requestRateOf } from './cluster-health.js';
+import { healthOf, quorumLossOf, requestRateOf } from './cluster-health.js';
 import type { ClusterView, GroupView, NodeView } from './cluster-view.js';
 import {
   type Answers,
@@ -98,8 +98,13 @@ const sectionSummary = (section: Section, roster: Roster, findings: Findings): S
     roster,
     before,
   };
-  const nodes = nodeViews(poll, canAsk);
-  const leaderAddress = leaderIn(poll);
+  const views = nodeViews(poll, canAsk);
+  // Followers name their last leader until they elect another, which they cannot do without a quorum.
+  const isLost = roster.quorum !== undefined && quorumLossOf(views, roster) !== undefined;
+  const nodes = views.map((node) =>
+    isLost && node.role === 'leader' ? { ...node, role: 'leader without quorum' } : node,
+  );
+  const leaderAddress = isLost ? undefined : leaderIn(poll);
   const leader = nodes.find(({ address }) => address === leaderAddress)?.id;
   const requestsPerSecond = requestRateOf(nodes, roster, leader);
   return {

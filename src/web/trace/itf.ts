@@ -3,7 +3,7 @@
 import { oldSpaceBytes } from '../../platform/heap.js';
 import { E } from '../../spec/prelude.js';
 import type { StatePane } from '../viewer-model.js';
-import { stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
+import { type Parts, stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
 import { counted, type Trace, type TraceStep } from './trace.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -38,30 +38,52 @@ const textOf = (value: unknown): string => {
 
 const keyOf = (value: unknown): string => (typeof value === 'string' ? value : textOf(value));
 
-const itfValues: ValueReader = {
+/** The tool that wrote a trace. It decides how lists are numbered, and which variables are the tool's own. */
+type Writer = 'tla' | 'quint' | 'modelChecker' | 'counterexample' | 'unknown';
+
+/** ITF has no field for the language, so each writer is recognized by what it puts in a file. */
+const writerOf = (meta: Fields, first: Fields): Writer => {
+  const description = String(meta.description);
+  const source = String(meta.source);
+  if (description.startsWith('Created by Quint') || /\.qnt(\.json)?$/.test(source)) return 'quint';
+  if (description.startsWith('Created by Apalache') || source.endsWith('.tla') || 'varTypes' in meta) return 'tla';
+  const picks = first['mbt::nondetPicks'];
+  // Only Ironkeel's traces of TLA+ specs name the action without its choices.
+  if (!isFields(picks)) return 'mbt::actionTaken' in first ? 'tla' : 'unknown';
+  if ('action' in picks && 'state' in first) return 'modelChecker';
+  return 'clock' in picks && 'received' in first && 'violation' in first ? 'counterexample' : 'unknown';
+};
+
+const numbered = (items: readonly unknown[], first: number): Parts => ({
+  kind: 'list',
+  entries: new Map(items.map((item, i) => [String(first + i), item])),
+});
+
+const partsOf = (value: unknown, firstIndex: number): Parts | undefined => {
+  if (Array.isArray(value)) return numbered(value, firstIndex);
+  if (!isFields(value)) return undefined;
+  const tuple = listAt(value, '#tup');
+  // Quint too counts the components of a tuple from 1.
+  if (tuple !== undefined) return numbered(tuple, 1);
+  const set = listAt(value, '#set');
+  if (set !== undefined) return { kind: 'list', entries: new Map(set.map((item) => [`{${textOf(item)}}`, item])) };
+  const pairs = pairsOf(value);
+  if (pairs !== undefined) return { kind: 'map', entries: new Map(pairs.map(([key, item]) => [keyOf(key), item])) };
+  if (Object.keys(value).some((name) => name.startsWith('#'))) return undefined;
+  return { kind: isVariant(value) ? 'list' : 'record', entries: new Map(Object.entries(value)) };
+};
+
+/** TLA+ counts a sequence from 1. Quint and TypeScript count a list from 0. */
+const firstIndexOf = (writer: Writer): number => (writer === 'tla' ? 1 : 0);
+
+const readerOf = (writer: Writer): ValueReader => ({
   equal: (a, b) => a === b || textOf(a) === textOf(b),
   show: (value) => {
     const text = textOf(value);
     return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
   },
-  parts: (value) => {
-    if (!isFields(value)) return undefined;
-    const pairs = pairsOf(value);
-    if (pairs !== undefined) return new Map(pairs.map(([key, item]) => [keyOf(key), item]));
-    const isRecord = !isVariant(value) && Object.keys(value).every((name) => !name.startsWith('#'));
-    return isRecord ? new Map(Object.entries(value)) : undefined;
-  },
-};
-
-/** Long sets and lists are compared by element, so that a change cannot hide in the part that is cut off. */
-const reader: ValueReader = {
-  ...itfValues,
-  parts: (value) => {
-    const elements = Array.isArray(value) ? value : isFields(value) ? listAt(value, '#set') : undefined;
-    if (elements === undefined || textOf(value).length <= valueLengthMax) return itfValues.parts(value);
-    return new Map(elements.map((item, i) => [Array.isArray(value) ? String(i) : textOf(item), item]));
-  },
-};
+  parts: (value) => partsOf(value, firstIndexOf(writer)),
+});
 
 /** The choice of a step that names who takes it. */
 const actorNames = ['node', 'host', 'self', 'process', 'replica', 'actor'];
@@ -82,18 +104,18 @@ const actorOf = (picks: Fields): string | undefined => {
   return name === undefined ? undefined : keyOf(choices[name]);
 };
 
-const variablesOf = (state: Fields): Fields => {
-  const entries = Object.entries(state).filter(([name]) => name !== '#meta' && !name.startsWith('mbt::'));
-  // Ironkeel's model checker has the single variable `state`.
-  const [name, value] = entries[0] ?? [];
-  const isWrapped = entries.length === 1 && name === 'state' && isFields(value) && !isVariant(value);
-  return isWrapped && itfValues.parts(value)?.size === Object.keys(value).length ? value : Object.fromEntries(entries);
+const variablesOf = (state: Fields, writer: Writer): Fields => {
+  // Ironkeel's model checker wraps a model's fields in the single variable `state`.
+  if (writer === 'modelChecker' && partsOf(state.state, 0)?.kind === 'record') return state.state as Fields;
+  return Object.fromEntries(Object.entries(state).filter(([name]) => name !== '#meta' && !name.startsWith('mbt::')));
 };
 
-const panesOf = (before: Fields, after: Fields, picks: Fields): readonly StatePane[] => {
-  const pane = (name: string, a: unknown, b: unknown): StatePane => ({ name, rows: stateRows(a, b, reader) });
+const panesOf = (before: Fields, after: Fields, picks: Fields, writer: Writer): readonly StatePane[] => {
+  const pane = (name: string, a: unknown, b: unknown): StatePane => ({ name, rows: stateRows(a, b, readerOf(writer)) });
   const choices = Object.keys(picks).length === 0 ? [] : [pane('Choices', picks, picks)];
-  if (!('hosts' in after && 'spec' in after)) return [pane('State', before, after), ...choices];
+  // In a user's spec, `hosts` and `spec` are variables like any other.
+  const hasLayers = writer === 'counterexample' && 'hosts' in after && 'spec' in after;
+  if (!hasLayers) return [pane('State', before, after), ...choices];
   const rest = ({ hosts: _, spec: __, ...others }: Fields): Fields => others;
   return [
     pane('Protocol', before.hosts, after.hosts),
@@ -107,7 +129,7 @@ const stepBytes = 1536;
 
 const sharedLane = 'system';
 
-const stepOf = (state: Fields, at: number, states: readonly Fields[]): TraceStep => {
+const stepOf = (state: Fields, at: number, states: readonly Fields[], writer: Writer): TraceStep => {
   const picks = picksOf(state);
   const action = state['mbt::actionTaken'];
   return {
@@ -116,7 +138,7 @@ const stepOf = (state: Fields, at: number, states: readonly Fields[]): TraceStep
     received: [],
     sent: [],
     actions: [],
-    states: () => panesOf(variablesOf(states[at - 1] ?? state), variablesOf(state), picks),
+    states: () => panesOf(variablesOf(states[at - 1] ?? state, writer), variablesOf(state, writer), picks, writer),
   };
 };
 
@@ -124,8 +146,8 @@ const stepOf = (state: Fields, at: number, states: readonly Fields[]): TraceStep
 export const isItf = (parsed: unknown): parsed is Fields =>
   isFields(parsed) && ('states' in parsed || (isFields(parsed['#meta']) && 'vars' in parsed));
 
-/** `Left`: what is wrong with the file, as the end of a sentence. */
-export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> => {
+/** `Left`: what is wrong with the file, as the end of a sentence. `rename` applies to traces of Ironkeel's systems. */
+export const itfTrace = (file: Fields, source: string, rename?: Trace['rename']): E.Either<string, Trace> => {
   const { states } = file;
   const loop = file.loop ?? undefined;
   if (!Array.isArray(states) || states.length === 0) return E.left('its field "states" is not a list of states');
@@ -140,7 +162,8 @@ export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> 
     return E.left(`its field "loop" is ${JSON.stringify(loop)}, but must be from 0 to ${states.length - 1}`);
   const meta = isFields(file['#meta']) ? file['#meta'] : {};
   const metaText = (name: string): string | undefined => (typeof meta[name] === 'string' ? meta[name] : undefined);
-  const steps = (states as readonly Fields[]).map(stepOf);
+  const writer = writerOf(meta, states[0] as Fields);
+  const steps = (states as readonly Fields[]).map((state, at, all) => stepOf(state, at, all, writer));
   const lanes = [...new Set(steps.map(({ node }) => node))];
   const description = metaText('description');
   const isViolation = meta.status === 'violation';
@@ -153,7 +176,11 @@ export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> 
       kind: 'Model checker trace',
       title: metaText('source') ?? source,
       source,
-      facts: [counted(states.length, 'state'), ...(isViolation || description === undefined ? [] : [description])],
+      facts: [
+        counted(states.length, 'state'),
+        `lists count from ${firstIndexOf(writer)}`,
+        ...(isViolation || description === undefined ? [] : [description]),
+      ],
       notes: [],
     },
     hosts: [lanes[0] as string, ...lanes.slice(1).sort()].map((id) => ({ address: id })),
@@ -162,5 +189,6 @@ export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> 
     violation: isViolation ? { rule, facts: [], evidence: [], picture: [] } : undefined,
     failing: isViolation ? { step: steps.length - 1, verdict } : undefined,
     loopFrom: loop,
+    rename: writer === 'counterexample' || writer === 'modelChecker' ? rename : undefined,
   });
 };

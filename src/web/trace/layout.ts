@@ -47,10 +47,36 @@ const sendersOf = ({ steps }: Trace): readonly (readonly number[])[] => {
   });
 };
 
+/** The receipts of a packet beyond the number of its sends. The network duplicated those. */
+const duplicatesIn = ({ steps, hasAllSends }: Trace): ReadonlySet<string> => {
+  const duplicates = new Set<string>();
+  const inFlight = new Map<string, number>();
+  for (const [at, { node, received, sent }] of hasAllSends === true ? steps.entries() : []) {
+    for (const [i, { peer, bytes }] of received.entries()) {
+      const id = packetId(peer, node, bytes);
+      const copies = inFlight.get(id);
+      if (copies === 0) duplicates.add(`${at} ${i}`);
+      else if (copies !== undefined) inFlight.set(id, copies - 1);
+    }
+    for (const { peer, bytes } of sent) {
+      const id = packetId(node, peer, bytes);
+      inFlight.set(id, (inFlight.get(id) ?? 0) + 1);
+    }
+  }
+  return duplicates;
+};
+
+/** `value`, which is plain JSON, with `rename` applied to each of its strings. */
+const renamed = <A>(value: A, rename: Trace['rename']): A =>
+  rename === undefined
+    ? value
+    : (JSON.parse(JSON.stringify(value), (_, item: unknown) => (typeof item === 'string' ? rename(item) : item)) as A);
+
 class Layout implements Viewable {
   readonly view: TraceView;
   readonly #trace: Trace;
   readonly #senders: readonly (readonly number[])[];
+  readonly #duplicates: ReadonlySet<string>;
   readonly #laneOf = new Map<string, number>();
   readonly #labels = new Map<string, number>();
 
@@ -58,6 +84,7 @@ class Layout implements Viewable {
     const { heading, steps, violation, failing, loopFrom } = trace;
     this.#trace = trace;
     this.#senders = sendersOf(trace);
+    this.#duplicates = duplicatesIn(trace);
     const lanes = this.#lanes();
     const columns = {
       lane: steps.map(({ node }) => this.#lane(node)),
@@ -74,7 +101,7 @@ class Layout implements Viewable {
       labels: [...this.#labels.keys()],
       steps: columns,
       arrows,
-      ...(violation && { violation }),
+      ...(violation && { violation: renamed(violation, trace.rename) }),
       ...(failing && { failing: failing.step }),
       ...(loopFrom !== undefined && { loopFrom }),
     };
@@ -87,6 +114,7 @@ class Layout implements Viewable {
     const { node, number, timeMs, note, isWithheld } = step;
     const received = (packet: TracePacket, i: number): Item => ({
       ...this.#packet(packet, 'from'),
+      name: this.#receiptName(at, i, packet.bytes),
       steps: [this.#senders[at]?.[i] ?? -1].filter((sender) => sender >= 0),
     });
     const receipts = this.#receiptsOf(at);
@@ -94,7 +122,7 @@ class Layout implements Viewable {
       ...this.#packet(packet, 'to'),
       steps: receipts.get(packetId(node, packet.peer, packet.bytes)) ?? [],
     });
-    return {
+    const detail: StepDetail = {
       facts: [
         ...(number === undefined ? [] : [`step ${number.toLocaleString('en-US')} of the node`]),
         ...(timeMs === undefined ? [] : [`clock ${timeMs.toLocaleString('en-US')} ms`]),
@@ -108,6 +136,12 @@ class Layout implements Viewable {
       ],
       states: step.states(),
     };
+    return renamed(detail, this.#trace.rename);
+  }
+
+  /** The name of packet `i` that step `at` received. */
+  #receiptName(at: number, i: number, bytes: Uint8Array): string {
+    return nameOf(this.#trace.decode(bytes)) + (this.#duplicates.has(`${at} ${i}`) ? ' (duplicate)' : '');
   }
 
   /** The steps that received each packet of step `at`. */
@@ -133,7 +167,11 @@ class Layout implements Viewable {
   }
 
   #lanes(): readonly Lane[] {
-    const { hosts, steps } = this.#trace;
+    const { hosts, steps, rename } = this.#trace;
+    const shortNameOf = (address: string): string | undefined => {
+      const name = rename?.(address);
+      return name === address ? undefined : name;
+    };
     const outside = new Set<string>();
     for (const { node, received, sent } of steps) {
       outside.add(node);
@@ -145,9 +183,9 @@ class Layout implements Viewable {
     const isShared = clients.length > clientLanesMax;
     const lanes: Lane[] = isShared
       ? [{ name: 'clients', caption: `${clients.length} addresses`, isHost: false }]
-      : clients.map((caption, i) => ({ name: `client ${i + 1}`, caption, isHost: false }));
+      : clients.map((caption, i) => ({ name: shortNameOf(caption) ?? `client ${i + 1}`, caption, isHost: false }));
     for (const [i, client] of clients.entries()) this.#laneOf.set(client, isShared ? 0 : i);
-    for (const { address, id } of hosts) {
+    for (const { address, id = shortNameOf(address) } of hosts) {
       this.#laneOf.set(address, lanes.length);
       lanes.push({ name: id ?? address, caption: id === undefined ? 'host' : address, isHost: true });
     }
@@ -169,8 +207,8 @@ class Layout implements Viewable {
     const column = (): number[] => [];
     const [from, to, fromLane, toLane, label, count] = [column(), column(), column(), column(), column(), column()];
     const ofStep = new Map<string, number>();
-    const add = (sender: number, receiver: number, source: string, target: string, bytes: Uint8Array): void => {
-      const ends = [this.#lane(source), this.#lane(target), this.#label(nameOf(decode(bytes)))] as const;
+    const add = (sender: number, receiver: number, source: string, target: string, name: string): void => {
+      const ends = [this.#lane(source), this.#lane(target), this.#label(name)] as const;
       const key = `${sender} ${receiver} ${ends}`;
       const known = ofStep.get(key);
       if (known !== undefined) {
@@ -191,11 +229,11 @@ class Layout implements Viewable {
       const { node, received, sent, isWithheld } = steps[at] as TraceStep;
       ofStep.clear();
       for (const { peer, bytes } of isWithheld === true ? [] : sent)
-        if (!reached.has(`${at} ${peer}`)) add(at, -1, node, peer, bytes);
+        if (!reached.has(`${at} ${peer}`)) add(at, -1, node, peer, nameOf(decode(bytes)));
       for (const [i, { peer, bytes }] of received.entries()) {
         const sender = this.#senders[at]?.[i] ?? -1;
         if (sender >= 0) reached.add(`${sender} ${node}`);
-        add(sender, at, peer, node, bytes);
+        add(sender, at, peer, node, this.#receiptName(at, i, bytes));
       }
     }
     return { from, to, fromLane, toLane, label, count };

@@ -9,8 +9,15 @@ import type { StateRow } from '../viewer-model.js';
 export interface ValueReader {
   equal(a: unknown, b: unknown): boolean;
   show(value: unknown): string;
-  /** The parts by name; `undefined` for a value that is shown whole. */
-  parts(value: unknown): ReadonlyMap<string | number, unknown> | undefined;
+  /** `undefined` for a value that has no parts. */
+  parts(value: unknown): Parts | undefined;
+}
+
+/** The parts of a value, by name or by index. */
+export interface Parts {
+  /** Every changed field of a `record` is listed, but only so many of a `map`. A short `list` is shown whole. */
+  readonly kind: 'record' | 'map' | 'list';
+  readonly entries: ReadonlyMap<string | number, unknown>;
 }
 
 /** The characters of one value. */
@@ -22,7 +29,18 @@ const wholeListLengthMax = 60;
 /** More unchanged entries beside a changed one are counted instead of listed. */
 const unchangedMax = 12;
 
-const rowsMax = 300;
+/** The same, among the variables of a state. */
+const unchangedVariablesMax = 150;
+
+/** The changes that are listed within one field. Its entries share them, but each may list `nestedChangesMin`. */
+const changesMax = 1_000;
+const nestedChangesMin = 10;
+
+/** A larger map is compared with `diff`. */
+const visitedEntriesMax = 300;
+
+/** The characters or bytes that are shown before the first difference of two long values. */
+const contextLength = 20;
 
 const protocolValues: ValueReader = {
   equal: (a, b) => {
@@ -36,10 +54,9 @@ const protocolValues: ValueReader = {
   show: (value) => showValue(value, valueLengthMax),
   parts: (value) => {
     const v = kindIfAny(value);
-    if (v?.kind === 'object') return new Map(Object.entries(v.value));
-    if (v?.kind === 'map') return new Map([...v.value].sort(([x], [y]) => compareKeys(x, y)));
-    if (v?.kind !== 'array') return undefined;
-    return showValue(value, wholeListLengthMax).length > wholeListLengthMax ? new Map(v.value.entries()) : undefined;
+    if (v?.kind === 'object') return { kind: 'record', entries: new Map(Object.entries(v.value)) };
+    if (v?.kind === 'map') return { kind: 'map', entries: new Map([...v.value].sort(([x], [y]) => compareKeys(x, y))) };
+    return v?.kind === 'array' ? { kind: 'list', entries: new Map(v.value.entries()) } : undefined;
   },
 };
 
@@ -47,45 +64,83 @@ const summary = (path: string, text: string): StateRow => ({ path, change: 'same
 
 const within = (path: string, key: string | number): string => (path === '' ? String(key) : `${path}.${key}`);
 
-type Parts = ReturnType<ValueReader['parts']>;
+/** The parts of two versions of a value. */
+interface Versions {
+  readonly old: Parts;
+  readonly now: Parts;
+  /** The number of equal entries that both leave out. */
+  readonly shared: number;
+}
 
-/** The parts of two versions of a value, and the number of shared entries that both leave out. */
-const partsOfBoth = (old: unknown, now: unknown, reader: ValueReader): readonly [Parts, Parts, number] => {
-  if (!(old instanceof MapValue && now instanceof MapValue) || Math.min(old.size, now.size) <= rowsMax)
-    return [reader.parts(old), reader.parts(now), 0];
-  // A large map lists only its changed entries, and `diff` finds those without visiting the others.
-  const keys = now.diff(old).toSorted(compareKeys);
-  const changedIn = (map: MapValue<string | number, unknown>): ReadonlyMap<string | number, unknown> =>
-    new Map(keys.filter((key) => map.has(key)).map((key) => [key, map.get(key)]));
-  const after = changedIn(now);
-  return [changedIn(old), after, now.size - after.size];
+/** `undefined` if the versions are shown whole. */
+const partsOfBoth = (old: unknown, now: unknown, reader: ValueReader, isTop: boolean): Versions | undefined => {
+  if (old instanceof MapValue && now instanceof MapValue && Math.min(old.size, now.size) > visitedEntriesMax) {
+    // A large map lists only its changed entries, and `diff` finds those without visiting the others.
+    const keys = now.diff(old).toSorted(compareKeys);
+    const changedIn = (map: MapValue<string | number, unknown>): Parts => ({
+      kind: 'map',
+      entries: new Map(keys.filter((key) => map.has(key)).map((key) => [key, map.get(key)])),
+    });
+    const after = changedIn(now);
+    return { old: changedIn(old), now: after, shared: now.size - after.entries.size };
+  }
+  const a = reader.parts(old);
+  const b = reader.parts(now);
+  if (a === undefined || b === undefined) return undefined;
+  const isShort = (value: unknown): boolean => reader.show(value).length <= wholeListLengthMax;
+  const hasList = a.kind === 'list' || b.kind === 'list';
+  return hasList && !isTop && isShort(old) && isShort(now) ? undefined : { old: a, now: b, shared: 0 };
 };
 
-/** The rows of a state. A large one is cut, and its last row says so. */
+const isSliceable = (value: unknown): value is string | Uint8Array =>
+  typeof value === 'string' || value instanceof Uint8Array;
+
+/** Two different values as text. Long strings and bytes start near their first difference, or the cut would hide it. */
+const contrasted = (old: unknown, now: unknown, reader: ValueReader): Pick<StateRow, 'before' | 'after'> => {
+  const whole = { before: reader.show(old), after: reader.show(now) };
+  if (!isSliceable(old) || !isSliceable(now)) return whole;
+  let common = 0;
+  while (common < old.length && old[common] === now[common]) common++;
+  if (reader.show(old.slice(0, common)).length < (2 * valueLengthMax) / 3) return whole;
+  const from = common - contextLength;
+  const skipped = `(${from} equal ${typeof old === 'string' ? 'characters' : 'bytes'}) `;
+  return { before: skipped + reader.show(old.slice(from)), after: skipped + reader.show(now.slice(from)) };
+};
+
+/** The rows of a state. If a map or list has too many changes, a row at its end says how many are left out. */
 export const stateRows = (before: unknown, after: unknown, reader = protocolValues): readonly StateRow[] => {
   const rows: StateRow[] = [];
-  const add = (path: string, old: unknown, now: unknown, isTop: boolean): void => {
+  const add = (path: string, old: unknown, now: unknown, budget: number, isTop = false): void => {
     const same = reader.equal(old, now);
-    const [a, b, shared = 0] = same && !isTop ? [] : partsOfBoth(old, now, reader);
-    if (a === undefined || b === undefined) {
-      rows.push({ path, change: same ? 'same' : 'changed', before: reader.show(old), after: reader.show(now) });
-      return;
-    }
+    const versions = same && !isTop ? undefined : partsOfBoth(old, now, reader, isTop);
+    const a = versions?.old.entries ?? new Map();
+    const b = versions?.now.entries ?? new Map();
     const keys = [...new Set([...a.keys(), ...b.keys()])];
     const changed = keys.filter((key) => !(a.has(key) && b.has(key) && reader.equal(a.get(key), b.get(key))));
-    const unchanged = shared + keys.length - changed.length;
-    const isCounted = shared > 0 || unchanged > (isTop ? rowsMax / 2 : unchangedMax);
-    for (const key of isCounted ? changed : keys) {
+    // Values of different kinds, such as a list and a map, can have equal parts.
+    if (versions === undefined || (!same && changed.length === 0)) {
+      rows.push(same ? summary(path, reader.show(now)) : { path, change: 'changed', ...contrasted(old, now, reader) });
+      return;
+    }
+    const isRecord = versions.now.kind === 'record';
+    const listed = isRecord ? changed : changed.slice(0, budget);
+    const share = isRecord ? budget : Math.max(nestedChangesMin, Math.floor(budget / listed.length));
+    const omitted = changed.length - listed.length;
+    const unchanged = versions.shared + keys.length - changed.length;
+    const isCounted = versions.shared > 0 || omitted > 0 || unchanged > (isTop ? unchangedVariablesMax : unchangedMax);
+    for (const key of isCounted ? listed : keys) {
       const at = within(path, key);
-      if (rows.length >= rowsMax) return;
       if (!a.has(key)) rows.push({ path: at, change: 'added', before: '', after: reader.show(b.get(key)) });
       else if (!b.has(key)) rows.push({ path: at, change: 'removed', before: reader.show(a.get(key)), after: '' });
-      else add(at, a.get(key), b.get(key), false);
+      else add(at, a.get(key), b.get(key), share);
     }
-    if (isCounted) rows.push(summary(within(path, '…'), `${unchanged} more entries`));
+    const rest = within(path, '…');
+    if (omitted > 0)
+      rows.push({ ...summary(rest, `${omitted} more changed entries are not listed`), change: 'omitted' });
+    if (isCounted && unchanged > 0) rows.push(summary(rest, `${unchanged} more entries`));
   };
-  add('', before, after, true);
-  return rows.length < rowsMax ? rows : [...rows, summary('…', `only the first ${rows.length} places are listed`)];
+  add('', before, after, changesMax, true);
+  return rows;
 };
 
 const overlaps = (a: string, b: string): boolean =>

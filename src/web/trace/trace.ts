@@ -41,6 +41,10 @@ export interface Trace {
   readonly violation?: ViolationView | undefined;
   readonly failing?: { readonly step: number; readonly verdict: string } | undefined;
   readonly loopFrom?: number | undefined;
+  /** Whether the steps include every send since the start, so that a further receipt of a packet is a duplicate. */
+  readonly hasAllSends?: boolean;
+  /** Replaces the addresses in a text by the names that the terminal shows. */
+  readonly rename?: ((text: string) => string) | undefined;
 }
 
 /** The clock and the packets of a step record. */

@@ -7,7 +7,7 @@ import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress } from '../../../src/spec/groups.js';
 import type { ReportedState } from '../../../src/system/admin/reports/report.js';
 import type { NodeAnswer } from '../../../src/system/admin/reports/report-client.js';
-import { healthOf, requestRateOf } from '../../../src/system/monitoring/cluster-health.js';
+import { healthOf, requestRateOf, serviceHealthOf } from '../../../src/system/monitoring/cluster-health.js';
 import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/system/monitoring/node-views.js';
 import { ratesOf } from '../../../src/system/monitoring/rates.js';
 import { layoutAfter, layoutOf, summaryOf } from '../../../src/system/monitoring/sections.js';
@@ -200,4 +200,21 @@ it.each([
 ])('does not miss a silent group if the cluster has the groups %j', (groups, expected, problems) => {
   const view = groupsViewOf([a, b, c].map((node) => [node, replica(a, 1, { groups })]));
   expect([view.groups?.[1]?.state, view.nodes[3]?.state, view.problems]).toEqual([expected, expected, problems]);
+});
+
+it('reports the outages that a count of the members does not show', () => {
+  const up = (id: string, more = {}) => ({ id, address: id, state: 'up', release: '1', ...more }) as const;
+  const outage = (nodes, facts = {}) =>
+    serviceHealthOf(
+      { health: 'degraded', problems: [], nodes },
+      { hasQuorum: false, needsEveryNode: false, shards: undefined, shardsBefore: undefined, ...facts },
+    ).problems[0];
+  const isolated = [up('a', { unreachable: ['c'] }), up('b', { unreachable: ['c'] }), up('c')];
+  expect(outage(isolated, { needsEveryNode: true })).toContain('no progress without c');
+  expect(outage(isolated)).toBeUndefined();
+  expect(outage([up('a', { problem: 'no leader' }), up('b', { problem: 'no leader' })])).toContain('no node is ready');
+  expect(outage([up('a', { problem: 'no leader' }), up('b')])).toBeUndefined();
+  const moving = (lo: string) => ({ ranges: [{ lo, owner: null }], moves: [{ from: 'a', to: 'b' }] });
+  expect(outage([up('a')], { shards: moving('k'), shardsBefore: moving('k') })).toContain('move from a to b');
+  expect(outage([up('a')], { shards: moving('m'), shardsBefore: moving('k') })).toBeUndefined();
 });

@@ -3,7 +3,7 @@
 import { checkName } from '../../../refinement/check-kind.js';
 import { layOut } from '../../../web/trace/layout.js';
 import { stateRows, withDifferences } from '../../../web/trace/state-rows.js';
-import { counted, ioOf, type TraceStep, violationView } from '../../../web/trace/trace.js';
+import { counted, ioOf, type Trace, type TraceStep, violationView } from '../../../web/trace/trace.js';
 import type { StatePane } from '../../../web/viewer-model.js';
 import { exportedViewer, type Viewable } from '../../../web/viewer-page.js';
 import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
@@ -19,6 +19,7 @@ export interface PageFacts {
   readonly traceHash: string;
   /** Sentences on what the page cannot show. */
   readonly notes?: readonly string[];
+  readonly rename?: Trace['rename'];
 }
 
 const nodePanes = ({ sides, before, after }: ShownExecutedStep): readonly StatePane[] => {
@@ -87,6 +88,8 @@ export const viewableOf = (execution: ShownExecution, facts: PageFacts): Viewabl
     hosts: hosts.map((address) => ({ address })),
     steps: stepsOf(execution),
     decode,
+    hasAllSends: (window?.leftOut ?? 0) === 0 && steps.every(({ recordedOnly }) => recordedOnly !== true),
+    rename: facts.rename,
     violation: found && violationView(found, [checkName(found.check), `at ${found.node}`]),
     failing: found === undefined || failing < 0 ? undefined : { step: failing, verdict: verdictOf(found) },
   });

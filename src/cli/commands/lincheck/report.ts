@@ -1,5 +1,6 @@
 /** Reads and checks a history, and describes the result for `ironkeel lincheck`. */
 import {
+  type CheckLimits,
   explanationLines,
   type JudgedHistory,
   judgeByName,
@@ -112,6 +113,12 @@ export interface CheckedHistory {
   readonly seconds: number;
 }
 
+/** The limits of a check that may take `seconds` from now. */
+export const limitsOf = (seconds: number): CheckLimits => ({
+  time: { limitMs: seconds * 1000, nowMs: monotonicNowMs },
+  memoryBytesMax: Math.min(memoryBytesMaxDefault, oldSpaceBytes() / 2),
+});
+
 /** Checks the history in the open file `fd`, and closes it. Throws a `UsageError` if the history is unreadable. */
 export const checkHistoryFile = (
   fd: number,
@@ -122,9 +129,7 @@ export const checkHistoryFile = (
   const history = read.right;
   const model = modelNamed(path, history, flag);
   const startMs = monotonicNowMs();
-  const time = { limitMs: timeLimit * 1000, nowMs: monotonicNowMs };
-  const memoryBytesMax = Math.min(memoryBytesMaxDefault, oldSpaceBytes() / 2);
-  const judged = judgeByName(model, history, { time, memoryBytesMax });
+  const judged = judgeByName(model, history, limitsOf(timeLimit));
   const seconds = (monotonicNowMs() - startMs) / 1000;
   if (E.isLeft(judged)) {
     const { line, index, why } = judged.left;

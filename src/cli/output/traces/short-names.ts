@@ -25,3 +25,9 @@ export const shortNames = (hosts: readonly string[] = []): Shorten => {
       return names.get(endPoint) ?? whole;
     });
 };
+
+/** Replaces only the addresses of nodes, whose names do not depend on the order in which they appear. */
+export const shortNodeNames: Shorten = (text) =>
+  text.replace(address, (whole, _, endPoint: string) =>
+    nodeNumber(endPoint) > 0 ? `n${nodeNumber(endPoint)}` : whole,
+  );
