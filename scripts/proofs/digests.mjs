@@ -11,8 +11,12 @@ import { tokenize } from '../../dist/src/tla/syntax/lexer.js';
 /** The built `src/tla`. */
 export const tlaDirectory = fileURLToPath(new URL('../../dist/src/tla', import.meta.url));
 
-/** The evaluator only confirms counterexamples, and the report only words a verdict. Neither can make a proof. */
-const cannotProve = /^(\.\.\/|compiler\/|runtime\/|model\/(?!behavior\.js)|prove\/report\.js)/;
+/**
+ * None of these can make a proof. The evaluator only confirms counterexamples, inference only proposes lemmas, and the
+ * report and its cycles only word a verdict. These proofs use no cache.
+ */
+const cannotProve =
+  /^(\.\.\/|compiler\/|runtime\/|model\/(?!behavior\.js)|prove\/(infer\/|(report|cache|strategy\/cycles)\.js))/;
 
 const digestOf = (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 

@@ -23,6 +23,9 @@ interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>
   readonly effort: number;
   readonly timeLimit?: number;
   readonly all?: boolean;
+  readonly action?: readonly string[];
+  readonly conjunct?: readonly string[];
+  readonly cache: string | false;
   readonly solver?: string;
   readonly dump?: string;
   readonly traces: string;
@@ -46,9 +49,10 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
   if (isSpecPath(subject)) {
     if (invariant === undefined)
       throw new UsageError("A proof needs an inductive invariant. Name it, as in --invariant 'TypeOK /\\ Inv'.");
-    return [{ path: subject, invariant, spec, safety, refines, liveness, assume }];
+    const { action: actions, conjunct: conjuncts } = flags;
+    return [{ path: subject, invariant, spec, safety, refines, liveness, assume, actions, conjuncts }];
   }
-  const misplaced = claimFlags.find((name) => flags[name] !== undefined);
+  const misplaced = ([...claimFlags, 'action', 'conjunct'] as const).find((name) => flags[name] !== undefined);
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to a .tla file. Remove it.`);
   const system = await systemNamed(subject);
   const modules = (await system.proofs?.()) ?? [];
@@ -160,7 +164,8 @@ const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
     const dump = flags.dump && jobs.length > 1 ? join(flags.dump, basename(job.path, '.tla')) : flags.dump;
     const timeLimitMs = endMs - performance.now();
     const safetyOnly = job.safetyOnly ?? flags.safetyOnly;
-    const options = { libraries, translate, stored, safetyOnly, effort, all, solver, dump, timeLimitMs };
+    const cache = flags.cache || undefined;
+    const options = { libraries, translate, stored, safetyOnly, effort, all, solver, dump, cache, timeLimitMs };
     const proof = await run({ ...job, ...options }, flags.traces, report).catch((error: unknown) => {
       report.end();
       throw error;
@@ -182,6 +187,8 @@ const once =
     return value;
   };
 
+const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+
 /** Adds `prove` to the command line. */
 export const registerProve = (program: Command): void => {
   program
@@ -195,13 +202,14 @@ export const registerProve = (program: Command): void => {
     .option('--safety-only', 'leave the fairness of --refines, which cannot be proved, out of the claim')
     .option('--liveness <expr>', 'liveness claims with their proofs, as By(claim, steps)', once('--liveness'))
     .option('--assume <expr>', 'a further assumption about the constants', once('--assume'))
-    .option('--library <dir>', 'a directory with other modules (repeatable)', (dir, dirs: string[] = []) => [
-      ...dirs,
-      dir,
-    ])
+    .option('--library <dir>', 'a directory with other modules (repeatable)', repeated)
     .option('--translate', 'prove only the PlusCal algorithm, and ignore the translation in the file')
     .option('--stored', 'prove only the translation in the file, and ignore the PlusCal algorithm')
     .option('--all', 'go on after a failure, and give a result for every action and conjunct')
+    .option('--action <name>', 'decide only this action, which is no proof (repeatable)', repeated)
+    .option('--conjunct <name>', 'decide only this conjunct, which is no proof (repeatable)', repeated)
+    .option('--cache <dir>', 'directory that keeps proved goals between runs', '.ironkeel/proof-cache')
+    .option('--no-cache', 'repeat every query')
     .option('--effort <n>', "multiply the solver's resource limit", wholeFlag('--effort', 1, 1000), 1)
     .option('--time-limit <seconds>', 'give up after this long', wholeFlag('--time-limit', 1))
     .option('--solver <command>', 'an installed z3 or cvc5 (default: the package z3-solver)')

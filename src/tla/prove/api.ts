@@ -30,6 +30,12 @@ export interface TlaProofOptions {
   readonly timeLimitMs?: number | undefined;
   /** Goes on after a counterexample or an undecided obligation. */
   readonly all?: boolean | undefined;
+  /** Decides only the obligations of these actions. If that leaves any out, the result is never `proved`. */
+  readonly actions?: readonly string[] | undefined;
+  /** The same for conjuncts. The name of a definition selects all of its conjuncts. */
+  readonly conjuncts?: readonly string[] | undefined;
+  /** A directory that keeps proved goals, so that a later call need not repeat their queries. By default there is none. */
+  readonly cache?: string | undefined;
   /** The name or path of an installed z3 or cvc5. By default the package `z3-solver` is used. */
   readonly solver?: string | undefined;
   /** A directory that receives every query as an SMT-LIB file. */
@@ -52,8 +58,10 @@ export interface TlaObligation {
   readonly conjunct: string;
   /** The place of the conjunct, as `path:line:column`. */
   readonly at: string;
-  /** It is `skipped` if the proof stopped earlier. */
+  /** It is `skipped` if the proof stopped earlier, or if `actions` or `conjuncts` leave it out. */
   readonly result: 'proved' | 'counterexample' | 'unknown' | 'skipped';
+  /** If only a search among the hypotheses proved it: the `By(conjunct, hypotheses)` that makes the search needless. */
+  readonly by?: string;
 }
 
 /** A state or step that violates an obligation, confirmed by the model checker's evaluator. Values are in TLA+. */
@@ -82,6 +90,8 @@ export interface TlaProofResult {
   /** Reasons why the proof may say less than it seems to, such as an action that can never run. */
   readonly warnings: readonly string[];
   readonly obligations: readonly TlaObligation[];
+  /** With `cache`: the number of goals that needed no solver. An obligation has a goal for each case of its action. */
+  readonly cachedGoals?: number;
   readonly counterexample?: TlaProofCounterexample;
   /** The assumptions, the warnings and the verdict, as `ironkeel prove` prints them. */
   readonly text: string;

@@ -21,6 +21,8 @@ import { instanceAssumptions } from './instances.js';
 export interface Conjunct {
   readonly name: string;
   readonly term: Term;
+  /** The definitions that it is a conjunct of, outermost first. */
+  readonly within?: readonly string[];
   /** For `By(term, hypotheses)`, the conjuncts of the invariant that its proof uses. */
   readonly uses?: readonly Conjunct[];
 }
@@ -173,7 +175,9 @@ export class LoadedClaim {
     if (term.kind !== 'call' || this.#analysis.isRecursive(term.operator)) return [{ name, term }];
     const { body, parameters } = term.operator;
     if (body === undefined || (parameters.length > 0 && !isTemporal)) return [{ name, term }];
-    return this.#split(parameters.length === 0 ? body : substituted(body, parameters, term.args), term.operator.name);
+    const definition = term.operator.name;
+    const parts = this.#split(parameters.length === 0 ? body : substituted(body, parameters, term.args), definition);
+    return parts.map((part) => ({ ...part, within: [definition, ...(part.within ?? [])] }));
   }
 
   #isFairness(term: Term): boolean {

@@ -1,28 +1,33 @@
 /** Decides one goal. Solvers are erratic on quantifiers, so several short attempts do better than one long attempt. */
+import type { ProofCache } from './cache.js';
 import { sizes } from './counterexample/model.js';
 import { type Confirmed, type Context, Search } from './counterexample/search.js';
-import { axiomsFor } from './encoding/axioms.js';
-import { and, conjuncts, type Expr, must, nodesOf, not, TRUE } from './logic/expr.js';
-import { relaxedScriptOf } from './logic/relax.js';
-import { alternates, simplify, witnessed } from './logic/rewrite.js';
-import { print, scriptOf } from './logic/smt.js';
+import { type Expr, TRUE } from './logic/expr.js';
 import type { Goal, Obligation } from './obligations.js';
+import { byCases } from './strategy/cases.js';
+import { type Cycle, cyclesOf } from './strategy/cycles.js';
+import { type Attempt, type Proof, Queries } from './strategy/queries.js';
+import { bySubset } from './strategy/subsets.js';
+
+/** A context that may know the goals which earlier runs have proved. */
+export interface ProofContext extends Context {
+  readonly cache?: ProofCache | undefined;
+}
 
 /** What became of a goal. */
 export type Decision =
-  | { readonly result: 'proved' }
+  | {
+      readonly result: 'proved';
+      /** The names of the conjuncts that a search has found for `By`. */
+      readonly by?: readonly string[] | undefined;
+    }
   | { readonly result: 'counterexample'; readonly confirmed: Confirmed }
-  | { readonly result: 'unknown'; readonly doubt: string | undefined; readonly isSatisfiable: boolean };
-
-/** Each attempt uses true hypotheses and a goal that is at least as strong, so `unsat` from any of them is a proof. */
-interface Attempt {
-  /** `few` drops the other forall-exists conjuncts of the invariant, and `lemmas` adds the goals proved so far. */
-  readonly hypotheses: 'named' | 'few' | 'all' | 'lemmas';
-  readonly budget: number;
-  readonly relaxes?: boolean;
-  readonly matches?: boolean;
-  readonly hasAllAxioms?: boolean;
-}
+  | {
+      readonly result: 'unknown';
+      readonly doubt: string | undefined;
+      readonly isSatisfiable: boolean;
+      readonly cycles: readonly Cycle[];
+    };
 
 /** These come first for a conjunct that names its hypotheses. */
 const namedAttempts: readonly Attempt[] = [
@@ -53,65 +58,54 @@ const longAttempts: readonly Attempt[] = [
   { hypotheses: 'all', budget: 4, relaxes: true },
 ];
 
-/** The part of the goal that is not literally among the hypotheses. */
-const remainderOf = (formula: Expr, given: readonly Expr[]): Expr => {
-  const known = new Set(given.map((f) => print(f)));
-  return simplify(and(...conjuncts(simplify(must(formula))).filter((f) => !known.has(print(f)))), given);
-};
-
 /**
  * `lemmas` are goals that have been proved in the same situation. `isQuick` is for a goal that is probably false, and
  * needs no counterexample. Rejects with a `SolverFailure` or a `Refusal`.
  */
 export const decide = async (
-  context: Context,
+  context: ProofContext,
   obligation: Obligation,
   goal: Goal,
   lemmas: readonly Expr[],
   isQuick = false,
 ): Promise<Decision> => {
-  const { problem, solver } = context;
-  const { held, guards } = goal.situation;
-  const given = [...problem.facts, ...held, ...guards];
-  const target = remainderOf(goal.formula, given);
-  if (target === TRUE) return { result: 'proved' };
-  const formulasFor = ({ hypotheses }: Attempt): Expr[] => {
-    if (hypotheses === 'named') return [...problem.facts, ...(goal.named ?? []), not(target)];
-    if (hypotheses === 'all') return [...given, not(target)];
-    if (hypotheses === 'lemmas') return [...given, ...lemmas.map((lemma) => remainderOf(lemma, given)), not(target)];
-    if (obligation.kind === 'refinement') {
-      const terms = nodesOf(given).filter(({ kind, args }) => kind === 'symbol' && args.length === 0);
-      return [...given, not(witnessed(target, terms, given))];
-    }
-    const few = [...held.filter((f) => !alternates(f)), ...goal.own.filter((f) => alternates(f))];
-    return [...problem.facts, ...few, ...guards, not(target)];
+  const queries = new Queries(context, obligation, goal, lemmas);
+  if (queries.target === TRUE) return { result: 'proved' };
+  const cached = await context.cache?.recall(queries);
+  if (cached !== undefined) return { result: 'proved', by: cached.by };
+  const proved = (proof: Proof): Decision => {
+    context.cache?.keep(queries, proof);
+    return { result: 'proved', by: proof.by };
   };
-  const label = `${obligation.action} ${obligation.conjunct.name}`;
-  let [seed, isSatisfiable] = [0, false];
-  const proves = async (attempts: readonly Attempt[]): Promise<boolean> => {
+  let seed = 0;
+  let isSatisfiable = false;
+  const first = async (attempts: readonly Attempt[]): Promise<Proof | undefined> => {
     for (const attempt of attempts) {
       if (isSatisfiable) break;
-      const { relaxes = false, hasAllAxioms = false } = attempt;
-      const formulas = formulasFor(attempt);
-      formulas.push(...axiomsFor(formulas, problem.encoder.named, hasAllAxioms));
-      const script = relaxes ? relaxedScriptOf(formulas) : scriptOf(formulas);
-      const answer = await solver.check(script, { ...attempt, label, seed: seed++ });
-      if (answer === 'unsat') return true;
-      isSatisfiable = answer === 'sat' && ['all', 'lemmas'].includes(attempt.hypotheses) && hasAllAxioms && !relaxes;
+      const { hypotheses, relaxes = false, hasAllAxioms = false } = attempt;
+      const { answer, script } = await queries.ask(attempt, seed++);
+      if (answer === 'unsat') return { method: attempt, scripts: [script] };
+      isSatisfiable = answer === 'sat' && ['all', 'lemmas'].includes(hypotheses) && hasAllAxioms && !relaxes;
     }
-    return false;
+    return undefined;
   };
-  if (isQuick)
-    return (await proves(quickAttempts))
-      ? { result: 'proved' }
-      : { result: 'unknown', doubt: undefined, isSatisfiable };
-  if (goal.named !== undefined && (await proves(namedAttempts))) return { result: 'proved' };
-  if (await proves(shortAttempts)) return { result: 'proved' };
+  const split = async (hypotheses: 'named' | 'all'): Promise<Proof | undefined> =>
+    isSatisfiable ? undefined : (await byCases(queries, hypotheses)).proof;
+  if (isQuick) {
+    const quick = await first(quickAttempts);
+    return quick ? proved(quick) : { result: 'unknown', doubt: undefined, isSatisfiable, cycles: [] };
+  }
+  const short = await first([...(goal.named === undefined ? [] : namedAttempts), ...shortAttempts]);
+  if (short !== undefined) return proved(short);
   const search = new Search(context, obligation, goal);
   // The goal may still be true, and then a full search would cost more than its proof.
   const small = await search.run(sizes.slice(0, 3), 0.1);
-  if (small === undefined && (await proves(longAttempts))) return { result: 'proved' };
-  const confirmed = small ?? (await search.run(sizes));
+  if (small !== undefined) return { result: 'counterexample', confirmed: small };
+  const long = (await split(goal.named === undefined ? 'all' : 'named')) ?? (await first(longAttempts));
+  if (long !== undefined) return proved(long);
+  const confirmed = await search.run(sizes);
   if (confirmed !== undefined) return { result: 'counterexample', confirmed };
-  return { result: 'unknown', doubt: search.doubt, isSatisfiable };
+  const last = (goal.named && (await split('all'))) ?? (isSatisfiable ? undefined : await bySubset(queries));
+  if (last !== undefined) return proved(last);
+  return { result: 'unknown', doubt: search.doubt, isSatisfiable, cycles: isSatisfiable ? [] : cyclesOf(queries) };
 };

@@ -23,6 +23,14 @@ export interface Situation {
   readonly guards: readonly Expr[];
 }
 
+/** The hypotheses that `By` can give a goal. */
+export interface Naming {
+  /** What `named` would be if the conjunct named these conjuncts of the invariant. */
+  readonly named: (uses: readonly Conjunct[]) => Expr[];
+  /** What one conjunct of the invariant says. */
+  readonly held: (conjunct: Conjunct) => readonly Expr[];
+}
+
 /** A formula that must hold in a situation. */
 export interface Goal {
   readonly situation: Situation;
@@ -31,6 +39,8 @@ export interface Goal {
   readonly own: readonly Expr[];
   /** If the conjunct names its hypotheses: those, with the variables' types and what a step says. */
   readonly named?: readonly Expr[] | undefined;
+  /** Set if the conjunct may name its hypotheses. */
+  readonly by?: Naming | undefined;
 }
 
 /** It is proved if all its goals are. */
@@ -120,17 +130,20 @@ const encode = (claim: Claim, shapes: Map<Operator, Shape>): Problem => {
     const { start, path, guards } = situation;
     const holds = (state: SymbolicState, next?: SymbolicState): Expr =>
       encoder.formula(closed(term), frameOf(state, next));
-    const namedIn = ({ state, typings }: Path, more: readonly Expr[]): Expr[] | undefined =>
-      uses && hypothesesOf([...typings, ...uses.flatMap((used) => heldIn(state, used)), ...more]);
+    const namedIn = ({ state, typings }: Path, more: readonly Expr[]): Pick<Goal, 'named' | 'by'> => {
+      const by: Naming = {
+        named: (list) => hypothesesOf([...typings, ...list.flatMap(by.held), ...more]),
+        held: (used) => heldIn(state, used),
+      };
+      return { by, named: uses && by.named(uses) };
+    };
     if (start === undefined)
-      return [
-        { situation, formula: holds(path.state), own: [], named: kind === 'safety' ? namedIn(path, []) : undefined },
-      ];
+      return [{ situation, formula: holds(path.state), own: [], ...(kind === 'safety' && namedIn(path, [])) }];
     // A step that changes none of its variables preserves a predicate, and satisfies `[A]_v`.
     if (claim.variablesIn(term).every((v) => start.state.get(v) === path.state.get(v))) return [];
     const own = kind === 'refinement' ? [] : heldIn(start.state, conjunct);
     const formula = kind === 'refinement' ? holds(start.state, path.state) : holds(path.state);
-    return [{ situation, formula, own, named: namedIn(start, [...own, ...guards]) }];
+    return [{ situation, formula, own, ...namedIn(start, [...own, ...guards]) }];
   };
   const add = (
     action: string,

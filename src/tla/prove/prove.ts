@@ -5,18 +5,29 @@ import { readSource } from '../modules/files.js';
 import { aboutAlgorithm, aboutStoredText, type TranslationOptions } from '../modules/stored-translations.js';
 import { isStackOverflow, placeOf, Source, TlaError } from '../syntax/source.js';
 import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
+import { ProofCache } from './cache.js';
 import { type Claim, LoadedClaim } from './claim.js';
-import type { Context } from './counterexample/search.js';
-import { type Decision, decide } from './decide.js';
+import { type Decision, decide, type ProofContext } from './decide.js';
 import { generalProblemOf, missingAssumptions } from './kinds/open.js';
 import { checkCitations, citationsOf } from './liveness/assumptions.js';
 import { checkClaims } from './liveness/empty-claims.js';
 import { Plan } from './liveness/plan.js';
 import { decideTask, type TaskDecision } from './liveness/tasks.js';
 import { type Expr, resetExpressions } from './logic/expr.js';
-import type { Obligation, Situation } from './obligations.js';
+import type { Obligation, Problem, Situation } from './obligations.js';
 import { Refusal, TooLarge } from './refusal.js';
-import { assumptionsOf, counterexampleOf, doubtOf, failureOf, omissionsOf, type Subject, textOf } from './report.js';
+import {
+  assumptionsOf,
+  byOf,
+  counterexampleOf,
+  doubtOf,
+  failureOf,
+  omissionsOf,
+  partialProofOf,
+  type Subject,
+  textOf,
+} from './report.js';
+import { selectionOf } from './selection.js';
 import { SolverFailure, SolverMissing } from './solver/process.js';
 import { Solver } from './solver/solver.js';
 import { checkCoverage, checkInitialState } from './vacuity.js';
@@ -30,6 +41,7 @@ interface Findings {
   storedTranslations?: readonly string[];
   fairnessHints?: readonly string[];
   obligations: TlaObligation[];
+  cachedGoals?: number;
   counterexample?: TlaProofCounterexample;
 }
 
@@ -44,32 +56,43 @@ const subjectOf = ({ action, kind, conjunct }: Obligation): Omit<TlaObligation, 
 });
 
 const decideAll = async (
-  context: Context,
+  context: ProofContext,
   obligation: Obligation,
   lemmas: Map<Situation, Expr[]>,
 ): Promise<Decision> => {
   const undecided: Decision[] = [];
+  let by: readonly string[] | undefined;
   for (const goal of obligation.goals) {
     const proved = lemmas.get(goal.situation) ?? [];
     const decision = await decide(context, obligation, goal, proved);
     if (decision.result === 'counterexample') return decision;
-    if (decision.result === 'proved') lemmas.set(goal.situation, [...proved, goal.formula]);
-    else if (undecided.push(decision) === undecidedMax) break;
+    if (decision.result === 'proved') {
+      lemmas.set(goal.situation, [...proved, goal.formula]);
+      if (decision.by !== undefined) by = [...(by ?? []), ...decision.by];
+    } else if (undecided.push(decision) === undecidedMax) break;
   }
-  return undecided[0] ?? { result: 'proved' };
+  return undecided[0] ?? { result: 'proved', by };
 };
 
 /** An obligation that has yet to be decided. */
 interface Pending {
   readonly subject: Subject;
+  /** The names that select it. */
+  readonly actions: readonly string[];
+  readonly conjuncts: readonly string[];
   readonly facts?: readonly string[];
-  readonly decide: (context: Context) => Promise<TaskDecision>;
+  readonly decide: (context: ProofContext) => Promise<TaskDecision>;
 }
 
-const pendingSafety = (obligations: readonly Obligation[]): Pending[] => {
+const pendingSafety = ({ obligations, actions }: Problem): Pending[] => {
+  const enclosing = new Map(
+    Array.from(actions, ([name, steps]) => [name, [...new Set(steps.flatMap(({ path }) => path.within))]]),
+  );
   const lemmas = new Map<Situation, Expr[]>();
   return obligations.map((obligation) => ({
     subject: subjectOf(obligation),
+    actions: [obligation.action, ...(enclosing.get(obligation.action) ?? [])],
+    conjuncts: [obligation.conjunct.name, ...(obligation.conjunct.within ?? [])],
     decide: (context) => decideAll(context, obligation, lemmas),
   }));
 };
@@ -77,25 +100,29 @@ const pendingSafety = (obligations: readonly Obligation[]): Pending[] => {
 const pendingLiveness = (plan: Plan): Pending[] =>
   plan.tasks.map(({ name, span, tail }, index) => ({
     subject: { action: 'Liveness', kind: 'safety', isLiveness: true, conjunct: name, at: placeOf(span) },
+    actions: ['Liveness'],
+    conjuncts: [name],
     facts: [...tail.assumptions, ...tail.states, ...tail.steps].map((fact) => fact.name),
     decide: (context) => decideTask(context, plan, index),
   }));
 
-/** Decides the obligations that come next in `findings`, and returns whether all are proved. */
+/** Decides some of the `total` selected obligations, and returns whether these are proved. */
 const discharge = async (
-  context: Context,
-  list: readonly Pending[],
+  context: ProofContext,
+  list: readonly (readonly [place: number, Pending])[],
+  total: number,
   options: TlaProofOptions,
   findings: Findings,
 ): Promise<boolean> => {
   const { claim } = context.problem;
-  const first = findings.obligations.findIndex(({ result }) => result === 'skipped');
+  let done = findings.obligations.filter(({ result }) => result !== 'skipped').length;
   let undecided = 0;
-  for (const [i, { subject: listed, facts, decide }] of list.entries()) {
+  for (const [place, { subject: listed, facts, decide }] of list) {
     const decision = await decide(context);
-    const obligation = { ...listed, result: decision.result };
-    findings.obligations[first + i] = obligation;
-    options.onProgress?.(obligation, first + i + 1, findings.obligations.length);
+    const by = decision.result === 'proved' && decision.by && byOf(claim, listed, decision.by, options);
+    const obligation = { ...listed, result: decision.result, ...(by && { by }) };
+    findings.obligations[place] = obligation;
+    options.onProgress?.(obligation, ++done, total);
     const subject = { ...listed, action: decision.action ?? listed.action, ...(facts && { facts }) };
     if (decision.result === 'unknown') {
       undecided++;
@@ -127,27 +154,38 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   findings.fairnessHints = claim.liveness ? claim.files.fairnessHints : [];
   const plan = claim.liveness && new Plan(claim, claim.liveness);
   const problem = generalProblemOf(claim);
-  const [safety, liveness] = [pendingSafety(problem.obligations), plan ? pendingLiveness(plan) : []];
+  const all = [...pendingSafety(problem), ...(plan ? pendingLiveness(plan) : [])];
+  const isSelected = selectionOf(all, options);
+  const selected = [...all.entries()].filter(([, pending]) => isSelected(pending));
+  const isPartial = selected.length < all.length;
   findings.assumptions = [...assumptionsOf(problem), ...(plan ? citationsOf(plan) : [])];
   findings.warnings = [...omissionsOf(problem.claim), ...claim.files.flagWarnings];
-  findings.obligations = [...safety, ...liveness].map(({ subject }) => ({ ...subject, result: 'skipped' }));
-  const context = { problem, solver: new Solver(options), reload };
+  findings.obligations = all.map(({ subject }) => ({ ...subject, result: 'skipped' }));
+  const solver = new Solver(options);
+  // A dump must have every query.
+  const directory = options.dump === undefined ? options.cache : undefined;
+  const cache = directory === undefined ? undefined : new ProofCache(directory, path, solver.identity());
+  const context = { problem, solver, cache, reload };
+  const proves = (isLiveness: true | undefined): Promise<boolean> => {
+    const list = selected.filter(([, { subject }]) => subject.isLiveness === isLiveness);
+    return discharge(context, list, selected.length, options, findings);
+  };
   try {
     const doubt = await checkInitialState(context);
-    if (!(await discharge(context, safety, options, findings))) return;
-    if (doubt !== undefined) findings.reason ??= doubt;
-    else if (findings.reason === undefined) findings.warnings.push(...(await checkCoverage(context)));
+    if (!(await proves(undefined))) return;
+    if (doubt !== undefined && !isPartial) findings.reason ??= doubt;
+    else if (!isPartial) findings.warnings.push(...(await checkCoverage(context)));
     // This comes last, because each task's encoding invalidates the expressions of `problem`.
-    if (plan) findings.warnings.push(...(await checkCitations(context, plan)));
-    if (plan && (await discharge(context, liveness, options, findings)))
-      findings.warnings.push(...(await checkClaims(context, plan)));
+    if (plan && !isPartial) findings.warnings.push(...(await checkCitations(context, plan)));
+    if (plan && (await proves(true)) && !isPartial) findings.warnings.push(...(await checkClaims(context, plan)));
     if (doubt !== undefined || findings.obligations.some(({ result }) => result !== 'proved')) return;
     const [fairness] = options.safetyOnly === true ? [] : claim.abstract.fairness;
     if (fairness === undefined) findings.result = 'proved';
     else
       findings.reason = `only the safety part of ${options.refines} is proved, and not its fairness at ${placeOf(fairness.term.span)}; pass --safety-only if that is enough`;
   } finally {
-    context.solver.close();
+    solver.close();
+    if (cache !== undefined) findings.cachedGoals = cache.hits;
     adviseOnKinds(missingAssumptions(problem.shapes), findings);
   }
 };
@@ -164,6 +202,7 @@ const findingsOf = async (path: string, options: TlaProofOptions & TranslationOp
   const findings: Findings = { result: 'unknown', assumptions: [], warnings: [], obligations: [] };
   try {
     await attempt(path, options, findings);
+    if (findings.result === 'unknown') findings.reason ??= partialProofOf(findings.obligations);
   } catch (error) {
     const verdict = verdictFor(error);
     if (findings.counterexample === undefined) Object.assign(findings, verdict);

@@ -12,6 +12,7 @@ import { builtinOf } from './encoding/closure.js';
 import type { Shape } from './encoding/constants.js';
 import { finiteRank } from './liveness/plan.js';
 import type { Problem } from './obligations.js';
+import type { Cycle } from './strategy/cycles.js';
 
 /** What a result is about. */
 export type Subject = Omit<TlaObligation, 'result'> & Pick<TlaProofCounterexample, 'facts'>;
@@ -56,6 +57,41 @@ export const failureOf = ({ action, kind, conjunct, at, isLiveness }: Subject, i
   return isStep ? `${action} does not preserve ${goal}` : `an initial state violates ${goal}`;
 };
 
+/** The reason of a proof whose selected obligations all hold. */
+export const partialProofOf = (obligations: readonly TlaObligation[]): string => {
+  const count = obligations.filter(({ result }) => result === 'proved').length;
+  return `only ${count} of ${obligations.length} obligations were selected, and ${count === 1 ? 'it holds' : 'they hold'}; for a proof, run without --action and --conjunct`;
+};
+
+/** The `By` that gives a conjunct the hypotheses with these names. */
+export const byOf = (claim: Claim, subject: Subject, names: readonly string[], options: TlaProofOptions): string => {
+  const hypotheses = claim.invariant
+    .filter(({ name }) => names.includes(name))
+    .map(({ name, within = [] }) => {
+      // `By` accepts `TypeOK`, but not `TypeOK!2`.
+      const definition = within.at(-1) ?? name;
+      const parts = claim.invariant.filter((other) => other.within?.includes(definition));
+      return parts.every((part) => names.includes(part.name)) ? definition : name;
+    });
+  const conjunct = subject.kind === 'refinement' ? options.refines : subject.conjunct;
+  return `By(${conjunct}, ${[...new Set(hypotheses)].join(' /\\ ') || 'TRUE'})`;
+};
+
+const cycleLine = (cycle: Cycle): string =>
+  [...cycle.map(({ hypothesis, value }) => `${hypothesis} (${value})`), cycle[0]?.hypothesis].join(' -> ');
+
+const adviceOn = (cycles: readonly Cycle[]): string[] =>
+  cycles.length === 0
+    ? ['Raise --effort, split the conjunct, or add a lemma to the invariant.']
+    : [
+        ...section(
+          'The solver can instantiate these hypotheses forever, because each makes a new value for the next',
+          cycles.map(cycleLine),
+        ),
+        'Break a cycle: keep a witness of \\E in a history variable, or leave a lemma out with By.',
+        'A lemma may also be missing, with a counterexample too large to find. Otherwise raise --effort.',
+      ];
+
 /** Why an obligation is undecided, and what to try. */
 export const doubtOf = (claim: Claim, subject: Subject, decision: Decision & { result: 'unknown' }): string => {
   const goal = subject.isLiveness ? `"${subject.conjunct}"` : subject.conjunct;
@@ -71,11 +107,11 @@ export const doubtOf = (claim: Claim, subject: Subject, decision: Decision & { r
     ].join('\n');
   if (uses(claim, 'Cardinality') && !uses(claim, 'IsFiniteSet'))
     lines.push('Cardinality is unspecified for infinite sets. Add ASSUME IsFiniteSet(S) for each finite constant set.');
-  lines.push(
-    decision.isSatisfiable
-      ? 'More effort will not help. Look for an unspecified value, or a missing assumption such as Nil \\notin Messages.'
-      : 'Raise --effort, split the conjunct, or add a lemma to the invariant.',
-  );
+  if (decision.isSatisfiable)
+    lines.push(
+      'More effort will not help. Look for an unspecified value, or a missing assumption such as Nil \\notin Messages.',
+    );
+  else lines.push(...adviceOn(decision.cycles));
   return lines.join('\n');
 };
 
@@ -135,6 +171,25 @@ const counterexampleLines = (example: TlaProofCounterexample): string[] => {
   ];
 };
 
+const hintLines = (obligations: readonly TlaObligation[]): string[] => {
+  const hints = obligations.flatMap(({ action, by }) => (by === undefined ? [] : `${action}: ${by}`));
+  const unnamed = hints.some((hint) => /!\d/.test(hint));
+  return [
+    ...section(
+      'A search found these hypotheses. To skip it, extend LivenessProofs and write the By into the claim',
+      hints,
+    ),
+    ...(unnamed
+      ? ['A name such as Inv!2 stands for the second conjunct of Inv. Give that conjunct a definition.']
+      : []),
+  ];
+};
+
+const cacheLines = (count = 0): string[] =>
+  count === 0
+    ? []
+    : [`The cache had the proof of ${count} goal${count === 1 ? '' : 's'}; --no-cache repeats every query.`];
+
 /** The `text` of a result. */
 export const textOf = (
   proof: Omit<TlaProofResult, 'text'>,
@@ -146,6 +201,8 @@ export const textOf = (
   if (liveness !== undefined) claims.push(`the spec implies ${liveness}`);
   return [
     ...section('Assumptions', proof.assumptions),
+    ...hintLines(proof.obligations),
+    ...cacheLines(proof.cachedGoals),
     ...proof.warnings.map((warning) => `warning: ${warning}`),
     `${proof.result}: ${proof.reason ?? claims.join('; ')}`,
     ...(proof.counterexample === undefined ? [] : counterexampleLines(proof.counterexample)),

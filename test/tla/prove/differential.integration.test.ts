@@ -1,10 +1,12 @@
 /** The prover agrees with the explicit model checker on random modules, for every model of their assumptions. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Random } from '../../../src/platform/random.js';
 import { EvaluationError } from '../../../src/tla/compiler/compiler.js';
 import type { State } from '../../../src/tla/compiler/emitter.js';
 import { proveTla } from '../../../src/tla/index.js';
 import { loadSpec } from '../../../src/tla/model/spec.js';
+import { Search } from '../../../src/tla/prove/counterexample/search.js';
+import { Queries } from '../../../src/tla/prove/strategy/queries.js';
 import { Source } from '../../../src/tla/syntax/source.js';
 import { isSame } from '../../../src/tla/values/compare.js';
 import type { Value } from '../../../src/tla/values/value.js';
@@ -58,4 +60,28 @@ it.each([
     if (proof.result === 'unknown') undecided++;
   }
   expect(undecided).toBeLessThanOrEqual(rounds);
+});
+
+/** Makes the prover split each goal as far as it can, move all quantifiers inward, and find no counterexample. */
+const forceCases = (): void => {
+  const { ask } = Queries.prototype;
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(Search.prototype, 'run').mockResolvedValue(undefined);
+  vi.spyOn(Queries.prototype, 'ask').mockImplementation(async function (this: Queries, attempt, seed, violation) {
+    if (violation === undefined || attempt.budget < 1) return { answer: 'unknown', script: '' };
+    return ask.call(this, { ...attempt, miniscopes: true }, seed, violation);
+  });
+};
+
+it.each([
+  ['proved', sized(1, 6)],
+  ['counterexample', sized(2, 15)],
+])('cases and subsets prove a random module only if it is true: %s', async (truth, rounds) => {
+  forceCases();
+  const random = new Random(2);
+  const results = new Set<string>();
+  for (const question of Array.from({ length: rounds }, () => questions).flat())
+    results.add((await proveTla('M.tla', { text: moduleWith(truth, random, data, question), ...options })).result);
+  if (truth === 'proved') expect(results).toContain('proved');
+  else expect([...results]).toEqual(['unknown']);
 });

@@ -1,8 +1,7 @@
 /** Encodes a task of a liveness proof as a problem about one state or one step, and decides it. */
 import { argOf, type Operator, type Term, type Variable } from '../../modules/terms.js';
 import { type Claim, type Conjunct, termsBehind, termsOf } from '../claim.js';
-import type { Context } from '../counterexample/search.js';
-import { type Decision, decide } from '../decide.js';
+import { type Decision, decide, type ProofContext } from '../decide.js';
 import { closed } from '../encoding/closure.js';
 import { Restart, type Shape } from '../encoding/constants.js';
 import { type Encoder, type Frame, frameOf, type SymbolicState } from '../encoding/encoder.js';
@@ -103,7 +102,7 @@ export const problemOfTask = ({ claim: base, shapes: fixed }: Problem, task: Tas
 export type TaskDecision = Decision & { readonly action?: string | undefined };
 
 /** Decides the task at `index` of the plan. `context` is that of the safety proof. */
-export const decideTask = async (context: Context, plan: Plan, index: number): Promise<TaskDecision> => {
+export const decideTask = async (context: ProofContext, plan: Plan, index: number): Promise<TaskDecision> => {
   const task = plan.tasks[index] as Task;
   const reload = (): Claim => {
     const copy = context.reload();

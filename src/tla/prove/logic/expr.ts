@@ -207,6 +207,9 @@ export const conjuncts = (f: Expr): Expr[] => {
   return f.op === 'not' && operand(f, 0).op === 'or' ? operand(f, 0).args.map(not).flatMap(conjuncts) : [f];
 };
 
+/** Formulas whose disjunction is `f`. */
+export const disjuncts = (f: Expr): Expr[] => conjuncts(not(f)).map(not);
+
 /** The body of a quantifier, with new variables. */
 const opened = (quantifier: Expr): { readonly copies: Expr[]; readonly body: Expr } => {
   const copies = quantifier.bound.map(({ sort }) => variable(sort));
@@ -218,6 +221,10 @@ const isolated = (left: Expr, right: Expr): readonly [Expr, Expr] => {
   const at = left.op === '*' ? left.args.findIndex(({ value }) => Number(value) > 0) : -1;
   return at < 0 ? [left, right] : [operand(left, 1 - at), arithmetic('div', right, operand(left, at))];
 };
+
+/** Existential quantification, exactly as given. `exists` would merge it with a quantifier in its body. */
+export const quantified = (bound: readonly Expr[], body: Expr): Expr =>
+  node('operation', 'exists', 'Bool', { args: [body], bound });
 
 /** Existential quantification. It eliminates Boolean variables, and variables that an equation determines. */
 export const exists = (variables: readonly Expr[], body: Expr): Expr => {
@@ -240,7 +247,7 @@ export const exists = (variables: readonly Expr[], body: Expr): Expr => {
   const flag = bound.find(({ sort }) => sort === 'Bool');
   if (flag !== undefined) return or(...[TRUE, FALSE].map((value) => exists(bound, substitute(body, [flag], [value]))));
   const outside = parts.filter((part) => !inside.includes(part));
-  return and(...outside, node('operation', 'exists', 'Bool', { args: [and(...inside)], bound }));
+  return and(...outside, quantified(bound, and(...inside)));
 };
 
 /** Universal quantification. */

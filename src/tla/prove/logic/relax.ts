@@ -20,23 +20,34 @@ const functionOf = (e: Expr): string | undefined => {
 const positionIn = (e: Expr, index: number): Position =>
   functionOf(e) === undefined ? e : `${functionOf(e)} ${index}`;
 
-/** Groups the terms that may be compared with each other. The result gives the representative of a group. */
-export const groupsOf = (nodes: readonly Expr[]): ((position: Position) => Position) => {
-  const parents = new Map<Position, Position>();
-  const root = (position: Position): Position => {
+/** Disjoint sets of positions. */
+export class Groups {
+  readonly #parents = new Map<Position, Position>();
+
+  /** The representative of a position's group. */
+  readonly root = (position: Position): Position => {
     let top = position;
-    for (let parent = parents.get(top); parent !== undefined; parent = parents.get(top)) top = parent;
-    if (top !== position) parents.set(position, top);
+    for (let parent = this.#parents.get(top); parent !== undefined; parent = this.#parents.get(top)) top = parent;
+    if (top !== position) this.#parents.set(position, top);
     return top;
   };
+
+  join(a: Position, b: Position): void {
+    if (this.root(a) !== this.root(b)) this.#parents.set(this.root(b), this.root(a));
+  }
+}
+
+/** Groups the terms that may be compared with each other. The result gives the representative of a group. */
+export const groupsOf = (nodes: readonly Expr[]): ((position: Position) => Position) => {
+  const groups = new Groups();
   const join = (position: Position, e: Expr): void => {
-    if (isSplit(e.sort) && e.kind !== 'literal' && root(position) !== root(e)) parents.set(root(e), root(position));
+    if (isSplit(e.sort) && e.kind !== 'literal') groups.join(position, e);
   };
   for (const e of nodes) {
     join(positionIn(e, -1), e);
     for (const [i, arg] of e.args.entries()) join(positionIn(e, i), arg);
   }
-  return root;
+  return groups.root;
 };
 
 interface NewSort {

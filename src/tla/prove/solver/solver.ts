@@ -1,7 +1,7 @@
 /** Asks Z3 or cvc5. Limits count the solver's own steps, so that load does not change a result. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeExecutable } from '../../../network/node-executable.js';
 import type { TlaProofOptions } from '../api.js';
@@ -39,17 +39,19 @@ const parseTrees = (output: string): readonly Tree[] => {
 
 let packaged: SolverProcess | undefined;
 
-const packagedZ3 = (): SolverProcess => {
-  const require = createRequire(import.meta.url);
-  let library: string;
+const packagedLibrary = (): string => {
   try {
-    library = require.resolve('z3-solver');
+    return createRequire(import.meta.url).resolve('z3-solver');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;
     throw new SolverMissing(
       'the solver is not installed; run "npm install --save-dev --save-exact z3-solver@5.5.0", or name an installed z3 or cvc5 with --solver',
     );
   }
+};
+
+const packagedZ3 = (): SolverProcess => {
+  const library = packagedLibrary();
   const main = fileURLToPath(new URL('./z3-main.js', import.meta.url));
   // By default, V8 spends as long on optimizing Z3 as a short proof spends on running it.
   packaged ??= new SolverProcess(nodeExecutable(), ['--wasm-tiering-budget=100000000', main, library]);
@@ -75,6 +77,19 @@ export class Solver {
     this.#isCvc = basename(solver ?? '').includes('cvc');
     this.#process =
       solver === undefined ? packagedZ3() : new SolverProcess(solver, this.#isCvc ? ['--lang=smt2', '-i'] : ['-in']);
+  }
+
+  /** Differs for another solver, and after the solver has been replaced. */
+  identity(): string {
+    const command = this.#options.solver ?? packagedLibrary();
+    const directories = basename(command) === command ? (process.env.PATH ?? '').split(delimiter) : ['.'];
+    const files = directories.flatMap((directory) => {
+      const path = resolve(directory, command);
+      return existsSync(path) ? [[path, statSync(path).size, statSync(path).mtimeMs]] : [];
+    });
+    const version =
+      this.#options.solver === undefined && createRequire(import.meta.url)('z3-solver/package.json').version;
+    return JSON.stringify([command, version, files]);
   }
 
   /** Whether the assertions of `script` can hold. */
