@@ -9,6 +9,7 @@ import { wholeFlag } from '../src/system/define/tools/outcome.js';
 import { buildEtcdLoad } from './peers/etcd.js';
 import { comparisons, headlineComparisons, type Report } from './report/comparisons.js';
 import { growthTable, measureSize, type Size } from './report/growth.js';
+import { scaleOf } from './report/scale.js';
 import { comparisonTable, type Pair, type Row, rounded, withPart } from './report/table.js';
 
 const pagePath = 'docs/performance.md';
@@ -28,8 +29,7 @@ const { values: flags } = parseArgs({
 });
 
 const roundCount = wholeFlag('--rounds', 1)(flags.rounds);
-const scale = Number(flags.scale);
-if (!(scale > 0 && scale <= 10)) throw new Error(`--scale takes a number above 0 and up to 10, not "${flags.scale}"`);
+const scale = scaleOf(flags.scale);
 const names = [...Object.keys(comparisons), 'growth'];
 const chosen = flags.only?.split(',') ?? (flags.headline ? headlineComparisons : names);
 const unknown = chosen.find((name) => !names.includes(name));

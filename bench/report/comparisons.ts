@@ -7,6 +7,7 @@ import { findLeader } from '../../src/replication/tools/leader.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import type { CheckLevel } from '../../src/system/real-node/serve.js';
 import { EtcdCluster, type EtcdServers } from '../peers/etcd.js';
+import { tracing } from './deoptimizations.js';
 import { etcdFailover, ironkeelFailover } from './failover.js';
 import { etcdFigure, type Load, usingCluster, usingEngine } from './loads.js';
 import { ironkeelServer, measureCommands, redisServer, using } from './resp-servers.js';
@@ -111,7 +112,12 @@ const engine =
 
 const etcdGateway: Comparison = (report) => {
   const options = { name: 'report', system: 'ironrsm', application: 'etcd', nodes: 3, check: 'inline' } as const;
-  const starting = ProcessCluster.start({ ...options, serveFlags: () => ['--etcd', '0'], ...diskOf(true).cluster });
+  const starting = ProcessCluster.start({
+    ...options,
+    serveFlags: () => ['--etcd', '0'],
+    ...diskOf(true).cluster,
+    ...tracing,
+  });
   return usingCluster(starting, (cluster) => {
     const ports = cluster.nodes.map((node) => node.log().findLast(({ event }) => event === 'ready')?.etcd);
     const servers = { urls: ports.map((port) => `http://127.0.0.1:${port}`), pids: pidsOf(cluster) };

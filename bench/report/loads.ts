@@ -8,6 +8,7 @@ import { configuredName } from '../../src/registry/systems.js';
 import { contextOf } from '../../src/registry/tool-context.js';
 import type { LoadSettings, MeasuredLoad } from '../../src/system/define/tools/bench.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
+import { assertNoDeoptimizationLoop, tracing } from './deoptimizations.js';
 import type { Figure } from './table.js';
 
 /** Each client has one request in flight. The clients are spread evenly over the connections. */
@@ -24,10 +25,14 @@ export const etcdFigure = async (servers: EtcdServers, load: Load): Promise<Figu
   return { value: requestsPerSecond, cpuMicros, p99Ms };
 };
 
-/** Calls `use`, and then kills the cluster. Throws if a node stopped or reported a violation. */
+/**
+ * Calls `use`, and then stops the cluster, with SIGKILL after `graceMs`. Throws if a node stopped, reported a violation
+ * or traced a deoptimization loop.
+ */
 export const usingCluster = async (
   starting: Promise<ProcessCluster>,
   use: (cluster: ProcessCluster) => Promise<void>,
+  graceMs = 0,
 ): Promise<void> => {
   const cluster = await starting;
   try {
@@ -35,8 +40,9 @@ export const usingCluster = async (
     const stopped = cluster.nodes.find(({ gone }) => gone);
     if (stopped !== undefined) throw new Error(`the node ${stopped.id} stopped:\n${stopped.logTail()}`);
     if ((await cluster.totals()).violations > 0) throw new Error('a node reported a violation');
+    assertNoDeoptimizationLoop(cluster.nodes);
   } finally {
-    await cluster.stop(0);
+    await cluster.stop(graceMs);
   }
 };
 
@@ -67,6 +73,7 @@ export const usingEngine = async (
     parameters: bench.parameters,
     check: 'inline',
     ...diskOf(true).cluster,
+    ...tracing,
     ...options,
   });
   await usingCluster(starting, async (cluster) => {

@@ -8,6 +8,7 @@ import { loadRedis, type RedisLoad, startRedis } from '../../src/cli/commands/be
 import { diskOf } from '../../src/harness/bench/disk.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
+import { assertNoDeoptimizationLoop, tracing } from './deoptimizations.js';
 import type { Figure } from './table.js';
 import { cpuMsOf } from './usage.js';
 
@@ -18,7 +19,7 @@ export interface RespServer {
   /** Sends SIGKILL, and waits for the exit. */
   kill(): Promise<void>;
   startAgain(): Promise<void>;
-  /** Stops it, and deletes its data. Throws if it reported a violation. */
+  /** Stops it, and deletes its data. Throws if it reported a violation or traced a deoptimization loop. */
   close(): Promise<void>;
 }
 
@@ -51,6 +52,7 @@ export const ironkeelServer = async (system: 'ironrsm' | 'ironkv', durable: bool
     resp: true,
     memoryBytesMax: Number.MAX_SAFE_INTEGER,
     ...diskOf(durable).cluster,
+    ...tracing,
   });
   const node = (): NodeProcess => cluster.nodes[0] as NodeProcess;
   return {
@@ -59,9 +61,12 @@ export const ironkeelServer = async (system: 'ironrsm' | 'ironkv', durable: bool
     kill: async () => void (await node().end('SIGKILL')),
     startAgain: async () => void (await cluster.restart(node())),
     close: async () => {
-      const { violations } = totalsOf([await node().stats()]);
-      await cluster.stop(0);
-      if (violations > 0) throw new Error(`${system} reported a violation`);
+      try {
+        if (totalsOf([await node().stats()]).violations > 0) throw new Error(`${system} reported a violation`);
+        assertNoDeoptimizationLoop(cluster.nodes);
+      } finally {
+        await cluster.stop(0);
+      }
     },
   };
 };

@@ -1,5 +1,5 @@
 /** CPU time and memory of processes, from Linux's /proc. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** Linux reports CPU time in hundredths of a second. */
 const tickMs = 10;
@@ -13,6 +13,20 @@ const timesMs = (pid: number | 'self' | undefined, first: number): number => {
 
 /** User and system time of all threads of a running process, and of its children that have exited. */
 export const cpuMsOf = (pid: number | undefined): number => timesMs(pid, 14) + timesMs(pid, 16);
+
+/** The time of a process's running threads, to the nanosecond. */
+export const threadsCpuMs = (pid: number | undefined): number => {
+  const threadMs = (thread: string): number => {
+    try {
+      return Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10) / 1e6;
+    } catch (error) {
+      // Only a thread other than the main one may end at any time.
+      if (thread === String(pid)) throw error;
+      return 0;
+    }
+  };
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadMs(thread), 0);
+};
 
 /** User and system time of this process's children that have exited. */
 export const childrenCpuMs = (): number => timesMs('self', 16);
