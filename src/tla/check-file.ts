@@ -72,7 +72,8 @@ export interface TlaCheckResult {
   readonly warnings?: readonly string[];
 }
 
-const plainViolation = (violation: SpecViolation): TlaViolation => ({
+/** The violation with its values in TLA+ syntax. */
+export const plainViolation = (violation: SpecViolation): TlaViolation => ({
   code: violation.code,
   rule: violation.rule,
   trace: violation.trace.map(({ action, variables }) => ({

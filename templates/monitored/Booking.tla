@@ -43,11 +43,14 @@ Spec == Init /\ [][Next]_vars
 
 Safety == \A a, b \in tickets : a.seat = b.seat => a.guest = b.guest
 
-\* The inductive invariant: every step preserves it, and it implies Safety.
+\* Inference starts from the set of each variable.
 TypeOK == /\ votes \subseteq Vote /\ tickets \subseteq Ticket
           /\ voted \in [Nodes -> [Nat -> SUBSET Guests]]
           /\ tally \in [Nodes -> [Nat -> SUBSET votes]]
-VotesAreKept == \A v \in votes : voted[v.voter][v.seat] = {v.guest}
-TicketsAreBacked == \A m \in tickets : Backs(votes, m)
-Inv == TypeOK /\ VotesAreKept /\ TicketsAreBacked
+
+\* BEGIN INFERRED LEMMAS. "ironkeel prove --infer --write" replaces them.
+VotesImpliesVoted == \A m \in votes : m.guest \in voted[m.voter][m.seat] /\ voted[m.voter][m.seat] \subseteq {m.guest}
+TicketsImpliesBacks == \A m \in tickets : Backs(votes, m)
+Inv == TypeOK /\ Safety /\ VotesImpliesVoted /\ TicketsImpliesBacks
+\* END INFERRED LEMMAS
 ====

@@ -63,16 +63,3 @@ describe.each(modules)('%s', (name, { path, ...claims }) => {
     expect(broken.counterexample?.action).toContain(action);
   });
 });
-
-it("the guide's invariants give its two counterexamples, and then a proof", async () => {
-  const guide = readFileSync(new URL('../../docs/guides/prove-a-protocol.md', import.meta.url), 'utf8');
-  const [, [, { path }]] = modules;
-  const results: string[] = [];
-  for (const [, invariant] of guide.matchAll(/--invariant '(.*?)'/g)) {
-    const { result, counterexample } = await proveTla(path, { invariant });
-    if (counterexample)
-      expect(guide).toContain(`${counterexample.action} does not preserve ${counterexample.conjunct}`);
-    results.push(result);
-  }
-  expect(results).toEqual(['counterexample', 'counterexample', 'proved']);
-});

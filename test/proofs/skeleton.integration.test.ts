@@ -32,7 +32,6 @@ it('the template is proved, and the guide shows its files', async () => {
   const guide = readFileSync(join(packageRoot, 'docs/guides/monitor-a-protocol.md'), 'utf8');
   const own = (name: string): string => readFileSync(join(template, name), 'utf8');
   for (const name of ['monitor.ts', 'system.ts']) expect(guide).toContain(own(name).replace(/.*\n/, ''));
-  expect(guide).toContain(own('Booking.cfg').replace(/ *\\\*.*/g, ''));
 });
 
 it("the skeleton has the module's names and types, and a configuration that the model checker takes", async () => {

@@ -12,6 +12,7 @@ import { printableLines } from '../../text/printable.js';
 import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
 import { HeldReport } from '../output/held-report.js';
 import { ProgressLine } from '../output/progress.js';
+import { checkInferFlags, inferLemmas } from './prove/infer.js';
 
 const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assume'] as const;
 
@@ -23,6 +24,9 @@ interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>
   readonly effort: number;
   readonly timeLimit?: number;
   readonly all?: boolean;
+  readonly infer?: boolean;
+  readonly write?: boolean;
+  readonly seed?: number;
   readonly action?: readonly string[];
   readonly conjunct?: readonly string[];
   readonly cache: string | false;
@@ -45,10 +49,16 @@ const outcomes = [
 type ModuleResult = Pick<TlaProofResult, 'result' | 'reason'>;
 
 const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
-  const { invariant, spec, safety, refines, liveness, assume } = flags;
+  checkInferFlags(subject, flags);
+  const defaults = flags.infer
+    ? { invariant: 'TypeOK', ...(flags.invariant === undefined && { safety: 'Safety' }) }
+    : {};
+  const { invariant, spec, safety, refines, liveness, assume } = { ...defaults, ...flags };
   if (isSpecPath(subject)) {
     if (invariant === undefined)
-      throw new UsageError("A proof needs an inductive invariant. Name it, as in --invariant 'TypeOK /\\ Inv'.");
+      throw new UsageError(
+        "A proof needs an inductive invariant. Find one with --infer, or name it, as in --invariant 'TypeOK /\\ Inv'.",
+      );
     const { action: actions, conjunct: conjuncts } = flags;
     return [{ path: subject, invariant, spec, safety, refines, liveness, assume, actions, conjuncts }];
   }
@@ -106,8 +116,7 @@ const saveTrace = (directory: string, module: string, itf: string, { say }: Held
   return path;
 };
 
-const run = async ({ path, monitor, ...options }: Job, traces: string, report: HeldReport): Promise<ModuleResult> => {
-  const { say } = report;
+const proveModule = async (path: string, options: TlaProofOptions, report: HeldReport): Promise<TlaProofResult> => {
   const { proveTla } = await import('../../tla/prove/prove.js');
   const progress = new ProgressLine();
   const pending: TlaObligation[] = [];
@@ -115,8 +124,7 @@ const run = async ({ path, monitor, ...options }: Job, traces: string, report: H
     progress.clear();
     printAction(pending.splice(0), report);
   };
-  say(path);
-  const { text, counterexample, ...proof } = await proveTla(path, {
+  const proof = await proveTla(path, {
     ...options,
     onProgress: (obligation, done, total) => {
       if (pending[0]?.action !== obligation.action || obligation.isLiveness) flush();
@@ -125,11 +133,24 @@ const run = async ({ path, monitor, ...options }: Job, traces: string, report: H
     },
   });
   flush();
+  return proof;
+};
+
+const run = async (
+  { path, monitor, ...options }: Job,
+  flags: ProveFlags,
+  report: HeldReport,
+): Promise<ModuleResult> => {
+  const { say } = report;
+  say(path);
+  const { text, counterexample, ...proof } = flags.infer
+    ? await inferLemmas(path, options, flags)
+    : await proveModule(path, options, report);
   if (proof.result === 'refused') {
     process.stderr.write(`ironkeel: ${printableLines(proof.reason ?? '')}\n`);
     for (const warning of proof.warnings) say(`warning: ${warning}`);
   } else say(text);
-  const trace = counterexample && saveTrace(traces, path, counterexample.itf, report);
+  const trace = counterexample && saveTrace(flags.traces, path, counterexample.itf, report);
   // The check comes last, so that an author can work on a proof without compiling each attempt.
   const { staleMonitorOf } = await import('../../tla/monitor/stale.js');
   const stale = proof.result === 'proved' ? staleMonitorOf(path, options.libraries ?? [], monitor) : undefined;
@@ -166,7 +187,7 @@ const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
     const safetyOnly = job.safetyOnly ?? flags.safetyOnly;
     const cache = flags.cache || undefined;
     const options = { libraries, translate, stored, safetyOnly, effort, all, solver, dump, cache, timeLimitMs };
-    const proof = await run({ ...job, ...options }, flags.traces, report).catch((error: unknown) => {
+    const proof = await run({ ...job, ...options }, flags, report).catch((error: unknown) => {
       report.end();
       throw error;
     });
@@ -195,7 +216,14 @@ export const registerProve = (program: Command): void => {
     .command('prove')
     .description('Prove safety and liveness of a TLA+ module, for all values of its constants.')
     .argument('<subject>', 'a .tla file, or a system that declares proved modules')
-    .option('--invariant <expr>', 'the inductive invariant, as a TLA+ expression', once('--invariant'))
+    .option('--infer', 'find the lemmas that make --invariant and --safety inductive (default: TypeOK and Safety)')
+    .option('--write', 'with --infer, add the proved lemmas to the module')
+    .option('--seed <n>', 'with --infer, the seed of the search (default: 1)', wholeFlag('--seed', 0))
+    .option(
+      '--invariant <expr>',
+      'the inductive invariant; with --infer, the type invariant and your own lemmas',
+      once('--invariant'),
+    )
     .option('--spec <expr>', 'the spec, with an initial predicate and an action (default: Spec)', once('--spec'))
     .option('--safety <expr>', 'a state predicate that the invariant must imply', once('--safety'))
     .option('--refines <expr>', 'an abstract spec that the spec must refine', once('--refines'))

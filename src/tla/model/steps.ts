@@ -14,14 +14,14 @@ const isIdentical = (a: State, b: State): boolean => {
 };
 
 export class Steps {
-  readonly #spec: Spec;
+  readonly #spec: Pick<Spec, 'compiler'>;
   readonly #failures: Failures;
   readonly #next: Generator;
   readonly #allows: Constraints['allows'];
   /** The number of named actions. The n-th successor by the action `index` is `index + n * count`. */
   readonly #count: number;
 
-  constructor(spec: Spec, next: Term, failures: Failures, allows: Constraints['allows']) {
+  constructor(spec: Pick<Spec, 'compiler'>, next: Term, failures: Failures, allows: Constraints['allows']) {
     const { compiler } = spec;
     this.#spec = spec;
     this.#failures = failures;

@@ -190,7 +190,8 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   }
 };
 
-const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason'> => {
+/** The result for an error that ends a proof. It rethrows any other. */
+export const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason'> => {
   if (isStackOverflow(error)) return verdictFor(new TooLarge());
   if (error instanceof Refusal) return verdictFor(new TlaError(error.span, error.message));
   if (error instanceof TlaError || error instanceof SolverMissing) return { result: 'refused', reason: error.message };

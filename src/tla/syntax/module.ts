@@ -64,7 +64,7 @@ const parseModuleAt = (grammar: Grammar, comments: readonly Span[]): Module => {
     const unit = parseUnit(grammar, comments);
     if (unit !== undefined) units.push({ ...unit, span: cursor.spanFrom(first) });
   }
-  const { end } = cursor.next();
+  const end = cursor.next();
   const tokens = cursor.tokensFrom(position);
   const namesAfter = (keyword: string): string[] =>
     tokens.filter((token, i) => token.kind === 'name' && tokens[i - 1]?.text === keyword).map(({ text }) => text);
@@ -75,7 +75,8 @@ const parseModuleAt = (grammar: Grammar, comments: readonly Span[]): Module => {
     units,
     identifiers: tokens.filter(({ kind }) => kind === 'name'),
     instantiated: namesAfter('INSTANCE').filter((text) => !nested.includes(text)),
-    comments: comments.filter((span) => span.start > start && span.end < end),
+    comments: comments.filter((span) => span.start > start && span.end < end.end),
+    end,
   };
 };
 

@@ -137,6 +137,8 @@ export interface Module {
   readonly units: readonly Unit[];
   /** The outermost comments between the module's first and last lines, with their delimiters. */
   readonly comments: readonly Span[];
+  /** The `====` that ends it. */
+  readonly end: Span;
 }
 
 /** Flags of the standard PlusCal translator. */

@@ -1,0 +1,115 @@
+/** The expressions of which lemmas are made. Unlike terms, they can be taken apart, combined and printed as TLA+. */
+import type { Term } from '../../../modules/terms.js';
+import type { Type } from './types.js';
+
+/** A bound variable or a hole of a pattern. It is known by its identity. */
+export interface Bound {
+  type: Type;
+}
+
+export interface Formula {
+  /**
+   * A `builtin` is an operator of the language or of a standard module, or one of the forms in `print.ts`. A `defined`
+   * is a definition of the module. An `opaque` cannot be written in a lemma.
+   */
+  readonly kind: 'literal' | 'variable' | 'constant' | 'bound' | 'builtin' | 'defined' | 'opaque';
+  readonly name: string;
+  readonly args: readonly Formula[];
+  /** The variable that it is. A binder has the variable that it binds, and its arguments are a domain and a body. */
+  readonly bound?: Bound;
+  /** The field of each argument of a record or of a set of records. */
+  readonly fields?: readonly string[];
+  /** The body of a definition, for these arguments. */
+  readonly expand?: (args: readonly Formula[]) => Formula;
+  /** The term that it was read from. */
+  readonly origin?: Term;
+}
+
+export const literal = (text: string): Formula => ({ kind: 'literal', name: text, args: [] });
+
+export const builtin = (name: string, ...args: Formula[]): Formula => ({ kind: 'builtin', name, args });
+
+export const boundTo = (bound: Bound): Formula => ({ kind: 'bound', name: '', args: [], bound });
+
+export const binder = (name: string, bound: Bound, domain: Formula, body: Formula): Formula => ({
+  ...builtin(name, domain, body),
+  bound,
+});
+
+/** Whether the formula applies one of these built-in operators. */
+export const applies = (formula: Formula, ...names: string[]): boolean =>
+  formula.kind === 'builtin' && names.includes(formula.name);
+
+/** The argument at `index`, which the formula's operator guarantees. A negative index counts from the end. */
+export const partOf = (formula: Formula, index: number): Formula => formula.args.at(index) as Formula;
+
+export const indexed = (target: Formula, key: Formula): Formula => builtin('[]', target, key);
+
+/** The key with which a record's field is read. The fields of a tuple are its positions. */
+export const keyOfField = (field: string): Formula => literal(/^\d+$/.test(field) ? field : `"${field}"`);
+
+/** The field that a literal key selects. */
+export const fieldOfKey = (key: Formula): string | undefined =>
+  key.kind === 'literal' ? /^(?:"(\w+)"|(\d+))$/.exec(key.name)?.slice(1).join('') : undefined;
+
+export const conjunctsOf = (formula: Formula): Formula[] =>
+  applies(formula, '/\\') ? formula.args.flatMap(conjunctsOf) : [formula];
+
+/** The conjunction of at least one formula. */
+export const allOf = (parts: readonly Formula[]): Formula =>
+  parts.length === 1 ? (parts[0] as Formula) : builtin('/\\', ...parts.flatMap(conjunctsOf));
+
+/** The disjunction of at least one formula. */
+export const anyOf = (parts: readonly Formula[]): Formula =>
+  parts.length === 1 ? (parts[0] as Formula) : builtin('\\/', ...parts);
+
+const opposites: ReadonlyMap<string, string> = new Map(
+  ['= #', '\\in \\notin', '<= >', '< >='].flatMap((pair) => {
+    const [a, b] = pair.split(' ') as [string, string];
+    return [[a, b] as const, [b, a] as const];
+  }),
+);
+
+export const negated = (formula: Formula): Formula => {
+  if (applies(formula, '~')) return partOf(formula, 0);
+  const opposite = formula.kind === 'builtin' ? opposites.get(formula.name) : undefined;
+  return opposite === undefined ? builtin('~', formula) : builtin(opposite, ...formula.args);
+};
+
+/** The formula and all its parts, outermost first. */
+export const partsOf = (formula: Formula): Formula[] => [formula, ...formula.args.flatMap(partsOf)];
+
+/** Replaces each outermost part for which `replace` returns a formula. */
+export const rewritten = (formula: Formula, replace: (part: Formula) => Formula | undefined): Formula =>
+  replace(formula) ??
+  (formula.args.length === 0 ? formula : { ...formula, args: formula.args.map((arg) => rewritten(arg, replace)) });
+
+export const substituted = (formula: Formula, values: ReadonlyMap<Bound, Formula>): Formula =>
+  rewritten(formula, ({ kind, bound }) => (kind === 'bound' ? values.get(bound as Bound) : undefined));
+
+/** The free variables, in order of appearance. */
+export const freeIn = (formula: Formula): Bound[] => {
+  if (formula.kind === 'bound') return [formula.bound as Bound];
+  return [...new Set(formula.args.flatMap(freeIn))].filter((bound) => bound !== formula.bound);
+};
+
+const namesInBodies = new WeakMap<object, readonly string[]>();
+
+/** The variables that a formula reads, also through definitions. An action has the name `'` among them. */
+export const readBy = (formula: Formula): string[] => {
+  if (formula.kind === 'variable') return [formula.name];
+  const names = formula.args.flatMap(readBy);
+  if (applies(formula, "'", 'UNCHANGED')) names.push("'");
+  const { expand } = formula;
+  if (expand !== undefined) {
+    if (!namesInBodies.has(expand)) namesInBodies.set(expand, readBy(expand(formula.args.map(() => literal('0')))));
+    names.push(...(namesInBodies.get(expand) ?? []));
+  }
+  return [...new Set(names)];
+};
+
+export const isAction = (formula: Formula): boolean => readBy(formula).includes("'");
+
+/** Every way to take one item from each list. */
+export const choicesOf = <T>(lists: readonly (readonly T[])[]): T[][] =>
+  lists.reduce<T[][]>((heads, list) => heads.flatMap((head) => list.map((item) => [...head, item])), [[]]);

@@ -1,0 +1,195 @@
+/** The lemmas that inference can find for a module: clauses of atoms under universal quantifiers. */
+import { Analysis, levels } from '../../../modules/facts.js';
+import { callOf, localTerm } from '../../../modules/terms.js';
+import { TlaError } from '../../../syntax/source.js';
+import { type Claim, type Conjunct, termsBehind, termsOf } from '../../claim.js';
+import { type Atom, AtomMaker } from './atoms.js';
+import { type Domain, domainsOf, type Quantifier, quantifierOver } from './domains.js';
+import { applies, type Bound, conjunctsOf, type Formula, freeIn, partOf, readBy } from './formula.js';
+import { GuardReader } from './guards.js';
+import { Patterns } from './patterns.js';
+import { keyOf } from './print.js';
+import { Reader } from './reader.js';
+import type { Type } from './types.js';
+import { type ConstantValue, Typing } from './typing.js';
+
+/** An atom apart from its shape. All shapes share its compiled code, and its truth table in a state. */
+export interface Template {
+  readonly id: number;
+  readonly text: string;
+  readonly domains: readonly Domain[];
+  /** The places of the variables that it reads in a state. */
+  readonly slots: readonly number[];
+  /** Set once it fails to have a value in some state. The prover could not use it either. */
+  isBroken: boolean;
+}
+
+export interface ShapeAtom extends Atom {
+  readonly template: Template;
+  /** For each domain of the template, the position of its quantifier in the shape. */
+  readonly positions: readonly number[];
+}
+
+/** A list of quantifiers, with the atoms over them. */
+export interface Shape {
+  readonly domains: readonly Domain[];
+  readonly quantifiers: readonly Quantifier[];
+  readonly weight: number;
+  /** The lightest comes first. They are made on first use. */
+  readonly atoms: () => readonly ShapeAtom[];
+}
+
+const atomsMax = 800;
+
+const boundsOf = (quantifiers: readonly Quantifier[]): Bound[] =>
+  quantifiers.flatMap(({ ranges }) => ranges.map(({ bound }) => bound));
+
+/** `a = b` and `b = a` have the same key. */
+const atomKeyOf = (formula: Formula, bounds: readonly Bound[]): string =>
+  conjunctsOf(formula)
+    .map((part) => (applies(part, '=') ? `${part.args.map((arg) => keyOf(arg, bounds)).sort()}` : keyOf(part, bounds)))
+    .sort()
+    .join();
+
+export class Language {
+  readonly domains: readonly Domain[];
+  /** The lightest comes first. */
+  readonly shapes: readonly Shape[];
+  /** The type of each variable, in the order of a state. */
+  readonly types: readonly Type[];
+  readonly #variables: readonly string[];
+  readonly #maker: AtomMaker;
+  readonly #templates = new Map<string, Template>();
+
+  /** Throws a `TlaError` if the invariant gives a variable no type. */
+  constructor(claim: Claim, constantOf: ConstantValue) {
+    const reader = new Reader(claim.modules.scope);
+    const read = (conjuncts: readonly Conjunct[]): Formula[] => conjuncts.map(({ term }) => reader.read(term));
+    const typing = new Typing(constantOf);
+    const [assumptions, invariant] = [read(claim.assumptions), read(claim.invariant)];
+    const [safety, next] = [read(claim.safety), read(claim.spec.next)];
+    for (const constant of claim.constants.filter(({ name }) => !assumptions.some((one) => one.args[0]?.name === name)))
+      typing.typeOf(reader.applied(constant, []));
+    for (const conjunct of [...assumptions, ...invariant, ...safety]) typing.declare(conjunct);
+    this.#variables = claim.modules.variables.map(({ name }) => name);
+    this.types = this.#variables.map((name) => typeOfVariable(claim, typing, name));
+    for (const formula of [...assumptions, ...invariant, ...safety, ...read(claim.spec.init), ...next])
+      typing.typeOf(formula);
+    const patterns = new Patterns();
+    for (const [name, type] of typing.variables)
+      patterns.addTerm({ formula: { kind: 'variable', name, args: [] }, type, holes: [], needs: [] });
+    const guards = new GuardReader(typing, patterns);
+    const claims = invariant.filter((one) => !applies(one, '\\in', '\\subseteq') || partOf(one, 0).kind !== 'variable');
+    for (const formula of [...next, ...safety, ...claims]) guards.read(formula);
+    readDefinitions(claim, reader, guards);
+    for (const term of termsBehind(termsOf([...claim.spec.init, ...claim.safety])))
+      if (term.kind === 'value' && typeof term.value === 'number' && term.value > 0)
+        patterns.totals.add(String(term.value));
+    const quorums = [
+      ...claim.terms.flatMap((term) =>
+        term.kind === 'binder' && term.form === 'exists' ? term.args.slice(0, -1) : [],
+      ),
+    ]
+      .filter(claim.isConstant)
+      .flatMap((term) => {
+        const type = typing.typeOf(reader.read(term));
+        return type.kind === 'set' && type.element.kind === 'scalar' && type.element.sort?.members
+          ? [type.element.sort]
+          : [];
+      });
+    patterns.addQuantified([...new Set(quorums)]);
+    this.domains = domainsOf(patterns);
+    this.#maker = new AtomMaker(typing, patterns);
+    this.shapes = this.#shapesFrom([], 0).sort((a, b) => a.weight - b.weight);
+  }
+
+  /** The places in a state of the variables that the formulas read. */
+  slotsOf(formulas: readonly Formula[]): number[] {
+    const names = formulas.flatMap(readBy);
+    return [...this.#variables.keys()].filter((slot) => names.includes(this.#variables[slot] as string));
+  }
+
+  /** A shape has at most four variables over constant sets, or two messages and one such variable. */
+  #shapesFrom(domains: readonly Domain[], size: number): Shape[] {
+    const quantifiers = domains.map(quantifierOver);
+    let atoms: readonly ShapeAtom[] | undefined;
+    const shape: Shape = {
+      domains,
+      quantifiers,
+      weight: domains.reduce(
+        (sum, { sort, ranges }) => sum + (sort ? (sort.isInteger ? 1 : 0.8) : 0.6 + 0.3 * ranges.length),
+        0,
+      ),
+      atoms: () => {
+        atoms ??= this.#atomsOver(domains, quantifiers);
+        return atoms;
+      },
+    };
+    const longer = this.domains.slice(domains.at(-1)?.id ?? 0).flatMap((domain) => {
+      const larger = size + (domain.sort === undefined ? 2 : 1.25);
+      const isSecondQuorum = domain.sort?.members !== undefined && domains.includes(domain);
+      return larger > 5.25 || isSecondQuorum ? [] : this.#shapesFrom([...domains, domain], larger);
+    });
+    return [shape, ...longer];
+  }
+
+  #atomsOver(domains: readonly Domain[], quantifiers: readonly Quantifier[]): ShapeAtom[] {
+    const bounds = boundsOf(quantifiers);
+    const atoms = new Map<string, Atom>();
+    for (const atom of this.#maker.atomsOver(quantifiers).sort((a, b) => a.weight - b.weight)) {
+      const key = atomKeyOf(atom.formula, bounds);
+      if (!atoms.has(key) && atoms.size < atomsMax) atoms.set(key, atom);
+    }
+    return Array.from(atoms.values(), (atom) => {
+      const owners = freeIn(atom.formula).map((bound) =>
+        quantifiers.findIndex((one) => boundsOf([one]).includes(bound)),
+      );
+      const positions = [...new Set(owners)];
+      const text = keyOf(atom.formula, boundsOf(positions.map((i) => quantifiers[i] as Quantifier)));
+      const used = positions.map((i) => domains[i] as Domain);
+      const key = `${used.map(({ id }) => id)} ${text}`;
+      const template = this.#templates.get(key) ?? {
+        id: this.#templates.size,
+        text,
+        domains: used,
+        slots: this.slotsOf([atom.formula]),
+        isBroken: false,
+      };
+      this.#templates.set(key, template);
+      return { ...atom, template, positions };
+    });
+  }
+}
+
+const typeOfVariable = ({ modules }: Claim, typing: Typing, name: string): Type => {
+  const type = typing.variables.get(name);
+  if (type !== undefined && type.kind !== 'unknown') return type;
+  const meaning = modules.scope.lookUp(name);
+  throw new TlaError(
+    meaning?.kind === 'operator' ? meaning.operator.span : undefined,
+    type === undefined
+      ? `the invariant gives the variable ${name} no type; add "${name} \\in ..." or "${name} \\subseteq ..." to the type invariant, and name that with --invariant`
+      : `inference cannot read the type of the variable ${name}; build its set from constants, Nat, BOOLEAN, SUBSET, Seq, records, tuples and functions`,
+  );
+};
+
+/** The author's definitions with parameters often name what a lemma needs, even if no action uses them. */
+const readDefinitions = (claim: Claim, reader: Reader, guards: GuardReader): void => {
+  const analysis = new Analysis();
+  for (const meaning of claim.modules.scope.names.values()) {
+    if (meaning.kind !== 'operator') continue;
+    const { operator } = meaning;
+    const { body, parameters, span } = operator;
+    if (body === undefined || span.source.isBuiltIn || analysis.ofBody(operator).level !== levels.state) continue;
+    if (parameters.length === 0 || parameters.some(({ arity }) => arity > 0)) continue;
+    const call = callOf(
+      operator,
+      parameters.map((local) => localTerm(local, span)),
+      span,
+    );
+    const isUsable = [...termsBehind([call])].every(
+      (term) => term.kind !== 'enabled' && (term.kind !== 'call' || !analysis.isRecursive(term.operator)),
+    );
+    if (isUsable) guards.readDefinition((args) => reader.applied(operator, args), parameters.length);
+  }
+};

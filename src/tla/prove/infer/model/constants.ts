@@ -1,0 +1,192 @@
+/** Chooses small values for the constants that no configuration gives, such that the assumptions hold. */
+import { argOf, type Operator, type Term, valueTerm } from '../../../modules/terms.js';
+import { TlaError } from '../../../syntax/source.js';
+import { elementsOf } from '../../../values/expect.js';
+import { subsetsOfSize } from '../../../values/products.js';
+import { range } from '../../../values/ranges.js';
+import { has, setOf, sizeMaxOf } from '../../../values/sets.js';
+import { Atom, emptySet, functionFrom, itemsOf, SetValue, type Value } from '../../../values/value.js';
+import { type Claim, termsBehind, termsOf } from '../../claim.js';
+import { builtinOf } from '../../encoding/closure.js';
+import type { Shape } from '../../encoding/constants.js';
+import { compilerFor, ifDefined } from './expressions.js';
+
+/** How the prover sees each constant, by name. */
+export type Shapes = ReadonlyMap<string, Shape>;
+
+const triesMax = 3_000;
+
+const isUseOf = (term: Term, constant: Operator): boolean => term.kind === 'call' && term.operator === constant;
+
+const isSmall = (value: Value | undefined): value is SetValue => value instanceof SetValue && sizeMaxOf(value) <= 512;
+
+/** The sets of all subsets of one size, from the majorities upward. */
+const quorumsOf = (nodes: SetValue): Value[] => {
+  const { length } = itemsOf(nodes);
+  const sizes = Array.from({ length: Math.ceil(length / 2) }, (_, i) => Math.floor(length / 2) + 1 + i);
+  return sizes.map((size) => setOf([...itemsOf(subsetsOfSize(nodes, size))]));
+};
+
+/** The body of a definition without parameters, and otherwise the term itself. */
+const unfolded = (term: Term): Term =>
+  term.kind === 'call' && term.args.length === 0 && term.operator.body ? unfolded(term.operator.body) : term;
+
+export class ConstantChooser {
+  readonly #claim: Claim;
+  readonly #shapes: Shapes;
+  readonly #growth: number;
+  readonly #open: readonly Operator[];
+  readonly #values = new Map<Operator, Value>();
+  #tries = 0;
+  /** The assumption that failed last. */
+  #obstacle: Term | undefined;
+
+  /** `growth` is added to the usual sizes. */
+  constructor(claim: Claim, shapes: Shapes, growth: number) {
+    this.#claim = claim;
+    this.#shapes = shapes;
+    this.#growth = growth;
+    const open = new Set<Operator>();
+    const seen = new Set<Operator>();
+    const add = (constant: Operator): void => {
+      if (constant.body !== undefined || seen.has(constant)) return;
+      seen.add(constant);
+      const definition = this.#definitionOf(constant);
+      for (const other of definition ? this.#constantsIn(argOf(definition, 1)) : []) add(other);
+      open.add(constant);
+    };
+    const depthOf = ({ name }: Operator): number => ((shapes.get(name)?.depth ?? 0) > 1 ? 1 : 0);
+    for (const constant of claim.constants.toSorted((a, b) => depthOf(a) - depthOf(b))) add(constant);
+    this.#open = [...open];
+  }
+
+  /** Gives each open constant its value. Throws a `TlaError` if it finds none. */
+  choose(): void {
+    const advice = 'write a .cfg file beside the module, with small values under CONSTANTS';
+    for (const { parameters, span, name } of this.#open)
+      if (parameters.length > 0)
+        throw new TlaError(span, `inference cannot choose the constant operator ${name}; ${advice}`);
+    if (!this.#chooseFrom(0))
+      throw new TlaError(this.#obstacle?.span, `inference found no small constants for this assumption; ${advice}`);
+  }
+
+  #constantsIn(term: Term): Operator[] {
+    const terms = [...termsBehind([term])];
+    return this.#claim.constants.filter((constant) => terms.some((inner) => isUseOf(inner, constant)));
+  }
+
+  #definitionOf(constant: Operator): Term | undefined {
+    return termsOf(this.#claim.assumptions).find(
+      (term) => ['=', '\\in', '\\subseteq'].includes(builtinOf(term) ?? '') && isUseOf(argOf(term, 0), constant),
+    );
+  }
+
+  #evaluate(term: Term): Value | undefined {
+    if (this.#constantsIn(term).some(({ body }) => body === undefined)) return undefined;
+    return ifDefined(() => compilerFor(this.#claim).constant(term));
+  }
+
+  #chooseFrom(index: number): boolean {
+    const constant = this.#open[index];
+    if (constant === undefined) return true;
+    const assumptions = termsOf(this.#claim.assumptions).filter((term) => this.#constantsIn(term).includes(constant));
+    for (const value of this.#candidatesFor(constant)) {
+      if (this.#tries++ > triesMax) break;
+      constant.body = valueTerm(value, constant.span);
+      this.#values.set(constant, value);
+      const obstacle = assumptions.find((term) => this.#evaluate(term) === false);
+      if (obstacle === undefined && this.#chooseFrom(index + 1)) return true;
+      this.#obstacle = obstacle ?? this.#obstacle;
+    }
+    this.#obstacle ??= assumptions[0];
+    constant.body = undefined;
+    this.#values.delete(constant);
+    return false;
+  }
+
+  #numbers(): number[] {
+    return [3 + this.#growth, 2, 4, 1, 5, 0, 6, 7, -1];
+  }
+
+  #modelValues({ name }: Operator, size: number): SetValue {
+    const { atoms } = this.#claim.modules;
+    const initial = name.slice(0, 1).toLowerCase();
+    const isShared = this.#claim.constants.some(
+      (other) => other.name !== name && other.name[0]?.toLowerCase() === initial,
+    );
+    const stem = isShared || !/[a-z]/.test(initial) ? name.toLowerCase() : initial;
+    return setOf(Array.from({ length: size }, (_, i) => atoms.modelValue(`${stem}${i + 1}`)));
+  }
+
+  /** Quorums need three nodes. Two of anything else are enough for a conflict. */
+  #sizesFor(constant: Operator): number[] {
+    const isFirst = [...this.#values.values()].every((value) => !(value instanceof SetValue));
+    const hasQuorums = this.#claim.terms.some(
+      (term) => builtinOf(term) === 'SUBSET' && isUseOf(argOf(term, 0), constant) && this.#isAssumed(term),
+    );
+    return [(isFirst || hasQuorums ? 3 : 2) + this.#growth, 4, 3, 5, 1];
+  }
+
+  #isAssumed(term: Term): boolean {
+    return termsBehind(termsOf(this.#claim.assumptions)).has(term);
+  }
+
+  #membersOf(term: Term): Value[] | undefined {
+    const inner = unfolded(term);
+    const set = this.#evaluate(term);
+    if (inner.kind === 'functionSet') {
+      const [domain, values] = [this.#evaluate(argOf(inner, 0)), this.#membersOf(argOf(inner, 1))];
+      if (!isSmall(domain) || values === undefined || values.length === 0) return undefined;
+      const inTurn = (shift: number): Value =>
+        functionFrom(
+          domain,
+          itemsOf(domain).map((_, i) => values[(i + shift) % values.length] as Value),
+        );
+      return [inTurn(0), inTurn(1), ...(isSmall(set) ? itemsOf(set) : [])];
+    }
+    if (builtinOf(inner) === 'SUBSET') return this.#subsetsOf(argOf(inner, 0));
+    if (!(set instanceof SetValue)) return undefined;
+    if (!isSmall(set) || typeof itemsOf(set)[0] === 'number') {
+      const usual = this.#numbers().filter((n) => has(set, n));
+      return usual.length > 0 ? usual : isSmall(set) ? [...itemsOf(set)] : undefined;
+    }
+    return [...itemsOf(set)];
+  }
+
+  #subsetsOf(term: Term): Value[] | undefined {
+    const inner = unfolded(term);
+    const nodes = builtinOf(inner) === 'SUBSET' ? this.#evaluate(argOf(inner, 0)) : undefined;
+    if (isSmall(nodes)) return quorumsOf(nodes);
+    const set = this.#evaluate(term);
+    if (['Nat', 'Int'].includes(builtinOf(inner) ?? ''))
+      return [range(1, 3 + this.#growth), range(0, 2 + this.#growth)];
+    if (!isSmall(set)) return undefined;
+    const items = itemsOf(set);
+    const sizes = [...new Set([Math.min(2, items.length), ...items.map((_, i) => i + 1)])];
+    return [...sizes.flatMap((size) => [setOf(items.slice(0, size)), setOf(items.slice(-size))]), emptySet];
+  }
+
+  #candidatesFor(constant: Operator): readonly Value[] {
+    const definition = this.#definitionOf(constant);
+    if (definition !== undefined) {
+      const [relation, right] = [builtinOf(definition), argOf(definition, 1)];
+      const values =
+        relation === '='
+          ? [this.#evaluate(right) ?? []].flat()
+          : relation === '\\in'
+            ? this.#membersOf(right)
+            : this.#subsetsOf(right);
+      if (values !== undefined && values.length > 0) return values;
+    }
+    const { depth = 0, sort = 'Any' } = this.#shapes.get(constant.name) ?? {};
+    const sets = [...this.#values.values()].filter(isSmall).filter((set) => itemsOf(set)[0] instanceof Atom);
+    if (depth > 1) return sets.flatMap(quorumsOf);
+    if (depth === 1)
+      return this.#sizesFor(constant).map((size) =>
+        sort === 'Int' ? range(1, size) : this.#modelValues(constant, size),
+      );
+    if (sort !== 'Any') return sort === 'Int' ? this.#numbers() : [true, false];
+    const own = this.#claim.modules.atoms.modelValue(constant.name);
+    return [own, ...sets.flatMap((set) => elementsOf(set).slice(0, 1)), this.#modelValues(constant, 2)];
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * Turns counterexamples to induction into lemmas. Each selects the cheapest lemma that excludes its first state. If
+ * there is none, every invariant in the language allows that state and its successor, which refutes lemmas as in Houdini.
+ */
+import type { Random } from '../../../../platform/random.js';
+import type { State } from '../../../compiler/emitter.js';
+import type { Language } from '../language/language.js';
+import { Sample } from '../model/sample.js';
+import { Bias, faultOf } from '../model/walks.js';
+import type { Step, World } from '../model/world.js';
+import type { Lemma } from './lemma.js';
+import { Mutator } from './mutation.js';
+import { Pool } from './pool.js';
+import { type Limits, Separator } from './separator.js';
+
+/** A step from a state that satisfies the given claims. If it `isUnsafe`, it violates one of them. */
+export interface Transition {
+  readonly before: Sample;
+  readonly after: Sample;
+  readonly isUnsafe: boolean;
+}
+
+/** No lemma in the language excludes the first state of an unsafe step. */
+export class Stuck extends Error {
+  readonly transition: Transition;
+
+  constructor(transition: Transition) {
+    super('no lemma excludes a counterexample to induction');
+    this.transition = transition;
+  }
+}
+
+export interface LearnerOptions {
+  readonly language: Language;
+  readonly limits: Limits;
+  readonly reachable: readonly Sample[];
+  /** The counterexamples so far. The learner adds to them. */
+  readonly history: Transition[];
+  readonly random: Random;
+  readonly tick: () => void;
+}
+
+export class Learner {
+  lemmas: readonly Lemma[] = [];
+  /** The counterexample that it worked on last. */
+  latest: Transition | undefined;
+  readonly #options: LearnerOptions;
+  readonly #pool: Pool;
+  readonly #separator: Separator;
+  /** All lemmas that have been found and not refuted. */
+  #known: readonly Lemma[] = [];
+  readonly #verdicts = new WeakMap<Lemma, Map<Sample, boolean>>();
+
+  constructor(options: LearnerOptions) {
+    this.#options = options;
+    this.#pool = new Pool(options.reachable);
+    this.#separator = new Separator(options.language, this.#pool, options.tick);
+  }
+
+  /** Drops the lemmas that are false in one of these states, and never finds them again. */
+  accept(samples: readonly Sample[]): void {
+    for (const sample of samples) this.#pool.samples.push(sample);
+    this.#keep((lemma) => samples.every((sample) => lemma.holdsIn(sample)));
+  }
+
+  /** Drops a lemma that the prover cannot use. */
+  ban(lemma: Lemma): void {
+    this.#separator.banned.add(lemma.key);
+    this.#keep((other) => other !== lemma);
+  }
+
+  /** Adds lemmas until no counterexample so far applies. Throws `Stuck`. */
+  settle(): void {
+    for (;;) {
+      this.#options.tick();
+      this.#keep((lemma) => !lemma.isBroken);
+      const transition = this.#options.history.find((one) => this.#applies(one, this.lemmas));
+      if (transition === undefined) return;
+      this.#learn(transition);
+    }
+  }
+
+  /** Keeps only the lemmas that the given claims need, as far as the counterexamples so far show. */
+  prune(): void {
+    const { history } = this.#options;
+    const cheapest = this.#known.toSorted((a, b) => a.cost - b.cost);
+    const openIn = (lemmas: readonly Lemma[]): Transition | undefined =>
+      history.find((one) => this.#applies(one, lemmas));
+    let kept: Lemma[] = [];
+    for (let open = openIn(kept); open !== undefined; open = openIn(kept)) {
+      const { before } = open;
+      const lemma = cheapest.find((one) => this.lemmas.includes(one) && !this.#holds(one, before));
+      if (lemma === undefined) return;
+      kept.push(lemma);
+    }
+    for (const lemma of kept.toSorted((a, b) => b.cost - a.cost)) {
+      // Without this lemma, the lemmas that only it needed can go too.
+      let rest = kept.filter((other) => other !== lemma);
+      for (let open = openIn(rest); open !== undefined && !open.isUnsafe; open = openIn(rest)) {
+        const { after } = open;
+        rest = rest.filter((other) => this.#holds(other, after));
+      }
+      if (openIn(rest) === undefined) kept = rest;
+    }
+    this.lemmas = kept;
+  }
+
+  /**
+   * Moves among the states that satisfy the invariant so far, until `patience` of them in a row have no step that
+   * violates it. Returns whether it found a counterexample. Throws `Stuck`.
+   */
+  wander(world: World, patience: number): boolean {
+    const { random, history, language, reachable, tick } = this.#options;
+    const mutator = new Mutator(world, language.types, random);
+    const donors = reachable.filter((sample) => sample.world === world);
+    const known = history.length;
+    let state = random.pick(donors).state;
+    let bias = new Bias(random);
+    let isFresh = false;
+    this.settle();
+    for (let calm = 0, tries = 0; calm < patience; calm += 0.1) {
+      tick();
+      if (tries++ % 30 === 0) {
+        const near = history.filter(
+          ({ before }) => before.world === world && this.lemmas.every((l) => this.#holds(l, before)),
+        );
+        const last = history.at(-1)?.before;
+        const start = near.length > 0 && random.chance(0.4) ? random.pick(near).before : random.pick(donors);
+        state = (tries === 1 && last?.world === world ? last : start).state;
+        bias = new Bias(random);
+      }
+      const before = new Sample(world, isFresh ? state : mutator.mutated(state, random.pick(donors).state));
+      isFresh = false;
+      if (!this.#allows(before)) continue;
+      state = before.state;
+      calm++;
+      const steps = world.stepsFrom(state);
+      const transition = this.#counterexampleAmong(before, steps);
+      // Real steps from a mutated state enable the actions that mutation alone seldom enables.
+      const step = transition === undefined && random.chance(0.7) ? bias.choose(steps) : undefined;
+      isFresh = step !== undefined;
+      state = step?.next ?? state;
+      if (transition === undefined) continue;
+      history.push(transition);
+      this.settle();
+      calm = 0;
+      tries = 0;
+    }
+    return history.length > known;
+  }
+
+  #allows(sample: Sample): boolean {
+    const { world, state } = sample;
+    return (
+      world.violatedIn(state) === undefined &&
+      world.satisfiesConstraints(state) &&
+      this.lemmas.every((lemma) => lemma.holdsIn(sample))
+    );
+  }
+
+  #counterexampleAmong(before: Sample, steps: readonly Step[]): Transition | undefined {
+    const { world, state } = before;
+    const isKept = (lemma: Lemma, next: State): boolean => lemma.slots.every((slot) => next[slot] === state[slot]);
+    for (const step of steps) {
+      const fault = faultOf(world, state, step);
+      const after = new Sample(world, step.next);
+      if (fault === 'outside') continue;
+      if (fault !== undefined) return { before, after, isUnsafe: true };
+      if (!this.lemmas.every((lemma) => isKept(lemma, step.next) || lemma.holdsIn(after)))
+        return { before, after, isUnsafe: false };
+    }
+    return undefined;
+  }
+
+  #keep(isKept: (lemma: Lemma) => boolean): void {
+    this.#known = this.#known.filter(isKept);
+    this.lemmas = this.lemmas.filter((lemma) => this.#known.includes(lemma));
+  }
+
+  #holds(lemma: Lemma, sample: Sample): boolean {
+    const verdicts = this.#verdicts.get(lemma) ?? new Map<Sample, boolean>();
+    this.#verdicts.set(lemma, verdicts);
+    const holds = verdicts.get(sample) ?? lemma.holdsIn(sample);
+    verdicts.set(sample, holds);
+    return holds;
+  }
+
+  #applies({ before, after, isUnsafe }: Transition, lemmas: readonly Lemma[]): boolean {
+    const allowed = (sample: Sample): boolean => lemmas.every((lemma) => this.#holds(lemma, sample));
+    return allowed(before) && (isUnsafe || !allowed(after));
+  }
+
+  #learn(transition: Transition): void {
+    const { before, after, isUnsafe } = transition;
+    this.latest = transition;
+    const [old] = this.#known.filter((lemma) => !this.#holds(lemma, before)).sort((a, b) => a.cost - b.cost);
+    const lemma = old ?? this.#separator.separate(before, this.#options.limits);
+    if (lemma !== undefined) {
+      this.lemmas = [...this.lemmas, lemma];
+      if (old === undefined) this.#known = [...this.#known, lemma];
+    } else if (isUnsafe) throw new Stuck(transition);
+    else this.accept([before, after]);
+  }
+}
