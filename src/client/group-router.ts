@@ -6,6 +6,7 @@ import type { GroupMember, GroupRoster, GroupStatus } from '../network/codec/gro
 import type { EndPoint } from '../spec/endpoint.js';
 import { groupAddress, groupNameOf, isGroupName } from '../spec/groups.js';
 import { isAnnouncedSize } from '../spec/large-requests.js';
+import type { ReportedMember } from './member-list.js';
 
 /** Some members of each group, by the group's name. A client learns the others from them. */
 export type GroupMembers = Readonly<Record<string, readonly EndPoint[]>>;
@@ -19,6 +20,8 @@ export interface GroupRouterEffects<T> {
   announce?(member: EndPoint, bytes: number): void;
   /** Reports the public key of a member. */
   know?(member: EndPoint, key: string): void;
+  /** Reports the members of a group, whenever they have changed. */
+  listed?(members: readonly ReportedMember[]): void;
   /** The size of a message in bytes; 0 by default. */
   bytesOf?(message: T): number;
 }
@@ -111,6 +114,15 @@ export class GroupRouter<T> {
   /** The address of the group of `member`; `undefined` for an unknown node. */
   groupOf(member: EndPoint): EndPoint | undefined {
     return this.#groupOf.get(member);
+  }
+
+  /** Adds a member that another socket has discovered. It is asked for the leader when its group is silent. */
+  meet({ address, group: name }: ReportedMember): void {
+    if (name === undefined || this.#groupOf.has(address)) return;
+    const at = groupAddress(name);
+    const group = this.#groups.get(at) ?? this.#add(at);
+    group.members = [...group.members, address];
+    this.#groupOf.set(address, at);
   }
 
   /** Sends `message` to the leader if `target` is a group's address, and otherwise to `target` itself. */
@@ -215,6 +227,7 @@ export class GroupRouter<T> {
     group.configuration = configuration;
     group.members = [...new Set([...members.map((member) => member.address), ...group.seeds])];
     for (const member of members) this.#meet(member, address);
+    this.#effects.listed?.(members.map((member) => ({ ...member, group: name })));
     return group;
   }
 

@@ -11,17 +11,20 @@ import { type ClientSocketOptions, clientTransportOptions } from './session-port
 
 type Contacts = GroupRouter<Uint8Array>['contacts'];
 
+type GroupSocketOptions = ClientSocketOptions & { readonly groups: GroupMembers };
+
 const isStatus = (message: unknown): message is GroupStatus => (message as GroupMessage).tag === 'groupStatus';
 
 class GroupTransport<M> extends Transport<M> {
   readonly #router: GroupRouter<Uint8Array>;
   readonly #nowMs: () => number;
+  readonly #unfollow: (() => void) | undefined;
   #deliver: () => void = () => undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(
-    groups: GroupMembers,
+    { groups, memberList }: GroupSocketOptions,
     request: (nonce: number) => Uint8Array,
     ...parts: ConstructorParameters<typeof Transport<M>>
   ) {
@@ -32,8 +35,10 @@ class GroupTransport<M> extends Transport<M> {
       ask: (member) => super.send(member, request(1)),
       announce: (member, bytes) => super.send(member, request(bytes)),
       know: (member, key) => super.know(member, key),
+      listed: (members) => memberList?.report(members, (one, other) => this.isSameHost(one, other)),
       bytesOf: (bytes) => bytes.length,
     });
+    this.#unfollow = memberList?.follow((member) => this.#router.meet(member));
     super.onMessages(this.#translate);
     this.useRelays();
   }
@@ -67,6 +72,7 @@ class GroupTransport<M> extends Transport<M> {
 
   override close(): Promise<void> {
     this.#isClosed = true;
+    this.#unfollow?.();
     clearTimeout(this.#timer);
     return super.close();
   }
@@ -121,7 +127,7 @@ const groupsProblem = (groups: GroupMembers): string | undefined => {
 export const openGroupSocket = async <M>(
   system: string,
   codec: Codec<M | GroupMessage>,
-  options: ClientSocketOptions & { readonly groups: GroupMembers },
+  options: GroupSocketOptions,
   me?: EndPoint,
 ): Promise<E.Either<string, Transport<M>>> => {
   const problem = groupsProblem(options.groups);
@@ -130,5 +136,5 @@ export const openGroupSocket = async <M>(
   // The cast is safe: the only group message that clients receive is a status, which the transport consumes.
   const made = clientTransportOptions(system, codec as Codec<M>, options, me);
   if (E.isLeft(made)) return made;
-  return openTransport(made.right, (...parts) => new GroupTransport(options.groups, request, ...parts));
+  return openTransport(made.right, (...parts) => new GroupTransport(options, request, ...parts));
 };

@@ -9,9 +9,9 @@ export class MemberDiscovery {
   #turn = 0;
   #isAnswered = true;
 
-  /** Returns the next server of `serving`, or all of `known` if the last poll got no reply. */
-  next(serving: readonly EndPoint[], known: readonly EndPoint[]): readonly EndPoint[] {
-    const one = this.#isAnswered ? serving[this.#turn++ % serving.length] : undefined;
+  /** Returns the next server of `serving`, or all of `known` if `asksAll` or the last poll got no reply. */
+  next(serving: readonly EndPoint[], known: readonly EndPoint[], asksAll = false): readonly EndPoint[] {
+    const one = this.#isAnswered && !asksAll ? serving[this.#turn++ % serving.length] : undefined;
     this.#isAnswered = false;
     return one === undefined ? known : [one];
   }

@@ -11,6 +11,7 @@ import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { lookMsDefault } from './member-discovery.js';
+import type { MemberList, ReportedMember } from './member-list.js';
 import { type Seat, SharedSocket } from './shared-socket.js';
 import { otherWireWords, withCause } from './timeout-hints.js';
 
@@ -35,6 +36,8 @@ export interface ClientSocketOptions {
   readonly keys?: ClientKeys | undefined;
   /** A replacement for Node's dgram module, to carry datagrams some other way. */
   readonly dgram?: typeof dgram;
+  /** Shares discovered members with the other sockets of a connection. */
+  readonly memberList?: MemberList | undefined;
 }
 
 /** Options for a session client. Each system has its own numeric defaults. */
@@ -123,8 +126,10 @@ export interface ClientMachine<M, A> {
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
   /** Sends the messages for which the core called `defer`. */
   flush?(nowMs: number): void;
-  /** Polls for the current list of servers. */
-  look?(): void;
+  /** Polls for the current list of servers, by default at only one of them. */
+  look?(asksAll?: boolean): void;
+  /** Adds a server that another socket has discovered. */
+  meet?(member: ReportedMember): void;
   /** Settles all pending requests. */
   close(): unknown;
 }
@@ -138,6 +143,8 @@ export interface ClientEffects<M, O> {
   send(targets: readonly EndPoint[], message: M): boolean;
   /** Registers the public key of a newly discovered server. */
   know?(server: EndPoint, key: string): void;
+  /** Reports the current servers, as one of them has listed them. */
+  listed?(members: readonly ReportedMember[]): void;
   /** Reports a request's outcome, once. The callback may submit new requests. */
   settled(id: number, outcome: O): void;
   /** Schedules a call to `flush`, so that requests made until then are batched. Without it, a core sends at once. */
@@ -153,6 +160,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   readonly #codec: Codec<M>;
   readonly #seat: Seat<M>;
   readonly #looking: NodeJS.Timeout;
+  readonly #unfollow: (() => void) | undefined;
   #onSettled: (id: number, outcome: O) => void = () => undefined;
   #onWake: () => void = () => undefined;
 
@@ -165,6 +173,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     codec: Codec<M>,
     coreOf: (effects: Required<ClientEffects<M, O>>) => C,
     lookMs = lookMsDefault,
+    memberList?: MemberList,
   ) {
     this.socket = on instanceof SharedSocket ? on : new SharedSocket(on);
     this.socket.transport.useRelays();
@@ -174,6 +183,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
       transferMs: () => this.socket.transport.transferMs,
       defer: () => this.#seat.defer(),
       know: (server, key) => this.socket.transport.know(server, key),
+      listed: (members) => memberList?.report(members, (one, other) => this.socket.transport.isSameHost(one, other)),
       settled: (id, outcome) => this.#onSettled(id, withCause(outcome, this.#causeOfTimeout)),
     });
     this.#seat = this.socket.seat({
@@ -188,6 +198,8 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
       onBirth: (source, birth, nowMs) => this.core.onBirth?.(source, birth, nowMs) ?? false,
     });
     this.#looking = setInterval(() => this.core.look?.(), lookMs).unref();
+    this.#unfollow = memberList?.follow((member) => this.core.meet?.(member));
+    if (memberList !== undefined) this.core.look?.(true);
   }
 
   /** Sets the callback that receives each request's outcome, once. It may submit new requests. */
@@ -231,6 +243,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   /** Fails pending requests with `Closed`. The last client of a socket also closes the socket. */
   async close(): Promise<void> {
     clearInterval(this.#looking);
+    this.#unfollow?.();
     this.core.close();
     this.#seat.leave();
     // Both branches flush the core's final messages.

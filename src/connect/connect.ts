@@ -4,7 +4,7 @@ import type { AnyService, ServiceCalls } from '../system/service/api.js';
 import type { Connection, ConnectOptions, Opener, ServiceMethods } from './connection.js';
 
 /**
- * Opens a client of the cluster that the configuration file describes. It sends nothing until the first call, so the
+ * Opens a client of the cluster that the configuration file describes. It does not wait for a reply, so the
  * nodes need not be running yet. Throws if the configuration, the system's module or the key cannot be used.
  */
 export const connect = async <Calls extends ServiceCalls = Record<never, never>>(

@@ -14,6 +14,7 @@ import type { AnyService } from '../system/service/api.js';
 import { type Definition, definitionOf } from '../system/service/definition.js';
 import { Caller } from './caller.js';
 import type { CallArgument, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import { pollWhileIdle, withMemberList } from './members.js';
 import { positionalArguments, withService } from './service-calls.js';
 import { watchKey } from './watch.js';
 import { Watches } from './watches.js';
@@ -56,7 +57,10 @@ const status: ClientOperation = {
   timeoutMs: 1000,
   run: async ({ config, askNodes, timeoutMs }) => {
     const replies = await askNodes(timeoutMs);
-    return { value: Object.fromEntries(config.nodes.map(({ id }, i) => [id, replies[i] ?? null])) };
+    const rows = config.nodes.map(({ id, address }, i) => ({ id, address, reply: replies[i] ?? null }));
+    // A discovered node that is silent may have left long ago.
+    const shown = rows.filter(({ id, address, reply }) => reply !== null || id !== address);
+    return { value: Object.fromEntries(shown.map(({ id, reply }) => [id, reply])) };
   },
 };
 
@@ -116,11 +120,12 @@ export const open: Opener['open'] = async (path, options) => {
     .filter(([, { application = config.application }]) => application === config.application)
     .map(([name, { args = [] }]) => [name, args]);
   const problems = new Set<string>();
-  const cluster = { system, config: reportingTo(problems, config) };
+  const cluster = { system, config: withMemberList(reportingTo(problems, config)) };
   const watches = new Watches(cluster, service);
   const caller = new Caller(cluster, operations, problems);
   const call = caller.call.bind(caller);
   const run = service === undefined ? call : withService(service, call);
-  const close = async (): Promise<void> => void (await Promise.all([watches.close(), caller.close()]));
+  const stopPolling = pollWhileIdle(cluster);
+  const close = async (): Promise<void> => void (await Promise.all([watches.close(), caller.close(), stopPolling()]));
   return connectionOf({ run, service, watches, operations: Object.fromEntries(offered), close }, options);
 };

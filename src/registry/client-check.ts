@@ -8,7 +8,6 @@ import { openClientSocket } from '../client/session-port.js';
 import type { Transport } from '../network/transport.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
-import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { CodeQuery } from '../system/builds/guard/exchange.js';
 import {
@@ -45,7 +44,9 @@ export const serviceFor = ({ nodes }: Pick<ClusterConfig, 'nodes'>, service: Def
 
 class LayoutCheck {
   readonly #socket: Socket;
-  readonly #nodes: readonly EndPoint[];
+  /** Its list of nodes may grow. */
+  readonly #config: ClusterConfig;
+  readonly #unfollow: (() => void) | undefined;
   /** The client's layout, given the cluster's. */
   readonly #own: (theirs: Layout) => Layout;
   readonly #waiting = new Set<(failure?: RequestFailure) => void>();
@@ -53,11 +54,13 @@ class LayoutCheck {
   #misreadings: readonly Misreading[] = [];
   #validUntilMs = -Infinity;
 
-  constructor(socket: Socket, nodes: readonly EndPoint[], own: (theirs: Layout) => Layout) {
+  constructor(socket: Socket, config: ClusterConfig, own: (theirs: Layout) => Layout) {
     this.#socket = socket;
-    this.#nodes = nodes;
+    this.#config = config;
     this.#own = own;
     socket.onAside((source, bytes) => this.#query?.receive(source, bytes));
+    // Overlapping calls keep a query open, which would otherwise go on asking only the nodes that have left.
+    this.#unfollow = config.memberList?.follow(() => void (this.#waiting.size > 0 && this.#ask()));
   }
 
   /** Why the request `name` must not be sent. Calls end in the order in which they were made. */
@@ -69,17 +72,23 @@ class LayoutCheck {
   }
 
   close(): Promise<void> {
+    this.#unfollow?.();
     for (const settle of this.#waiting) settle(closedError(false));
     return this.#socket.close();
   }
 
+  #ask(): void {
+    this.#query?.stop();
+    const nodes = this.#config.nodes.map(({ address }) => address);
+    this.#query = new CodeQuery<Layout>(this.#socket, nodes, 'layout', (layout) => {
+      this.#misreadings = misreadings(this.#own(layout ?? {}), layout ?? {});
+      this.#validUntilMs = performance.now() + (layout === null ? validWithoutLayoutMs : validMs);
+      for (const settle of this.#waiting) settle();
+    });
+  }
+
   #refresh(timeoutMs: number): Promise<RequestFailure | undefined> {
-    if (this.#waiting.size === 0)
-      this.#query = new CodeQuery<Layout>(this.#socket, this.#nodes, 'layout', (layout) => {
-        this.#misreadings = misreadings(this.#own(layout ?? {}), layout ?? {});
-        this.#validUntilMs = performance.now() + (layout === null ? validWithoutLayoutMs : validMs);
-        for (const settle of this.#waiting) settle();
-      });
+    if (this.#waiting.size === 0) this.#ask();
     return new Promise((resolve) => {
       const timer = setTimeout(() => settle(timedOut(timeoutMs, false)), Math.min(timeoutMs, 2 ** 31 - 1));
       const settle = (failure?: RequestFailure): void => {
@@ -104,12 +113,11 @@ export const withLayoutCheck = (operations: ClientOperations, api: AnyService, s
   const service = definitionOf(api);
   const open = async ({ config }: OperationContext): Promise<E.Either<string, LayoutCheck>> => {
     const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
-    const nodes = config.nodes.map(({ address }) => address);
     const layout = (theirs: Layout): Layout => {
       firstVersions.set(config.nodes, firstVersionIn(theirs));
       return requestLayout(serviceFor(config, service), code.requestSchema);
     };
-    return E.isLeft(opened) ? opened : E.right(new LayoutCheck(opened.right, nodes, layout));
+    return E.isLeft(opened) ? opened : E.right(new LayoutCheck(opened.right, config, layout));
   };
   const checked = (name: string, operation: ClientOperation): ClientOperation => ({
     ...operation,

@@ -4,6 +4,7 @@
  */
 
 import { closedError, sessionExpired, timedOut } from '../../client/failure.js';
+import type { ReportedMember } from '../../client/member-list.js';
 import { type Ended, RequestCore } from '../../client/request-core.js';
 import { SessionOpener } from '../../client/session-opener.js';
 import { SessionWindow } from '../../client/session-window.js';
@@ -144,8 +145,13 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /** Requests the current membership. */
-  look(): void {
-    this.#members.look();
+  look(asksAll?: boolean): void {
+    this.#members.look(asksAll);
+  }
+
+  /** Adds a replica that another socket has discovered. */
+  meet({ address }: ReportedMember): void {
+    this.#leader.meet(address);
   }
 
   protected isServer(source: EndPoint): boolean {

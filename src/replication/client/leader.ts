@@ -52,8 +52,13 @@ export class Leader {
     if (configuration <= this.#configuration || members.length === 0) return;
     this.#configuration = configuration;
     this.#replicas = members;
-    for (const member of members) if (!this.#single.has(member)) this.#single.set(member, [member]);
+    for (const member of members) this.meet(member);
     if (this.believed !== undefined && !members.includes(this.believed)) this.#believed = undefined;
+  }
+
+  /** Adds a replica to the known ones, which a client asks for the members when it gets no reply. */
+  meet(replica: EndPoint): void {
+    if (!this.#single.has(replica)) this.#single.set(replica, [replica]);
   }
 
   isReplica(source: EndPoint): boolean {

@@ -34,8 +34,8 @@ export class MembersWatch {
   }
 
   /** Polls now, whether or not the client gets replies. */
-  look(): void {
-    this.ask(this.#discovery.next(this.#leader.replicas, this.#leader.known));
+  look(asksAll?: boolean): void {
+    this.ask(this.#discovery.next(this.#leader.replicas, this.#leader.known, asksAll));
   }
 
   ask(replicas: readonly EndPoint[]): void {
@@ -47,6 +47,7 @@ export class MembersWatch {
     this.#heardAtMs = nowMs;
     this.#discovery.answered();
     for (const { address, key } of members) if (key !== '') this.#effects.know?.(address, key);
+    this.#effects.listed?.(members);
     this.#leader.learn(
       view,
       members.map(({ address }) => address),

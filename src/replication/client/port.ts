@@ -90,7 +90,7 @@ export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, Clie
     };
     const { unchunkedBytesMax } = socket.transport;
     const core = { replicas, ordered, requestBytesMax, unchunkedBytesMax, window, ...retries };
-    super(socket, serviceCodec, (effects) => new ClientCore(core, effects), options.lookMs);
+    super(socket, serviceCodec, (effects) => new ClientCore(core, effects), options.lookMs, options.memberList);
     this.#options = options;
   }
 

@@ -1,6 +1,8 @@
 /** Parses and validates the YAML cluster configuration. Each error gives its location and how to fix it. */
+
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
+import type { MemberList } from '../../client/member-list.js';
 import type { ClientSocketOptions } from '../../client/session-port.js';
 import type { ClientKeys, KeyRing } from '../../network/encryption/key-ring.js';
 import type { NameOptions } from '../../network/names/options.js';
@@ -41,6 +43,8 @@ export interface ClusterConfig extends ClusterDescription {
   readonly users?: ReadonlyMap<string, string>;
   /** How the clients of the program that read the file treat host names. */
   readonly names?: NameOptions;
+  /** Set under `connect`. `nodes` and `keys.members` then grow as the connection discovers members. */
+  readonly memberList?: MemberList;
 }
 
 /** Loopback carries large datagrams whole. On other networks, 1200 bytes avoids IP fragmentation. */
@@ -56,6 +60,7 @@ export const clientSocketFor = (config: ClusterConfig): ClientSocketOptions => (
   // The family of any other cluster is known only once a target is resolved, so the client chooses then.
   ...(config.nodes.every((n) => isIpv4EndPoint(n.address)) && { address: isLocal(config) ? '127.0.0.1' : '0.0.0.0' }),
   ...(config.names && { names: config.names }),
+  ...(config.memberList && { memberList: config.memberList }),
   datagramBytesMax: config.network.datagramBytesMax,
   keys: config.keys,
 });

@@ -13,6 +13,7 @@ import type { Capability } from '../../system/define/capabilities.js';
 import type { TypedSystem } from '../../system/define/define-system.js';
 import { type ContractCluster, eventually, quotaBytes } from './cluster.js';
 import { command } from './command.js';
+import { RunningConnection } from './connection.js';
 import { deadlines } from './deadlines.js';
 import { redis } from './redis.js';
 
@@ -173,31 +174,65 @@ const startSpare = async (
   return node;
 };
 
-const membership = async (cluster: ContractCluster): Promise<void> => {
-  const replaced = cluster.node(0);
-  const added = await startSpare(cluster);
+const replace = async (cluster: ContractCluster, replaced: NodeProcess, spareId?: string): Promise<NodeProcess> => {
+  const added = await startSpare(cluster, spareId);
   await cluster.run('member', 'replace', replaced.id, added.id);
   await added.ready;
   await eventually(`the removed node ${replaced.id} exits`, () => replaced.gone);
   expect(replaced.exit?.code).toBe(0);
-  if (cluster.subject.has('rejoin')) {
-    // The removed node returns at its address, with an empty data directory.
-    const [next, again] = [cluster.node(0), await startSpare(cluster, replaced.id)];
-    await cluster.run('member', 'replace', next.id, again.id);
-    await again.ready;
-    await eventually(`the removed node ${next.id} exits`, () => next.gone);
-  }
-  // Only a system that keeps copies can serve without one of its nodes.
-  await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
-  const { groups, members } = cluster.subject.system;
-  if (groups !== true || members === undefined) return;
+  return added;
+};
+
+/** The connection must discover the new node before the only node that it knows has left. */
+const replaceOnlyNode = async (
+  cluster: ContractCluster,
+  only: NodeProcess,
+  connection: RunningConnection,
+): Promise<NodeProcess> => {
+  const added = await startSpare(cluster);
+  await cluster.run('member', 'add', added.id);
+  await connection.expectStatusOf(added);
+  await cluster.run('member', 'remove', only.id);
+  await eventually(`the removed node ${only.id} exits`, () => only.gone);
+  return added;
+};
+
+const replaceGroup = async (cluster: ContractCluster, connection: RunningConnection): Promise<void> => {
   const firstGroup = cluster.running;
   const secondGroup = await startSpare(cluster);
   await cluster.run('group', 'add', 'g2');
   await secondGroup.ready;
   await cluster.run('group', 'remove', 'g1', '--move-keys');
+  await connection.expectServed();
+  await connection.expectStatusOf(secondGroup);
   await Promise.all(firstGroup.map((node) => node.end('SIGTERM')));
   await cluster.expectIntact();
+  await connection.expectServed();
+};
+
+const replaceMembers = async (cluster: ContractCluster, connection: RunningConnection): Promise<void> => {
+  const initial = cluster.running;
+  await connection.expectServed();
+  for (const node of initial) {
+    const added = await (initial.length === 1 ? replaceOnlyNode(cluster, node, connection) : replace(cluster, node));
+    await connection.expectServed();
+    await connection.expectStatusOf(added);
+  }
+  // A removed node returns at its address, with an empty data directory.
+  if (cluster.subject.has('rejoin')) await replace(cluster, cluster.node(0), initial[0]?.id);
+  // Only a system that keeps copies can serve without one of its nodes.
+  await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
+};
+
+const membership = async (cluster: ContractCluster): Promise<void> => {
+  const connection = await RunningConnection.open(cluster);
+  try {
+    await replaceMembers(cluster, connection);
+    const { groups, members } = cluster.subject.system;
+    if (groups === true && members !== undefined) await replaceGroup(cluster, connection);
+  } finally {
+    await connection.close();
+  }
 };
 
 /** The check of each capability, in the order in which they run. */
@@ -208,5 +243,5 @@ export const capabilityChecks: Readonly<Record<Capability, ContractCheck>> = {
   deadlines: { title: 'never executes a write after its client timed out', run: deadlines },
   snapshots: { title: 'restores its snapshots into a new cluster', run: snapshots },
   rejoin: { title: 'readmits a node that lost its data directory', run: rejoin },
-  membership: { title: 'replaces a member', run: membership },
+  membership: { title: 'replaces every initial node under a running connection', run: membership },
 };

@@ -43,9 +43,9 @@ const settingsOf = (subject: Subject, name: string, directory: string): ProcessC
     application,
     parameters,
     nodes,
-    // One spare node replaces a member, and another one forms a new group.
-    joined: subject.has('membership') ? (system.groups ? 2 : 1) : 0,
-    groups: system.groups ? [...Array.from({ length: nodes + 1 }, () => 'g1'), 'g2'] : undefined,
+    // A spare node replaces each member, and one more forms a new group.
+    joined: subject.has('membership') ? nodes + (system.groups ? 1 : 0) : 0,
+    groups: system.groups ? [...Array.from({ length: 2 * nodes }, () => 'g1'), 'g2'] : undefined,
     administrators: system.administrators ? 1 : 0,
     check: 'inline',
     durable: true,

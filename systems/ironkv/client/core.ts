@@ -3,9 +3,12 @@
  * "What clients add"). It opens sessions on demand, finds each key's owner, and retries until it gets a reply.
  * `ClientPort` and the Redis gateway drive it.
  */
+
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
+import type { ReportedMember } from '../../../src/client/member-list.js';
 import { type Ended, type Request, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupAddress } from '../../../src/spec/groups.js';
 import { type Command, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
 import { Backlogs, charge } from './backlogs.js';
@@ -133,8 +136,13 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   /** Polls for the current list of hosts. */
-  look(): void {
-    this.#hosts.look();
+  look(asksAll?: boolean): void {
+    this.#hosts.look(asksAll);
+  }
+
+  /** Adds a host that another socket has discovered. */
+  meet({ address, group }: ReportedMember): void {
+    this.#directory.learn(group === undefined ? address : groupAddress(group));
   }
 
   protected isServer(source: EndPoint): boolean {

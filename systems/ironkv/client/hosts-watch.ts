@@ -1,6 +1,7 @@
 /** Polls for hosts that no redirect has named (README.md, "What clients add"). */
 import { MemberDiscovery } from '../../../src/client/member-discovery.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import type { Message } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';
 import type { ClientEffects } from './options.js';
@@ -20,14 +21,17 @@ export class HostsWatch {
     this.#effects = effects;
   }
 
-  look(): void {
+  look(asksAll?: boolean): void {
     const known = this.#directory.addresses.filter((host) => !this.#left.has(host));
-    this.#effects.send(this.#discovery.next(known, known), { tag: 'statusRequest', nonce: 0, from });
+    this.#effects.send(this.#discovery.next(known, known, asksAll), { tag: 'statusRequest', nonce: 0, from });
   }
 
   /** Learns the roster in a status reply. */
   onStatus({ hosts }: Message<'status'>): void {
     this.#discovery.answered();
+    // The socket of a replicated cluster reports the nodes of each group itself.
+    const nodes = hosts.filter(({ address, standing }) => standing !== 'left' && groupNameOf(address) === undefined);
+    this.#effects.listed?.(nodes);
     for (const { address, key, standing } of hosts) {
       if (standing === 'left') this.#left.add(address);
       else {

@@ -79,6 +79,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       kvCodec,
       (effects) => new ClientCore({ hosts, ordered, window, ...retries }, effects),
       options.lookMs,
+      options.memberList,
     );
     portOptions.set(this, options);
   }
