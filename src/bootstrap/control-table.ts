@@ -27,6 +27,7 @@ const receiversOf = {
   access: ['access'],
   backup: ['originCopy', 'copies'],
   watch: ['watches'],
+  gateway: ['gateway'],
 } as const;
 
 /** `participation` gets what no other receiver takes, and counts what it cannot decode. */

@@ -46,6 +46,8 @@ const rows: readonly (readonly [string, string, string, ...string[]])[] = [
   ['exec', `${whileLoading} skip_slowlog`, 'transaction'],
   ['eval evalsha', scripting, 'scripting', 'RW access update'],
   ['eval_ro evalsha_ro', `readonly ${scripting}`, 'scripting', 'RO access'],
+  ['subscribe psubscribe', `denyoom pubsub ${whileLoading}`, 'pubsub'],
+  ['unsubscribe punsubscribe', `pubsub ${whileLoading}`, 'pubsub'],
   ['ping', 'fast', 'connection'],
   ['echo select readonly readwrite', 'loading stale fast', 'connection'],
   ['auth hello reset quit', `${whileLoading} fast no_auth allow_busy`, 'connection'],

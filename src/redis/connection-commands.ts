@@ -4,6 +4,7 @@ import {
   type ConnectionCommand,
   type ConnectionState,
   helpOf,
+  isSubscriber,
   onceReady,
   selectsOtherDatabase,
 } from './connection-state.js';
@@ -153,7 +154,16 @@ const ping = (args: Args): Reply => {
   return args[0] === undefined ? { tag: 'simple', text: 'PONG' } : bulk(args[0]);
 };
 
+const pingOnceReady = onceReady(ping);
+
+/** A subscriber is a client of a Sentinel, which answers whether or not the store is ready. */
+const pingCommand: ConnectionCommand['run'] = (args, connection) =>
+  isSubscriber(connection) && args.length <= 1
+    ? array([bulk('pong'), bulk(args[0] ?? '')])
+    : pingOnceReady(args, connection);
+
 const reset = (_args: Args, connection: ConnectionState): Reply => {
+  connection.sentinelSession?.close();
   connection.transaction.end();
   connection.version = 2;
   connection.name = '';
@@ -169,7 +179,7 @@ const quit = (_args: Args, connection: ConnectionState): Reply => {
 
 /** By name, in lower case. */
 export const connectionCommands: Readonly<Record<string, ConnectionCommand>> = {
-  ping: { arity: -1, run: onceReady(ping) },
+  ping: { arity: -1, run: pingCommand },
   echo: { arity: 2, run: (args) => bulk(args[0] ?? null) },
   auth: { arity: -2, run: auth },
   select: { arity: 2, run: select },

@@ -6,6 +6,7 @@ import type { KeyCommand, KeyPositions } from './commands.js';
 import type { ScriptPipeline } from './lua/pipeline.js';
 import type { Caller, Scripts } from './lua/scripts.js';
 import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
+import type { SentinelSession } from './sentinel/session.js';
 import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
@@ -27,6 +28,11 @@ export interface GatewayMetrics {
   readonly heldBytes: number;
 }
 
+/** The names by which Sentinel clients may ask for the master. */
+export const masterNamesOf = ({ cluster, formerNames = [] }: GatewayMetrics): readonly string[] => [
+  ...new Set([cluster, ...formerNames]),
+];
+
 /** The connection that a command is about. */
 export interface ConnectionState extends Caller {
   readonly id: number;
@@ -46,11 +52,19 @@ export interface ConnectionState extends Caller {
   readonly address: { readonly host: string; readonly port: number };
   /** Bytes of the largest reply. */
   replyBytesMax: number;
+  /** Absent until the connection first uses Sentinel. */
+  sentinelSession: SentinelSession | undefined;
+  /** Returns `sentinelSession`, and creates it if necessary. */
+  sentinel(): SentinelSession;
   /** Ends the connection once everything asked so far is answered. */
   end(): void;
   /** `Left`: why commands that need the store are not executed yet, in one sentence. */
   store(): E.Either<string, StoreAt>;
 }
+
+/** Whether the connection is limited to the commands of a subscriber, as it is in RESP2. */
+export const isSubscriber = ({ sentinelSession, version }: ConnectionState): boolean =>
+  sentinelSession !== undefined && version === 2 && sentinelSession.count > 0;
 
 /** The syntax and handler of a command that has no plan. Most answer at once. */
 export interface ConnectionCommand {

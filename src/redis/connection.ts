@@ -11,7 +11,7 @@ import type { ClientMemory } from '../ports/memory/client-memory.js';
 import { Upload, uploadBytesMin } from '../ports/memory/upload.js';
 import type { Args } from './arguments.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
-import type { ConnectionState, GatewayMetrics } from './connection-state.js';
+import { type ConnectionState, type GatewayMetrics, masterNamesOf } from './connection-state.js';
 import { courseOf, runsScript } from './dispatch.js';
 import {
   asksTooMuch,
@@ -29,6 +29,8 @@ import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
+import type { MasterElection } from './sentinel/election.js';
+import { SentinelSession } from './sentinel/session.js';
 import type { ReplyRoom } from './sharded/calls.js';
 import { ShardedSession } from './sharded/session.js';
 import { readSnapshot } from './sharded/snapshot-read.js';
@@ -70,6 +72,7 @@ export interface ConnectionParts {
   readonly socket: Socket;
   readonly backing: Backing;
   readonly scripts: Scripts;
+  readonly election: MasterElection;
   readonly limits: ConnectionLimits;
   /** The memory accounting of all connections. */
   readonly all: ClientMemory;
@@ -185,6 +188,8 @@ export class RespConnection {
       pipeline: new ScriptPipeline(),
       address: { host: unmapped(socket.localAddress ?? ''), port: socket.localPort ?? 0 },
       replyBytesMax: limits.replyBytesMax,
+      sentinelSession: undefined,
+      sentinel: () => this.#sentinel(),
       end: () => {
         this.#ending = true;
       },
@@ -235,6 +240,18 @@ export class RespConnection {
     this.#release();
   }
 
+  #sentinel(): SentinelSession {
+    const state = this.#state;
+    const send = (message: Reply): void => {
+      if (this.#ended) return;
+      this.#slots.answer(this.#newSlot(0), message, replyBytes(message));
+      this.#turnSoon();
+    };
+    const names = (): readonly string[] => masterNamesOf(state.figures);
+    state.sentinelSession ??= new SentinelSession(this.#parts.election, state.address, names, send);
+    return state.sentinelSession;
+  }
+
   readonly #onData = (chunk: Buffer): void => {
     // A busy node takes long to read a large request, which is not the client's fault.
     if (chunk.length >= uploadBytesMin && !this.#parts.socket.writableNeedDrain) this.stalledSinceMs = undefined;
@@ -261,6 +278,7 @@ export class RespConnection {
     this.#parser.clear();
     this.#deferred = undefined;
     this.#abandonWait?.();
+    this.#state.sentinelSession?.close();
     this.#store.close();
     this.#upload.end();
     this.#parts.all.tell(this, 0);

@@ -8,6 +8,7 @@ import { connectionCommands } from './connection-commands.js';
 import {
   type ConnectionCommand,
   type ConnectionState,
+  isSubscriber,
   otherDatabase,
   type ServedCommand,
   unknownSubcommand,
@@ -20,6 +21,7 @@ import { evalNames, scriptCommands } from './lua/commands.js';
 import { executeDependent } from './optimistic.js';
 import { operandsOf, type Plan } from './plans.js';
 import { errorReply, loadingReply, type Reply } from './resp-reply.js';
+import { refusalToSubscriber, sentinelCommands } from './sentinel/commands.js';
 import { serverCommands } from './server-commands.js';
 import type { Gathered, Queued } from './transaction.js';
 
@@ -49,6 +51,7 @@ const replied = (reply: Reply): Course => ({ tag: 'reply', reply });
 const ownCommands: Readonly<Record<string, ConnectionCommand>> = {
   ...connectionCommands,
   ...serverCommands,
+  ...sentinelCommands,
   ...keySpaceCommands,
   ...scriptCommands,
   command: introspection(() => commandTable),
@@ -179,6 +182,8 @@ export const courseOf = (words: Args, skipped: number, connection: ConnectionSta
   if (error !== undefined) return refused(connection, name, error);
   if (connection.user === undefined && !allowedBeforeAuth.has(name))
     return refused(connection, name, errorReply('NOAUTH Authentication required.'));
+  const misplaced = isSubscriber(connection) ? refusalToSubscriber(name) : undefined;
+  if (misplaced !== undefined) return replied(misplaced);
   if (skipped >= 0)
     return refused(connection, name, tooLong(connection, 'plan' in command && isKeyAt(command, words.length, skipped)));
   if (connection.transaction.isOpen && !neverQueued.has(name))

@@ -16,6 +16,10 @@ export type Reply =
       readonly tag: 'array';
       readonly items: readonly Reply[] | null;
       readonly isSet?: boolean;
+      /** RESP3 marks what a subscriber receives. */
+      readonly isPush?: boolean;
+      /** The items are separate replies to one command, and have no header. */
+      readonly isInline?: boolean;
       readonly versions?: readonly RespVersion[];
     }
   /** A complete reply that a script's thread has already encoded for this connection. */
@@ -47,6 +51,11 @@ const wholeBytesMin = 4096;
 /** Keeps an error on one line. A character above one byte is removed too, since its low byte could be a line feed. */
 const oneLine = (text: string): string => text.replace(/[\r\n\u0100-\uffff]/g, ' ');
 
+const arrayType = ({ isSet, isPush }: Extract<Reply, { tag: 'array' }>): string => {
+  if (isPush === true) return '>';
+  return isSet === true ? '~' : '*';
+};
+
 /** Coalesces replies into few socket writes. Strings are latin1, with one character per byte. */
 export class ReplyWriter {
   #pieces: (Buffer | string)[] = [];
@@ -77,7 +86,8 @@ export class ReplyWriter {
       case 'array':
         if (reply.items === null) this.#text += version === 3 ? '_\r\n' : '*-1\r\n';
         else {
-          this.#text += `${reply.isSet === true && version === 3 ? '~' : '*'}${reply.items.length}\r\n`;
+          if (reply.isInline !== true)
+            this.#text += `${version === 3 ? arrayType(reply) : '*'}${reply.items.length}\r\n`;
           for (const [i, item] of reply.items.entries()) this.write(item, reply.versions?.[i] ?? version);
         }
         return;

@@ -1,18 +1,12 @@
-/** The Redis commands about the server, including discovery through Sentinel. */
+/** The Redis commands about the server. */
 
 import { getHeapStatistics } from 'node:v8';
 import { Budget } from '../key-value/budget.js';
 import { eventLoop } from '../network/event-loop.js';
 import { residentBytes } from '../platform/memory.js';
 import { E } from '../spec/prelude.js';
-import { type Args, int64Of, lower, notAnInteger, quoted, textOf } from './arguments.js';
-import {
-  type ConnectionCommand,
-  type ConnectionState,
-  helpOf,
-  onceReady,
-  unknownSubcommand,
-} from './connection-state.js';
+import { type Args, int64Of, lower, notAnInteger, quoted } from './arguments.js';
+import { type ConnectionCommand, type ConnectionState, helpOf, onceReady } from './connection-state.js';
 import { costlyPattern, isMatch } from './glob.js';
 import { fillLines, hasFills } from './owner-fills.js';
 import { array, bulk, errorReply, integer, type Reply, verbatim } from './resp-reply.js';
@@ -110,47 +104,6 @@ const wait = ([replicas, timeout]: Args): Reply => {
   return timeoutMs < 0n ? errorReply('ERR timeout is negative') : integer(0);
 };
 
-/** Describes this gateway as a master, in Sentinel's format. */
-const masterOf = ({ address }: ConnectionState, name: string): Reply => ({
-  tag: 'map',
-  pairs: Object.entries({
-    name,
-    ip: address.host,
-    port: address.port,
-    flags: 'master',
-    'num-slaves': 0,
-    'num-other-sentinels': 0,
-    quorum: 1,
-  }).map(([key, value]) => [bulk(key), bulk(String(value))] as const),
-});
-
-/**
- * Clients ask their sentinels in turn for the master. A gateway that can serve answers with the address at which it was
- * reached. Any other gateway names no master, so the client asks the next one.
- */
-const sentinel = (args: Args, connection: ConnectionState): Reply => {
-  const { cluster, formerNames = [] } = connection.figures;
-  const names = [...new Set([cluster, ...formerNames])];
-  const isOurs = names.includes(textOf(args[1]));
-  const { host, port } = connection.address;
-  const canServe = !connection.figures.isCutOff && E.isRight(connection.store());
-  switch (lower(args[0])) {
-    case 'get-master-addr-by-name':
-      return isOurs && canServe ? array([bulk(host), bulk(String(port))]) : { tag: 'array', items: null };
-    case 'masters':
-      return array(canServe ? names.map((name) => masterOf(connection, name)) : []);
-    case 'master':
-      if (isOurs && !canServe) return errorReply('MASTERDOWN this gateway cannot serve now; ask another sentinel');
-      return isOurs ? masterOf(connection, textOf(args[1])) : errorReply('ERR No such master with that name');
-    case 'sentinels':
-    case 'replicas':
-    case 'slaves':
-      return isOurs ? array([]) : errorReply('ERR No such master with that name');
-    default:
-      return unknownSubcommand('SENTINEL', args[0]);
-  }
-};
-
 /** Without a quorum, the reply is that of a Redis replica that has no link to its master. */
 const role = (_args: Args, { figures }: ConnectionState): Reply =>
   figures.isCutOff
@@ -167,7 +120,6 @@ export const serverCommands: Readonly<Record<string, ConnectionCommand>> = {
   cluster: { arity: -2, run: () => noCluster },
   readonly: { arity: 1, run: () => noCluster },
   readwrite: { arity: 1, run: () => noCluster },
-  sentinel: { arity: -2, run: sentinel },
   wait: { arity: 3, run: onceReady(wait) },
   time: {
     arity: 1,

@@ -14,6 +14,7 @@ import type { ScriptLimits } from './lua/jobs.js';
 import { Scripts } from './lua/scripts.js';
 import type { ScriptRunner } from './lua/workers.js';
 import { pacedStore } from './memory/paced-store.js';
+import { MasterElection } from './sentinel/election.js';
 import { routedStore } from './sharded/session.js';
 import { isSharded, type RespOrder } from './sharded/shards.js';
 import type { RespStore } from './store.js';
@@ -94,6 +95,8 @@ export class RespPort {
   readonly #order: RespOrder;
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
+  /** Chooses the master that Sentinel clients are sent to. */
+  readonly election = new MasterElection(() => !this.#standing.isCutOff && this.whyLoading === undefined);
 
   /** Serves the connections of `server`. Outside the simulator, use `take`. */
   constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions, runner?: ScriptRunner) {
@@ -133,7 +136,19 @@ export class RespPort {
       const address = socket.remoteAddress ?? '';
       const reportHttp = (): void => onHttp?.(address);
       // A spread would give each connection's object its own V8 shape.
-      const parts = { socket, backing, scripts, limits, all, id, figures, users, onAnswered, onHttp: reportHttp };
+      const parts = {
+        socket,
+        backing,
+        scripts,
+        election: this.election,
+        limits,
+        all,
+        id,
+        figures,
+        users,
+        onAnswered,
+        onHttp: reportHttp,
+      };
       open.set(socket, new RespConnection(parts));
     };
     const secure = options.handshake?.(accept);
@@ -170,6 +185,12 @@ export class RespPort {
     return E.right(taken);
   }
 
+  /** The IP address that it listens on. */
+  get host(): string {
+    const address = this.#server.address();
+    return typeof address === 'object' && address !== null ? address.address : '';
+  }
+
   /** The port that it listens on. */
   get port(): number {
     const address = this.#server.address();
@@ -200,6 +221,7 @@ export class RespPort {
   quorumChanged(isReachable: boolean): void {
     this.#standing.isCutOff = !isReachable;
     this.#backing.isUnreachable = !isReachable && (!this.#isSharded || this.#health?.()?.groups?.members?.length === 1);
+    this.election.update();
     if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
 
@@ -215,6 +237,7 @@ export class RespPort {
   /** Executes the commands that were held back. Call it once `whyLoading` has no reason. */
   release(): void {
     this.#backing.hold?.end('serving');
+    this.election.update();
   }
 
   /**
@@ -224,6 +247,7 @@ export class RespPort {
   async drain(sentence: string): Promise<void> {
     this.#server.close();
     this.#backing.stop(sentence);
+    this.election.update();
     const ended = [...this.#connections].map(async ([socket, connection]) => {
       connection.drain();
       if (!socket.writableFinished && !socket.destroyed)
@@ -234,6 +258,7 @@ export class RespPort {
 
   /** Closes all connections and stops listening. */
   async close(): Promise<void> {
+    this.election.stop();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();
     await Promise.all([closed, this.#scripts.close()]);

@@ -41,7 +41,8 @@ export const assertDistinctAddresses = async (
   if (conflict !== undefined) throw new UsageError(`The node "${node.id}" cannot start: ${conflict}.`);
 };
 
-const localAddressOf = async (host: string): Promise<E.Either<string, string>> => {
+/** The address of this machine to which `host` resolves. `Left`: why there is none. */
+export const localAddressOf = async (host: string): Promise<E.Either<string, string>> => {
   const found = await addressesOf(host);
   if (E.isLeft(found)) return found;
   for (const address of found.right) {

@@ -39,6 +39,7 @@ import { drained } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { consentFor } from './founding.js';
+import { startElection } from './gateway-election.js';
 import { openGatewayPort } from './gateway-port.js';
 import { gatewayCanServe } from './gateway-start.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
@@ -400,6 +401,7 @@ export class NodeServer {
   }
 
   async #openGateway(port: RespPort): Promise<void> {
+    await startElection(port, this.#node?.gatewayChannel);
     const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);

@@ -9,7 +9,7 @@ import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { type Connection, connect, watch } from '../../src/index.js';
 import { command } from '../../src/vitest/contract/command.js';
 
-const patience = { timeout: 60_000 };
+const patience = { timeout: 30_000 };
 
 it('follows an encrypted cluster to a node that it was never told of, even before its first call', async () => {
   const cluster = await ProcessCluster.start({
@@ -23,7 +23,7 @@ it('follows an encrypted cluster to a node that it was never told of, even befor
     durable: true,
     check: 'inline',
   });
-  onTestFinished(() => void cluster.stop(0));
+  onTestFinished(async () => void (await cluster.stop(0)));
   const [first] = cluster.nodes;
   const written = parse(readFileSync(cluster.configFile, 'utf8'));
   const file = `${cluster.configFile}.old.yaml`;
@@ -42,7 +42,8 @@ it('follows an encrypted cluster to a node that it was never told of, even befor
   expect((await seats.next()).value).toEqual([]);
 
   const added = cluster.join('r2');
-  const run = (...words: string[]) => command(...words, '--config', cluster.configFile, '--timeout', '60000');
+  const flags = ['--config', cluster.configFile, '--key', cluster.administratorKey ?? '', '--timeout', '60000'];
+  const run = (...words: string[]) => command(...words, ...flags);
   await expect.poll(() => run('member', 'add', 'r2').then(Boolean, String), patience).toBe(true);
   pollUnused();
   for (const connection of [busy, unused])
@@ -50,7 +51,7 @@ it('follows an encrypted cluster to a node that it was never told of, even befor
   await run('member', 'remove', 'r1');
   await expect.poll(() => first.gone, patience).toBe(true);
 
-  await busy.with({ timeoutMs: 59_000 }).call('book', 1, 'ann');
+  await busy.with({ timeoutMs: 29_000 }).call('book', 1, 'ann');
   expect((await seats.next()).value).toEqual([{ seat: 1, guest: 'ann' }]);
   expect((await watch(unused, 'list').next()).value).toEqual([{ seat: 1, guest: 'ann' }]);
   expect(await unused.call('status')).toEqual({ r1: null, [added.address]: expect.objectContaining({ members: 1 }) });

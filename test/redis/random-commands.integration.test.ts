@@ -15,7 +15,7 @@ const commandsPerSeed = 250;
  * Tests of their own cover these: the other script commands, and commands that end the connection or that Redis 7.0
  * lacks.
  */
-const notGenerated = /^(?:eval.+|script|quit|sentinel|cluster|delex|digest)$/;
+const notGenerated = /^(?:eval.+|script|quit|sentinel|cluster|delex|digest|.*subscribe)$/;
 
 const connectTo = (address: number | string): readonly PipelinedClient[] => {
   const clients = Array.from({ length: connections }, () => new PipelinedClient(address));

@@ -31,7 +31,7 @@ export const parseReply = (input: string, from = 0): { reply: Resp; end: number 
   const [type, size] = [line.charAt(0), Number(line.slice(1))];
   let end = lineEnd + 2;
   if (line === '$-1' || line === '*-1') return { reply: type === '$' ? nullBulk : nullArray, end };
-  if (!/^[$=*~%]\d+$/.test(line)) return { reply: line, end };
+  if (!/^[$=*~%>]\d+$/.test(line)) return { reply: line, end };
   if (type === '$' || type === '=') {
     if (input.length < end + size + 2) return undefined;
     const reply = input.startsWith('\r\n', end + size) ? type + input.slice(end, end + size) : 'unterminated string';

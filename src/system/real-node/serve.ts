@@ -13,6 +13,7 @@ import type { QuotaStatus } from '../../node/memory-quota.js';
 import type { MonitorStatus } from '../../node/node-monitor.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { ServiceStatus } from '../../node/service-rollout.js';
+import type { GatewayChannel } from '../../redis/sentinel/election.js';
 import type { RespStore } from '../../redis/store.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
@@ -72,6 +73,8 @@ export interface ServedNode {
    * the system has no gateway.
    */
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
+  /** Connects the Redis gateway to those of the other members. Absent if the system has no gateway. */
+  readonly gatewayChannel?: GatewayChannel;
   /** Like `openRespStore`, for the etcd gateway. Its `figures` become part of the node's health. */
   readonly openService?: (
     timeoutMs: number,
@@ -171,6 +174,26 @@ const filterInbox = <T extends HostTypes>(
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
 };
 
+/** A node that runs no gateway discards the messages, which are not invalid. */
+const gatewayChannelOf = <T extends HostTypes>({ node, transport, addServer }: RealNode<T>): GatewayChannel => {
+  let receive: Parameters<GatewayChannel['onMessage']>[0] | undefined;
+  addServer('gateway', {
+    receive: (source, bytes) => {
+      receive?.(source, bytes);
+      return true;
+    },
+    close: () => undefined,
+  });
+  return {
+    me: transport.me,
+    members: () => node.versionMembers,
+    send: (member, bytes) => transport.sendAside(member, bytes),
+    onMessage: (callback) => {
+      receive = callback;
+    },
+  };
+};
+
 interface ServingParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly config: ClusterConfig;
@@ -212,6 +235,7 @@ const servedNodeOf = <T extends HostTypes>(
   return {
     ...(gateway && {
       openRespStore: (timeoutMs) => gateway.open(gatewayParts(timeoutMs)),
+      gatewayChannel: gatewayChannelOf(real),
     }),
     ...(openService && {
       openService: async (timeoutMs, figures) => {

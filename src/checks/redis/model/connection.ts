@@ -25,6 +25,7 @@ const setName = (c: Context, name: string): Expected => {
 };
 
 const map = (c: Context, ...items: Expected[]): Expected => [c.session.version === 3 ? '%' : '*', ...items];
+const push = (c: Context, ...items: Expected[]): Expected => [c.session.version === 3 ? '>' : '*', ...items];
 const verbatim = (c: Context, text: string): Expected => (c.session.version === 3 ? '=txt:' : '$') + text;
 
 const hello: Modeled[1] = (c, ...args) => {
@@ -101,6 +102,10 @@ export const fixedLines: Readonly<Record<string, Expected | ((c: Context) => Exp
   'sentinel masters': like(master),
   'sentinel master ironkeel': like(master),
   'sentinel replicas other': '-ERR No such master with that name',
+  'subscribe news': like(/^-ERR this gateway has no pub\/sub/),
+  'psubscribe news*': like(/^-ERR this gateway has no pub\/sub/),
+  'unsubscribe +sdown': (c) => push(c, '$unsubscribe', '$+sdown', ':0'),
+  punsubscribe: (c) => push(c, '$punsubscribe', c.bulk(undefined), ':0'),
   'wait 1 0': ':0',
   'wait 1 -1': '-ERR timeout is negative',
   time: ({ nowMs }) => ['*', `$${Math.floor(nowMs / 1000)}`, `$${(nowMs % 1000) * 1000}`],

@@ -72,7 +72,7 @@ const check = (c: Context, words: Words): undefined => {
   if (!hasArity(modelOf(words), words)) refuse(`wrong number of arguments for '${name}' command`);
   if (setting.hasUsers && session.user === '' && !['auth', 'hello', 'reset', 'quit'].includes(name))
     refuse('Authentication required.', 'NOAUTH');
-  if (session.queue && (name in keySpaceModels || name === 'script'))
+  if (session.queue && (name in keySpaceModels || name === 'script' || name.endsWith('subscribe')))
     refuse(`${name.toUpperCase()} inside MULTI is not allowed`);
   if (name in keyModels) checkDatabase(c);
   const [, key = '', value = ''] = name === 'set' ? words : [];

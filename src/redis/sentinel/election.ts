@@ -1,0 +1,203 @@
+/**
+ * The gateways agree on the one that they name as master: the gateway that has served longest. Every gateway can serve
+ * every key, so a disagreement costs clients only a reconnection, and the choice needs no consensus.
+ */
+import { messagesOf, S } from '../../network/codec/fields.js';
+import { codecOf } from '../../network/codec/message-codec.js';
+import { eventLoop } from '../../network/event-loop.js';
+import type { GatewayAddress } from '../../ports/address.js';
+import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+
+/** A node's control channel to the gateways of the other members. */
+export interface GatewayChannel {
+  readonly me: EndPoint;
+  members(): readonly EndPoint[];
+  send(member: EndPoint, bytes: Uint8Array): void;
+  onMessage(callback: (source: EndPoint, bytes: Uint8Array) => void): void;
+}
+
+/** What a gateway needs to take part. */
+export interface ElectionParts {
+  readonly channel: GatewayChannel;
+  /** Where clients on the cluster's network reach this gateway. */
+  readonly address: GatewayAddress;
+  /** Whether the machine of a silent gateway reports that nothing listens there, which proves a crash. */
+  readonly isRefused: (address: GatewayAddress) => Promise<boolean>;
+}
+
+/** The master's heartbeat interval. Time is counted in rounds, so that a stall of this node deposes nobody. */
+export const roundMs = 250;
+const standbyRounds = 3;
+const roundsBeforeProbe = 2;
+/** A gateway that has been silent for so many rounds is down. */
+export const silentRoundsMax = 8;
+/** A gateway that has just started needs so many rounds to hear of the master. */
+const settlingRounds = 2;
+
+const topic = 'gateway';
+
+/** `since` is 0 if the sender cannot serve. `deposed` is the receiver's `since` if the sender has given up on it. */
+const codec = codecOf(
+  messagesOf({
+    heartbeat: { topic: S.text(topic.length), since: S.nat, deposed: S.nat, host: S.text(64), port: S.int(0, 65_535) },
+  }),
+);
+
+interface Candidate {
+  readonly node: EndPoint;
+  readonly address: GatewayAddress;
+  /** When it began to serve, by its own clock. All gateways compare the same numbers, whatever their clocks say. */
+  readonly since: number;
+}
+
+interface Peer extends Candidate {
+  silentRounds: number;
+  isDown: boolean;
+}
+
+const isOlder = (one: Candidate, other: Candidate): boolean =>
+  one.since < other.since || (one.since === other.since && one.node < other.node);
+
+/** One gateway's view of the others. Until `start`, it is alone. */
+export class MasterElection {
+  readonly #canServe: () => boolean;
+  readonly #peers = new Map<EndPoint, Peer>();
+  readonly #listeners = new Set<() => void>();
+  #parts: ElectionParts | undefined;
+  #since = 0;
+  #rounds = 0;
+  #isStopped = false;
+  #stopTimer: (() => void) | undefined;
+  #settle: (() => void) | undefined;
+  /** Pending until this gateway has had time to hear of the others. */
+  settling: Promise<void> | undefined;
+  /** How often another gateway has stopped serving. */
+  losses = 0;
+
+  constructor(canServe: () => boolean) {
+    this.#canServe = canServe;
+  }
+
+  /** Has no effect after `stop`. */
+  start(parts: ElectionParts): void {
+    if (this.#isStopped) return;
+    this.#parts = parts;
+    parts.channel.onMessage((source, bytes) => this.#receive(parts, source, bytes));
+    this.#stopTimer = eventLoop.setInterval(() => this.#round(parts), roundMs);
+    if (parts.channel.members().some((member) => member !== parts.channel.me))
+      this.settling = new Promise((resolve) => {
+        this.#settle = resolve;
+      });
+    this.update();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#stopTimer?.();
+    this.#parts = undefined;
+    this.#endSettling();
+  }
+
+  /** Calls `listener` whenever the master may have changed, until the result is called. */
+  listen(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Whether a client that reached this gateway at `local` is on the network of the gateways' announced addresses. */
+  isShared(local: GatewayAddress): boolean {
+    return local.host === this.#parts?.address.host;
+  }
+
+  /** The master for a client that reached this gateway at `local`; `undefined` if this gateway cannot serve. */
+  masterFor(local: GatewayAddress): GatewayAddress | undefined {
+    if (!this.#canServe()) return undefined;
+    return (this.isShared(local) ? this.#senior()?.address : undefined) ?? local;
+  }
+
+  /** Call it when this gateway may have begun or ceased to serve. The others then learn of that at once. */
+  update(): void {
+    if (this.#canServe() !== this.#since > 0) {
+      this.#since = this.#since > 0 ? 0 : this.#newSince();
+      this.#announce();
+    }
+    if (this.settling === undefined) for (const listener of this.#listeners) listener();
+  }
+
+  /** Later than every known gateway's, so that a slow clock cannot make a restarted gateway the master. */
+  #newSince(): number {
+    return 1 + Math.max(eventLoop.dateMs(), this.#since, ...Array.from(this.#peers.values(), ({ since }) => since));
+  }
+
+  /** The master, unless that is this gateway. */
+  #senior(): Peer | undefined {
+    if (this.#parts === undefined) return undefined;
+    const { channel, address } = this.#parts;
+    const self: Candidate = { node: channel.me, address, since: this.#since || Infinity };
+    // A port on loopback is of use only on its own machine, and a client that chose one wants no remote gateway.
+    const isReachable = (peer: Peer): boolean =>
+      isLoopback(address.host)
+        ? isLoopback(peer.address.host) &&
+          (addressOf(peer.node) === addressOf(self.node) || isLoopback(addressOf(peer.node)))
+        : !isLoopback(peer.address.host);
+    let senior: Peer | undefined;
+    for (const peer of this.#peers.values())
+      if (!peer.isDown && isReachable(peer) && isOlder(peer, senior ?? self)) senior = peer;
+    return senior;
+  }
+
+  #announce(): void {
+    if (this.#parts === undefined) return;
+    const { channel, address } = this.#parts;
+    for (const member of channel.members()) {
+      const peer = this.#peers.get(member);
+      const deposed = peer?.isDown === true ? peer.since : 0;
+      if (member !== channel.me)
+        channel.send(member, codec.encode({ tag: 'heartbeat', topic, since: this.#since, deposed, ...address }));
+    }
+  }
+
+  #receive({ channel }: ElectionParts, node: EndPoint, bytes: Uint8Array): void {
+    const decoded = codec.decode(bytes);
+    if (E.isLeft(decoded) || !channel.members().includes(node)) return;
+    const { since, deposed, host, port } = decoded.right;
+    // A master that returns from a stall must not take its clients back, which would move them a second time.
+    if (deposed > 0 && deposed === this.#since) this.#since = this.#newSince();
+    const known = this.#peers.get(node);
+    if (since === 0) this.#lose(known);
+    else if (known?.since === since) known.silentRounds = 0;
+    else {
+      this.#lose(known);
+      this.#peers.set(node, { node, address: { host, port }, since, silentRounds: 0, isDown: false });
+    }
+    if (known !== this.#peers.get(node) || since === 0) this.update();
+  }
+
+  #lose(peer: Peer | undefined): void {
+    if (peer === undefined || peer.isDown) return;
+    peer.isDown = true;
+    this.losses++;
+  }
+
+  #round({ channel, isRefused }: ElectionParts): void {
+    if (++this.#rounds === settlingRounds) this.#endSettling();
+    for (const peer of this.#peers.values()) {
+      if (++peer.silentRounds > silentRoundsMax) this.#lose(peer);
+      if (peer.isDown && !channel.members().includes(peer.node)) this.#peers.delete(peer.node);
+    }
+    const senior = this.#senior();
+    if (senior?.silentRounds === roundsBeforeProbe + 1)
+      void isRefused(senior.address).then((hasCrashed) => {
+        if (hasCrashed && senior.silentRounds > roundsBeforeProbe) this.#lose(senior);
+        this.update();
+      });
+    if (this.#since > 0 && (senior === undefined || this.#rounds % standbyRounds === 0)) this.#announce();
+    this.update();
+  }
+
+  #endSettling(): void {
+    this.settling = undefined;
+    this.#settle?.();
+  }
+}
