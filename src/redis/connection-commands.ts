@@ -8,8 +8,8 @@ import {
   onceReady,
   selectsOtherDatabase,
 } from './connection-state.js';
+import { redisVersion } from './info.js';
 import { array, bulk, errorReply, integer, nil, ok, type Reply, verbatim } from './resp-reply.js';
-import { redisVersion } from './server-commands.js';
 import { isPasswordOf } from './users.js';
 
 const isName = (text: string): boolean => !/[^\x21-\x7e]/.test(text);

@@ -24,6 +24,8 @@ export interface GatewayMetrics {
   readonly quota?: () => { readonly limitBytes?: number; readonly usedBytes?: number } | undefined;
   readonly connected: number;
   readonly connections: number;
+  readonly connectionsMax: number;
+  readonly rejected: number;
   readonly commands: number;
   readonly heldBytes: number;
 }

@@ -99,6 +99,12 @@ export interface StoreSession {
   close(): void;
 }
 
+/** The size of a store. Both numbers include expired keys that have not been removed yet. */
+export interface KeyCounts {
+  readonly keys: number;
+  readonly keysWithTtl: number;
+}
+
 /** The store behind a Redis gateway. */
 export interface RespStore {
   readonly keyBytesMax: number;
@@ -121,5 +127,9 @@ export interface RespStore {
    * `slackBytes` too high if that saves a lookup.
    */
   sizeOf(key: Uint8Array, slackBytes?: number): number | undefined;
+  /** For a store that this node replicates in full: the counts of its own copy, which may lag. */
+  readonly localCounts?: (() => KeyCounts | undefined) | undefined;
+  /** For a sharded store: the number of keys with a TTL on the owners that answer. */
+  readonly countKeysWithTtl?: (() => Promise<number>) | undefined;
   close(): Promise<void>;
 }

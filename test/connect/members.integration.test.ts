@@ -11,6 +11,8 @@ import { command } from '../../src/vitest/contract/command.js';
 
 const patience = { timeout: 30_000 };
 
+const statusOf = (connection: Connection): Promise<unknown> => connection.with({ timeoutMs: 1000 }).call('status');
+
 it('follows an encrypted cluster to a node that it was never told of, even before its first call', async () => {
   const cluster = await ProcessCluster.start({
     name: 'moving',
@@ -47,14 +49,16 @@ it('follows an encrypted cluster to a node that it was never told of, even befor
   await expect.poll(() => run('member', 'add', 'r2').then(Boolean, String), patience).toBe(true);
   pollUnused();
   for (const connection of [busy, unused])
-    await expect.poll(() => connection.call('status'), patience).toHaveProperty([added.address]);
+    await expect.poll(() => statusOf(connection), patience).toHaveProperty([added.address]);
   await run('member', 'remove', 'r1');
   await expect.poll(() => first.gone, patience).toBe(true);
 
   await busy.with({ timeoutMs: 29_000 }).call('book', 1, 'ann');
   expect((await seats.next()).value).toEqual([{ seat: 1, guest: 'ann' }]);
   expect((await watch(unused, 'list').next()).value).toEqual([{ seat: 1, guest: 'ann' }]);
-  expect(await unused.call('status')).toEqual({ r1: null, [added.address]: expect.objectContaining({ members: 1 }) });
+  await expect
+    .poll(() => statusOf(unused), patience)
+    .toEqual({ r1: null, [added.address]: expect.objectContaining({ members: 1 }) });
 });
 
 it('reports each discovered member and each new key once, and no alias of a configured node', () => {

@@ -1,5 +1,6 @@
 /** What Redis has added or changed since 7.0. The expected replies are those of Redis 8.8, which `REDIS_SERVER` can name. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { commandTable } from '../../src/redis/dispatch.js';
 import { engineGateways } from './engine-gateways.js';
 import { PipelinedClient, type Value, type Words } from './pipelined-client.js';
@@ -186,4 +187,23 @@ describe.runIf(redisServerVersion >= 8.8)('redis-server', () => {
       await describedBy(open(await redisServer())),
     );
   });
+});
+
+it.each([
+  { system: 'ironrsm', application: 'kv', nodes: 1, hasLocalCounts: true },
+  { system: 'ironkv', nodes: 1 },
+  { system: 'ironkv-replicated', nodes: 2, groups: ['g', 'g'] },
+])('INFO on $system counts the keys, and those with a TTL', async ({ hasLocalCounts = false, ...settings }) => {
+  const cluster = await ProcessCluster.start({ name: 'test', resp: true, keys: true, check: 'inline', ...settings });
+  onTestFinished(async () => void (await cluster.stop(0)));
+  const client = open(cluster.nodes[0].respPort);
+  await client.send([
+    ['MSET', 'a', '1', 'b', '2', 'c', '3'],
+    ['EXPIRE', 'b', '1000'],
+  ]);
+  const line = '# Keyspace\r\ndb0:keys=3,expires=1,avg_ttl=0\r\n';
+  await expect.poll(() => client.ask('INFO', 'keyspace'), { timeout: 30_000 }).toBe(`$${line}`);
+  const plain = String(await client.ask('INFO'));
+  expect(plain.includes(line)).toBe(hasLocalCounts);
+  expect(plain).toMatch(/used_memory_rss_human:\d+\.\d\dM\r\n.*# CPU\r\nused_cpu_sys:\d.*cluster_enabled:0/s);
 });

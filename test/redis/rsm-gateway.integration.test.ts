@@ -65,7 +65,7 @@ describe('INFO', () => {
     const after = await infoOf(port);
     const grown = (name: string): number => Number(after.get(name)) - Number(before.get(name));
     expect(before.get('db0')).toBeUndefined();
-    expect(after.get('db0')).toBe('keys=3');
+    expect(after.get('db0')).toBe('keys=3,expires=0,avg_ttl=0');
     expect(grown('total_connections_received')).toBe(2);
     // Three, and INFO itself.
     expect(grown('total_commands_processed')).toBe(4);

@@ -255,6 +255,8 @@ export const pacedStore = (store: RespStore, gate: Gate): RespStore => {
     session: (onHeldBytes) => pacer.paced(store.session(onHeldBytes)),
     loading: () => store.loading?.(),
     sizeOf: (key, slackBytes) => store.sizeOf(key, slackBytes),
+    localCounts: store.localCounts,
+    countKeysWithTtl: store.countKeysWithTtl,
     close: () => store.close(),
   };
 };

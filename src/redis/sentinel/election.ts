@@ -32,8 +32,8 @@ const standbyRounds = 3;
 const roundsBeforeProbe = 2;
 /** A gateway that has been silent for so many rounds is down. */
 export const silentRoundsMax = 8;
-/** A gateway that has just started needs so many rounds to hear of the master. */
-const settlingRounds = 2;
+/** A gateway that has just started listens for so many rounds before it stands, and for one more before it answers. */
+const listeningRounds = 2;
 
 const topic = 'gateway';
 
@@ -118,7 +118,8 @@ export class MasterElection {
 
   /** Call it when this gateway may have begun or ceased to serve. The others then learn of that at once. */
   update(): void {
-    if (this.#canServe() !== this.#since > 0) {
+    const isStanding = this.#canServe() && (this.settling === undefined || this.#rounds >= listeningRounds);
+    if (isStanding !== this.#since > 0) {
       this.#since = this.#since > 0 ? 0 : this.#newSince();
       this.#announce();
     }
@@ -181,7 +182,7 @@ export class MasterElection {
   }
 
   #round({ channel, isRefused }: ElectionParts): void {
-    if (++this.#rounds === settlingRounds) this.#endSettling();
+    if (++this.#rounds === listeningRounds + 1) this.#endSettling();
     for (const peer of this.#peers.values()) {
       if (++peer.silentRounds > silentRoundsMax) this.#lose(peer);
       if (peer.isDown && !channel.members().includes(peer.node)) this.#peers.delete(peer.node);

@@ -195,5 +195,9 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   // because the engine still orders every command.
   const whyLoading = guard(() => (hostActs() ? loading(host) : undefined), undefined);
   const store = rsmStoreOn(opened.right, requestBytesMax, sizeOf, () => parts.activeVersion?.() ?? 1);
-  return E.right({ ...store, loading: whyLoading });
+  const localCounts = guard(() => {
+    const { values, ends } = (parts.state?.()?.executor.machine ?? host.executor).app as KvState;
+    return { keys: values.size, keysWithTtl: ends.size };
+  }, undefined);
+  return E.right({ ...store, loading: whyLoading, localCounts });
 };

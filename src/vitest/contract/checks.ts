@@ -62,18 +62,18 @@ const expectFailover = async (cluster: ContractCluster): Promise<void> => {
   const [node, others] = [cluster.node(0), cluster.running.slice(1)];
   const namesMaster = async (): Promise<boolean> =>
     (await redis(node, `SENTINEL get-master-addr-by-name ${cluster.processes.name}`)) === '*2';
-  await eventually('the gateway names itself as the master', namesMaster);
+  await eventually('the gateway names a master', namesMaster);
   const idle = connect(node.respPort ?? 0, '127.0.0.1').resume();
   try {
     await once(idle, 'connect');
     for (const other of others) other.pause();
     await eventually('the gateway without a quorum closes its connections', () => idle.closed);
-    expect(await namesMaster(), 'a gateway without a quorum names itself as the master').toBe(false);
+    expect(await namesMaster(), 'a gateway without a quorum names a master').toBe(false);
   } finally {
     idle.destroy();
     for (const other of others) other.resume();
   }
-  await eventually('the gateway names itself again', namesMaster);
+  await eventually('the gateway names a master again', namesMaster);
 };
 
 /** How many members the system needs, by the health of its initial state. */

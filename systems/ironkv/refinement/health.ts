@@ -13,6 +13,7 @@ export interface HealthParts {
   /** The entries of the delegation map. */
   readonly ranges: readonly { readonly host: number }[];
   readonly keys: number;
+  readonly keysWithTtl: number;
   readonly sessions: number;
   readonly moves: number;
   readonly quota?: Quota | undefined;
@@ -21,7 +22,17 @@ export interface HealthParts {
 }
 
 /** Builds a host's health report. */
-export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota, asked }: HealthParts): NodeHealth => ({
+export const healthFrom = ({
+  index,
+  hosts,
+  ranges,
+  keys,
+  keysWithTtl,
+  sessions,
+  moves,
+  quota,
+  asked,
+}: HealthParts): NodeHealth => ({
   members: hosts.filter(({ standing }) => standing !== 'left').map(({ address }) => address),
   removed: hosts.filter(({ standing }) => standing === 'left').map(({ address }) => address),
   // This sum grows with every membership change, because hosts are only appended and their status only advances.
@@ -36,6 +47,7 @@ export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota,
     ranges: [ranges.length, "Key ranges in this host's delegation map"],
     ranges_owned: [ranges.filter(({ host }) => host === index).length, 'Key ranges that this host owns'],
     keys: [keys, 'Keys that this host owns'],
+    keys_with_ttl: [keysWithTtl, 'Keys with a TTL that this host owns'],
     sessions: [sessions, 'Client sessions with writes known to this host'],
     moves: [moves, 'Ranges that this host is transferring'],
     ...(asked && { requests_taken_total: [asked.requests, 'Requests for keys that this host owns'] as const }),
@@ -43,9 +55,10 @@ export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, quota,
 });
 
 /** A host's health report, from its protocol state. */
-export const hostHealth = ({ index, roster, map, table, sessions, moves, quota }: HostState): NodeHealth =>
+export const hostHealth = ({ index, roster, map, table, ends, sessions, moves, quota }: HostState): NodeHealth =>
   healthFrom({
     quota,
+    keysWithTtl: ends.size,
     ...{ index, hosts: roster.hosts, ranges: map },
     ...{ keys: table.size, sessions: sessions.size, moves: moves.length },
   });

@@ -138,8 +138,9 @@ export const counters = ({ table, sessions, moves, counters: counted }: KvHost) 
 });
 
 /** A host's health report, from the host code's state. */
-export const health = ({ asked, map, index, roster, table, sessions, moves, quota }: KvHost) =>
+export const health = ({ asked, map, index, roster, table, ends, sessions, moves, quota }: KvHost) =>
   healthFrom({
+    keysWithTtl: ends.size,
     quota,
     ...{ index, hosts: roster.hosts, ranges: map.entries() },
     ...{ keys: table.size, sessions: sessions.size, moves: moves.length, asked },

@@ -1,8 +1,8 @@
 /** The `redis` table of scripts. */
 
 import { createHash } from 'node:crypto';
+import { redisVersion } from '../../info.js';
 import { errorReply, type Reply, type RespVersion } from '../../resp-reply.js';
-import { redisVersion } from '../../server-commands.js';
 import { Abort, overBudget } from '../jobs.js';
 import { type CallContext, callCommand, isServed } from './calls.js';
 import { pushReply, pushTagged } from './conversions.js';
