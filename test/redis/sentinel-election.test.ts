@@ -1,12 +1,12 @@
 /** Which gateway is named as the master, and what subscribers receive, on a network in memory. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type Reply, ReplyWriter } from '../../src/redis/resp-reply.js';
-import { MasterElection, roundMs, silentRoundsMax } from '../../src/redis/sentinel/election.js';
+import { type Heartbeat, MasterElection, roundMs, silentRoundsMax } from '../../src/redis/sentinel/election.js';
 import { SentinelSession } from '../../src/redis/sentinel/session.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 
 const nodes = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
-const receivers = new Map<EndPoint, (source: EndPoint, bytes: Uint8Array) => void>();
+const receivers = new Map<EndPoint, (source: EndPoint, heartbeat: Heartbeat) => void>();
 const unplugged = new Set<EndPoint>();
 const crashed = new Set<string>();
 
@@ -30,8 +30,8 @@ const startGateway = async (index: number, host = `10.0.0.${index + 1}`) => {
     channel: {
       me,
       members: () => nodes,
-      send: (to, bytes) => void (unplugged.has(me) || unplugged.has(to) || receivers.get(to)?.(me, bytes)),
-      onMessage: (callback) => void receivers.set(me, callback),
+      send: (to, heartbeat) => void (unplugged.has(me) || unplugged.has(to) || receivers.get(to)?.(me, heartbeat)),
+      onHeartbeat: (callback) => void receivers.set(me, callback),
     },
   });
   await rounds(3);

@@ -2,19 +2,24 @@
  * The gateways agree on the one that they name as master: the gateway that has served longest. Every gateway can serve
  * every key, so a disagreement costs clients only a reconnection, and the choice needs no consensus.
  */
-import { messagesOf, S } from '../../network/codec/fields.js';
-import { codecOf } from '../../network/codec/message-codec.js';
 import { eventLoop } from '../../network/event-loop.js';
 import type { GatewayAddress } from '../../ports/address.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
-import { E } from '../../spec/prelude.js';
+
+/** What a gateway sends to another, with its own address. */
+export interface Heartbeat extends GatewayAddress {
+  /** When the sender began to serve, or 0 if it cannot serve. */
+  readonly since: number;
+  /** The receiver's `since` if the sender has given up on it, and otherwise 0. */
+  readonly deposed: number;
+}
 
 /** A node's control channel to the gateways of the other members. */
 export interface GatewayChannel {
   readonly me: EndPoint;
   members(): readonly EndPoint[];
-  send(member: EndPoint, bytes: Uint8Array): void;
-  onMessage(callback: (source: EndPoint, bytes: Uint8Array) => void): void;
+  send(member: EndPoint, heartbeat: Heartbeat): void;
+  onHeartbeat(callback: (source: EndPoint, heartbeat: Heartbeat) => void): void;
 }
 
 /** What a gateway needs to take part. */
@@ -34,15 +39,6 @@ const roundsBeforeProbe = 2;
 export const silentRoundsMax = 8;
 /** A gateway that has just started listens for so many rounds before it stands, and for one more before it answers. */
 const listeningRounds = 2;
-
-const topic = 'gateway';
-
-/** `since` is 0 if the sender cannot serve. `deposed` is the receiver's `since` if the sender has given up on it. */
-const codec = codecOf(
-  messagesOf({
-    heartbeat: { topic: S.text(topic.length), since: S.nat, deposed: S.nat, host: S.text(64), port: S.int(0, 65_535) },
-  }),
-);
 
 interface Candidate {
   readonly node: EndPoint;
@@ -83,7 +79,7 @@ export class MasterElection {
   start(parts: ElectionParts): void {
     if (this.#isStopped) return;
     this.#parts = parts;
-    parts.channel.onMessage((source, bytes) => this.#receive(parts, source, bytes));
+    parts.channel.onHeartbeat((source, heartbeat) => this.#receive(parts, source, heartbeat));
     this.#stopTimer = eventLoop.setInterval(() => this.#round(parts), roundMs);
     if (parts.channel.members().some((member) => member !== parts.channel.me))
       this.settling = new Promise((resolve) => {
@@ -154,15 +150,12 @@ export class MasterElection {
     for (const member of channel.members()) {
       const peer = this.#peers.get(member);
       const deposed = peer?.isDown === true ? peer.since : 0;
-      if (member !== channel.me)
-        channel.send(member, codec.encode({ tag: 'heartbeat', topic, since: this.#since, deposed, ...address }));
+      if (member !== channel.me) channel.send(member, { since: this.#since, deposed, ...address });
     }
   }
 
-  #receive({ channel }: ElectionParts, node: EndPoint, bytes: Uint8Array): void {
-    const decoded = codec.decode(bytes);
-    if (E.isLeft(decoded) || !channel.members().includes(node)) return;
-    const { since, deposed, host, port } = decoded.right;
+  #receive({ channel }: ElectionParts, node: EndPoint, { since, deposed, host, port }: Heartbeat): void {
+    if (!channel.members().includes(node)) return;
     // A master that returns from a stall must not take its clients back, which would move them a second time.
     if (deposed > 0 && deposed === this.#since) this.#since = this.#newSince();
     const known = this.#peers.get(node);

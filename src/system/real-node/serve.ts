@@ -26,6 +26,7 @@ import type { SyncStatus } from '../../storage/sync-status.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { isModulePath } from '../modules/modules.js';
 import type { Watched } from '../service/watch/watch-server.js';
+import { gatewayChannelOf } from './gateway-channel.js';
 import type { RealNode } from './real-node.js';
 import type { WithMembers } from './rejoin-check.js';
 import type { ServeOptions } from './serve-options.js';
@@ -172,26 +173,6 @@ const filterInbox = <T extends HostTypes>(
   const { crowdedBytes } = inbox;
   const admits = crowdedBytes === undefined ? undefined : gateway?.admission?.(parts, crowdedBytes);
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
-};
-
-/** A node that runs no gateway discards the messages, which are not invalid. */
-const gatewayChannelOf = <T extends HostTypes>({ node, transport, addServer }: RealNode<T>): GatewayChannel => {
-  let receive: Parameters<GatewayChannel['onMessage']>[0] | undefined;
-  addServer('gateway', {
-    receive: (source, bytes) => {
-      receive?.(source, bytes);
-      return true;
-    },
-    close: () => undefined,
-  });
-  return {
-    me: transport.me,
-    members: () => node.versionMembers,
-    send: (member, bytes) => transport.sendAside(member, bytes),
-    onMessage: (callback) => {
-      receive = callback;
-    },
-  };
 };
 
 interface ServingParts<T extends HostTypes> {
