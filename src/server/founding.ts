@@ -1,4 +1,5 @@
 /** Decides whether a node may found its cluster, and tells the operator how to allow that (docs/nodes.md#bootstrap). */
+
 import { resolve } from 'node:path';
 import { isSystemError, systemDisk } from '../host/disk.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
@@ -11,6 +12,7 @@ import type { ClusterConfig } from '../system/config/cluster-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 import { hasNeverJoined } from '../system/real-node/rejoin-check.js';
 import type { FoundingConsent } from '../system/real-node/serve-options.js';
+import { shellWord } from '../text/quote.js';
 
 /** The node that creates the bootstrap record. No cluster can be founded without it. */
 export const founderOf = ({ nodes }: ClusterConfig): ClusterNode => foundersOf(nodes)[0] as ClusterNode;
@@ -37,9 +39,6 @@ const hasLastingConsent = ({ bootstrap }: ClusterConfig): boolean => {
     throw new UsageError(`IRONKEEL_BOOTSTRAP takes true or false, not "${value}".`);
   return bootstrap ?? /^(1|true|yes|on)$/i.test(value);
 };
-
-const shellWord = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** Recovery reports a directory that cannot be read, and refuses foreign files. */
 const isUnused = (directory: string): boolean => {

@@ -2,7 +2,7 @@
 import { TextError } from './text-error.js';
 
 /** The encodings that are read. */
-export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'latin1';
+export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 /** How a file was saved, so that it can be written back the same way. */
 export interface TextStyle {
@@ -19,12 +19,10 @@ export interface DecodedText {
 
 const bom = '\ufeff';
 
-/** UTF-16 without a BOM is recognized by the zero byte in its first character, which is ASCII in all our formats. */
+/** The encoding is never guessed, because a wrong guess would change the file's values. */
 const encodingOf = ([first, second]: Uint8Array): Encoding => {
-  if (second === undefined) return 'utf-8';
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return 'utf-8';
+  if (first === 0xff && second === 0xfe) return 'utf-16le';
+  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 };
 
 /** `text` with `\n` line endings. `\r\r\n` counts as one: it is what a second conversion to CRLF leaves. */
@@ -36,7 +34,8 @@ const lineFeedsIn = (text: string): number => {
   return count;
 };
 
-const expected = 'expected text in UTF-8 or UTF-16';
+const notText = (line: number, found: string): TextError =>
+  new TextError(line, `found ${found}; save the file as UTF-8, or as UTF-16 with a byte order mark`);
 
 /** The text of `bytes` up to the first invalid sequence. The chunk may start inside a UTF-8 character. */
 const validStart = (bytes: Uint8Array, encoding: Encoding): string =>
@@ -52,14 +51,15 @@ export function* decodeChunks(chunks: Iterable<Uint8Array>): Generator<string, u
   // Carriage returns at the end of a chunk may belong to a line ending that the next chunk completes.
   let heldBack = '';
   const decode = (bytes: Uint8Array, isLast: boolean): string => {
+    // UTF-16 without a BOM can be valid UTF-8. Its first character, which is ASCII in all our formats, has a zero byte.
+    if (decoder === undefined && bytes.subarray(0, 2).includes(0)) throw notText(1, 'a zero byte');
     decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
     let text: string;
     try {
       text = heldBack + decoder.decode(bytes, { stream: !isLast });
     } catch {
       const valid = withLineFeeds(heldBack + validStart(bytes, decoder.encoding as Encoding));
-      const found = `found bytes that are not valid ${decoder.encoding.toUpperCase()}`;
-      throw new TextError(line + lineFeedsIn(valid), `${found}; ${expected}`);
+      throw notText(line + lineFeedsIn(valid), `bytes that are not valid ${decoder.encoding.toUpperCase()}`);
     }
     heldBack = isLast ? '' : (/\r*$/.exec(text.slice(-2))?.[0] ?? '');
     const normal = withLineFeeds(text.slice(0, text.length - heldBack.length));
@@ -72,26 +72,17 @@ export function* decodeChunks(chunks: Iterable<Uint8Array>): Generator<string, u
 }
 
 /** Decodes a whole file. Throws a `TextError` on bytes that are not text. */
-export const decodeText = (bytes: Uint8Array, allowsLatin1 = false): DecodedText => {
-  let encoding = encodingOf(bytes);
-  let text: string;
-  try {
-    text = [...decodeChunks([bytes])].join('');
-  } catch (error) {
-    if (!allowsLatin1 || encoding !== 'utf-8') throw error;
-    encoding = 'latin1';
-    text = withLineFeeds(Buffer.from(bytes).toString('latin1'));
-  }
+export const decodeText = (bytes: Uint8Array): DecodedText => {
+  const encoding = encodingOf(bytes);
+  const text = [...decodeChunks([bytes])].join('');
   const zeroAt = text.indexOf('\0');
-  if (zeroAt >= 0) throw new TextError(1 + lineFeedsIn(text.slice(0, zeroAt)), `found a zero byte; ${expected}`);
+  if (zeroAt >= 0) throw notText(1 + lineFeedsIn(text.slice(0, zeroAt)), 'a zero byte');
   const start = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes.subarray(0, 65_536));
   return { text, style: { encoding, hasBom: start.startsWith(bom), lineEnding: /\r\n?|\n/.exec(start)?.[0] ?? '\n' } };
 };
 
-/** The bytes of `text` saved in `style`. Text that Latin-1 cannot hold is saved as UTF-8. */
+/** The bytes of `text` saved in `style`. */
 export const encodeText = (text: string, { encoding, hasBom, lineEnding }: TextStyle): Uint8Array => {
   const saved = (hasBom ? bom : '') + text.replaceAll('\n', lineEnding);
-  if (encoding === 'utf-16le') return Buffer.from(saved, 'utf16le');
-  if (encoding === 'utf-16be') return Buffer.from(saved, 'utf16le').swap16();
-  return Buffer.from(saved, encoding === 'latin1' && !/[\u0100-\uffff]/.test(saved) ? 'latin1' : 'utf8');
+  return encoding === 'utf-16be' ? Buffer.from(saved, 'utf16le').swap16() : Buffer.from(saved, encoding);
 };

@@ -61,5 +61,5 @@ export const digestOfFilesRead = (): string => filesRead.copy().digest('hex');
 export const readTextFile = (path: string, kind: FileKind): DecodedText => {
   const bytes = Buffer.concat([...fileChunks(path, kind)]);
   filesRead.update(`${bytes.length} `).update(bytes);
-  return decodeText(bytes, kind.allowsLatin1);
+  return decodeText(bytes);
 };

@@ -6,11 +6,6 @@ export interface FileKind {
   /** Used in error messages, with its article: "a cluster configuration". */
   readonly name: string;
   readonly bytesMax: number;
-  /**
-   * Whether a file that is not valid UTF-8 is read as Latin-1. This suits files whose non-ASCII text is in comments. It
-   * does not suit data, where a wrong guess would change values.
-   */
-  readonly allowsLatin1: boolean;
 }
 
 const KiB = 1024;
@@ -18,12 +13,12 @@ const MiB = 1024 * KiB;
 
 /** The kinds of file that are read whole. Histories are read as a stream and have no size limit. */
 export const fileKinds = {
-  configuration: { name: 'a cluster configuration', bytesMax: MiB, allowsLatin1: true },
-  scenario: { name: 'a scenario', bytesMax: 16 * MiB, allowsLatin1: true },
-  tla: { name: 'a TLA+ module or configuration', bytesMax: 16 * MiB, allowsLatin1: true },
-  key: { name: 'a key file', bytesMax: 4 * KiB, allowsLatin1: false },
+  configuration: { name: 'a cluster configuration', bytesMax: MiB },
+  scenario: { name: 'a scenario', bytesMax: 16 * MiB },
+  tla: { name: 'a TLA+ module or configuration', bytesMax: 16 * MiB },
+  key: { name: 'a key file', bytesMax: 4 * KiB },
   // Ironkeel writes each of these files from one string, and V8's longest string is just below this size.
-  json: { name: 'a trace or counterexample', bytesMax: 512 * MiB, allowsLatin1: false },
+  json: { name: 'a trace or counterexample', bytesMax: 512 * MiB },
 } as const satisfies Readonly<Record<string, FileKind>>;
 
 /** The deepest nesting of lists and maps, in every format. The readers are recursive, so they need a bound. */

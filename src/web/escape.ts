@@ -1,12 +1,5 @@
 /** Makes users' text safe to put on a page. */
-
-const entities: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  '"': '&quot;',
-  "'": '&#39;',
-};
+import { escapeMarkup } from '../text/quote.js';
 
 /** Shows control characters and unusual spaces by their number, because they can hide a difference or reorder text. */
 const visible = (text: string): string =>
@@ -16,7 +9,7 @@ const visible = (text: string): string =>
   );
 
 /** `text` as HTML, for use in an element or a quoted attribute. */
-export const escapeHtml = (text: string): string => visible(text).replace(/[&<>"']/g, (c) => entities[c] as string);
+export const escapeHtml = (text: string): string => escapeMarkup(visible(text)).replaceAll("'", '&#39;');
 
 /** `value` as JSON for a page: every string is visible, and the text cannot end a script element. */
 export const pageJson = (value: unknown): string =>

@@ -65,10 +65,20 @@ it.each([
   );
 });
 
-it('a configuration with a comment in Latin-1 is read, and a history in Latin-1 is refused with its line', () => {
+it.each([
+  ['Latin-1', Buffer.from('\n# café', 'latin1'), 2],
+  ['UTF-16LE without a byte order mark', Buffer.from('cluster: c', 'utf16le'), 1],
+  ['UTF-16BE without a byte order mark', Buffer.from('cluster: c', 'utf16le').swap16(), 1],
+])('a file in %s is refused with its name, its line and the remedy', (_, bytes, line) => {
+  const path = join(directory, 'foreign');
+  writeFileSync(path, bytes);
+  const remedy = 'save the file as UTF-8';
+  expect(readConfig(path)).toMatchObject({ left: [expect.stringMatching(`foreign:${line}: .*${remedy}`)] });
+  expect(readHistoryFile(path)).toMatchObject({ left: { line, why: expect.stringContaining(remedy) } });
+});
+
+it('a history in Latin-1 is refused with its line, even beyond the first chunk', () => {
   const path = join(directory, 'latin1');
-  writeFileSync(path, '# café\ncluster: c\nsystem: ring\nnodes: [{ id: a, address: 127.0.0.1:1 }]\n', 'latin1');
-  expect(configuration(path).cluster).toBe('c');
   writeFileSync(path, `${'\n'.repeat(70_000)}0 :invoke :write "é"\n`, 'latin1');
   expect(readHistoryFile(path)).toMatchObject({
     left: { line: 70_001, why: expect.stringMatching(/not valid UTF-8/) },

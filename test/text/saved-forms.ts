@@ -25,6 +25,6 @@ export const savedForms = (text: string): fc.Arbitrary<Buffer> => {
       const saved = lines.map(
         (line, i) => line + blanks[i] + endings[i].repeat(i < lines.length - 1 ? 1 : finalNewlines),
       );
-      return encodings[encoding](bom + saved.join(''));
+      return encodings[encoding]((encoding === 'utf-8' ? bom : '\ufeff') + saved.join(''));
     });
 };

@@ -32,17 +32,17 @@ describe('decoding', () => {
 
   it.each([
     Buffer.from('\ufeffa é\r\nb\r\n', 'utf16le'),
-    Buffer.from('a é\nb\n', 'utf16le').swap16(),
+    Buffer.from('\ufeffa é\nb\n', 'utf16le').swap16(),
     Buffer.from('\ufeffa é\rb\r'),
-    Buffer.from('a é\r\nb\r\n', 'latin1'),
+    Buffer.from('a é\r\nb\r\n'),
   ])('remembers how a file was saved, so that it is written back the same way (%#)', (bytes) => {
-    const { text, style } = decodeText(bytes, true);
+    const { text, style } = decodeText(bytes);
     expect(text).toBe('a é\nb\n');
     expect(bytes.equals(encodeText(text, style))).toBe(true);
   });
 
   it('refuses binary data', () => {
-    expect(refusal(() => decodeText(Buffer.from('ab\ncd\0'), true))).toMatch(/^f:2: found a zero byte/);
+    expect(refusal(() => decodeText(Buffer.from('ab\ncd\0')))).toMatch(/^f:2: found a zero byte/);
   });
 });
 

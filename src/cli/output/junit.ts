@@ -1,18 +1,16 @@
 /** `--junit FILE`: a command's result as JUnit XML, derived from the fields that `--json` prints. */
+
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { takeConclusion, UsageError } from '../../system/define/tools/outcome.js';
 import { printableLines } from '../../text/printable.js';
+import { escapeMarkup } from '../../text/quote.js';
 import { type TestCase, type TestSuite, testSuiteOf } from './test-cases.js';
-
-const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 
 /** XML 1.0 cannot hold control characters, lone surrogates, U+FFFE or U+FFFF, not even as references. */
 const escaped = (text: string): string =>
-  printableLines(text)
-    .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
-    .replace(/[&<>"]/g, (char) => entities[char] ?? char);
+  escapeMarkup(printableLines(text).replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd'));
 
 const caseXml = (suite: string, { name, seconds, problem }: TestCase): string => {
   const time = seconds === undefined ? '' : ` time="${seconds}"`;

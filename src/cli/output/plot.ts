@@ -1,4 +1,5 @@
 /** Line plots for documents and reports, as SVG. */
+import { escapeMarkup } from '../../text/quote.js';
 
 export interface Axis {
   /** Includes the unit. */
@@ -25,9 +26,6 @@ const [left, right, top, bottom] = [64, 24, 56, 48];
 
 /** A colorblind-safe palette (Okabe and Ito, 2008). */
 const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9'];
-
-const escaped = (text: string): string =>
-  text.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[c] ?? '&quot;');
 
 /** Rounds `least` up to 1, 2 or 5 times a power of ten. */
 const roundStep = (least: number): number => {
@@ -79,7 +77,7 @@ export const svgOf = ({ title, x, y, series }: Plot): string => {
   );
   const across = scaleFor(xMarks, x, left, width - right);
   const up = scaleFor(yMarks, y, height - bottom, top);
-  const text = (at: string, words: string): string => `<text ${at}>${escaped(words)}</text>`;
+  const text = (at: string, words: string): string => `<text ${at}>${escapeMarkup(words)}</text>`;
   const grid = [
     ...xMarks.map((n) => `<path d="M${across(n)} ${top}V${height - bottom}"/>`),
     ...yMarks.map((n) => `<path d="M${left} ${up(n)}H${width - right}"/>`),
@@ -97,7 +95,7 @@ export const svgOf = ({ title, x, y, series }: Plot): string => {
   });
   return `${[
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12">`,
-    `<title>${escaped(title)}</title>`,
+    `<title>${escapeMarkup(title)}</title>`,
     '<rect width="100%" height="100%" fill="#fff"/>',
     text(`x="${left}" y="22" font-size="15"`, title),
     `<g stroke="#ddd">${grid.join('')}</g>`,

@@ -2,15 +2,14 @@
  * Completion scripts. They hold the whole command tree, so that a key press starts no process. Each finds the command
  * in the same way: a word extends the path if the result is a known command.
  */
+import { shellQuoted } from '../../../text/quote.js';
 import type { Candidate, CompletedCommand, Values } from './command-tree.js';
 
 type Tree = readonly CompletedCommand[];
 
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
-
 const fishQuoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`;
 
-const knownPaths = (tree: Tree): string => tree.map(({ path }) => quoted(path)).join('|');
+const knownPaths = (tree: Tree): string => tree.map(({ path }) => shellQuoted(path)).join('|');
 
 /** The arms of a `case` on "COMMAND PREVIOUS_WORD", for the flags that take a value. */
 const valueArms = (tree: Tree, offer: (values: Values) => string): string =>
@@ -58,7 +57,7 @@ complete -F _ironkeel ironkeel
 const zsh = (tree: Tree): string => {
   const offer = ({ words, files }: Values): string => `compadd -- ${words.join(' ')}${files ? '; _files' : ''}`;
   const described = (candidates: readonly Candidate[]): string =>
-    `offers=(${candidates.map(({ name, description }) => quoted(`${name}:${description}`)).join(' ')})`;
+    `offers=(${candidates.map(({ name, description }) => shellQuoted(`${name}:${description}`)).join(' ')})`;
   const commandArms = tree.map(
     ({ path, subcommands, flags, operands }) =>
       `    '${path}') if [[ $PREFIX == -* ]]; then ${described(flags)}; else ${described(subcommands)}; ${offer(operands)}; fi ;;`,

@@ -1,8 +1,10 @@
 /** `--strength` and `--trigger`: how hard faults strike, and after which events. */
+
 import type { AnyFaultName } from '../../../checks/simulator/faults/faults.js';
 import { type Trigger, triggeredFaults } from '../../../checks/simulator/faults/triggers.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
+import { shellWord } from '../../../text/quote.js';
 
 /** The flags, each as often as it was given. */
 export interface FaultFlags {
@@ -66,6 +68,6 @@ export const faultFlagsOf = ({ strengths = {}, triggers = [] }: FaultOptions): r
   );
   return [
     ...(pairs.length === 0 ? [] : [`--strength ${pairs.join(',')}`]),
-    ...texts.map((text) => `--trigger ${/^[\w:@.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`}`),
+    ...texts.map((text) => `--trigger ${shellWord(text)}`),
   ];
 };

@@ -1,4 +1,5 @@
 /** `--option NAME=VALUE`: the simulation options that a system declares, to and from the command line. */
+
 import {
   type SimulationOption,
   type SystemOptions,
@@ -8,6 +9,7 @@ import {
 } from '../../../checks/simulator/system-options.js';
 import type { System } from '../../../system/define/define-system.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
+import { shellWord } from '../../../text/quote.js';
 
 /** The flags that set a system's options. `--changes` and `--hand-overs` are accepted for every system. */
 export interface SystemOptionFlags {
@@ -54,8 +56,6 @@ export const parseSystemOptions = (
   return systemOptionsOf({ systemOptions: { changes, handOvers, ...Object.fromEntries(entries) } });
 };
 
-const quoted = (word: string): string => (/^[\w=.,:/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-
 const shortFlags: ReadonlyMap<string, string> = new Map([
   ['changes=true', '--changes'],
   ['handOvers=true', '--hand-overs'],
@@ -65,4 +65,4 @@ const shortFlags: ReadonlyMap<string, string> = new Map([
 export const systemOptionFlags = (run: WithSystemOptions): readonly string[] =>
   Object.entries(systemOptionsOf(run))
     .map(([name, value]) => `${name}=${String(value)}`)
-    .map((option) => shortFlags.get(option) ?? `--option ${quoted(option)}`);
+    .map((option) => shortFlags.get(option) ?? `--option ${shellWord(option)}`);

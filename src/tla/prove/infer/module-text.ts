@@ -49,9 +49,9 @@ const rawOffsetOf = (raw: string, offset: number): number => {
  */
 export const editFile = (path: string, original: string, edits: readonly Edit[]): boolean => {
   const bytes = readFileSync(path);
-  const { text, style } = decodeText(bytes, true);
+  const { text, style } = decodeText(bytes);
   if (text !== original) return false;
-  const raw = style.encoding === 'latin1' ? bytes.toString('latin1') : new TextDecoder(style.encoding).decode(bytes);
+  const raw = new TextDecoder(style.encoding).decode(bytes);
   const result = edits.reduce(
     (current, edit) =>
       edited(current, {

@@ -4,6 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
 import { ModelFault } from '../../../../checks/explorer/fault.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/define/tools/outcome.js';
+import { shellWord } from '../../../../text/quote.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
 import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import { TlaError } from '../../../../tla/syntax/source.js';
@@ -41,8 +42,6 @@ const refuseOtherFlags = (flags: ExploreFlags): void => {
     throw new UsageError('--symmetry does not apply to a .tla file. Write SYMMETRY in its configuration.');
   if (flags.random === undefined && flags.steps !== undefined) throw new UsageError('--steps requires --random.');
 };
-
-const quoted = (word: string): string => (/^[\w./@:+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 const replayOf = (
   path: string,
@@ -82,7 +81,7 @@ const replayOf = (
     random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
   ]
     .flat()
-    .map(quoted)
+    .map(shellWord)
     .join(' ');
 
 /** The name and value of one `--env`. */
