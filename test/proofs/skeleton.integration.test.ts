@@ -73,6 +73,15 @@ it("the configuration satisfies the module's assumptions, and adopt gets types t
   expect(read('monitor.ts')).toMatch(/seen: .*to: ReadonlyArray<.*votes: ReadonlyMap<number, boolean>/);
 });
 
+it('the skeleton of a log makes its sequences, and bounds them for the model checker', async () => {
+  const log = readFileSync(new URL('../tla/monitor/Log.tla', import.meta.url), 'utf8');
+  bench.file('Log.tla', log.replace('====', 'ShortSeq(S) == UNION {[1..k -> S] : k \\in 0..2}\n===='));
+  expect((await bench.run('compile', at('Log.tla'), '--monitor', '--skeleton')).code).toBe(0);
+  expect(read('monitor.ts')).toContain("copies: { log: ReturnType<Linked<Types>['sequence']> };");
+  expect(read('monitor.ts')).toContain('adopt: (state, linked): Variables');
+  expect((await bench.run('explore', at('Log.tla'))).stdout).toContain('0 violations; complete');
+});
+
 it('the generator overwrites no file', async () => {
   bench.file('monitor.ts', 'mine');
   const first = lastJson((await compile('--monitor', '--json')).stdout);

@@ -1,7 +1,7 @@
 /** The result of translating an expression. */
 import type { Local, Term } from '../modules/terms.js';
 
-export type Kind = 'Boolean' | 'Integer' | 'String' | 'Record' | 'Set';
+export type Kind = 'Boolean' | 'Integer' | 'String' | 'Record' | 'Set' | 'Sequence';
 
 /** A JavaScript expression that can be an operand without parentheses. */
 export interface Code {
@@ -21,5 +21,9 @@ export interface Operands {
   as(kind: Kind, term: Term): string;
   part(term: Term): string;
   listed(set: Term): string;
+  member(x: string, set: Term): string;
   helper(name: string): string;
+  sequenceHelper(name: string): string;
+  /** Whether a function may be a sequence, instead of a record. */
+  readonly hasSequences: boolean;
 }

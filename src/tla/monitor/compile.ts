@@ -9,10 +9,10 @@ import { argOf, type Term, type TermOf } from '../modules/terms.js';
 import type { Source } from '../syntax/source.js';
 import { actionCode, placeLine } from './actions.js';
 import { type Effects, effectsOf } from './effects.js';
-import { type ConstantUse, Expressions, type Findings } from './expressions.js';
+import { type ConstantUse, Expressions, type Findings, noFindings } from './expressions.js';
 import { boundOf } from './functions.js';
 import { type Action, type LocalModule, readLocalModule } from './local-module.js';
-import { functionPrelude, prelude } from './prelude.js';
+import { functionPrelude, prelude, sequencePrelude } from './prelude.js';
 import { misshapen, notLocal } from './refusals.js';
 import { boundsOf, isBinder, opened } from './shapes.js';
 
@@ -40,6 +40,7 @@ const supplies: Readonly<Record<ConstantUse, readonly [test: (code: string) => s
   function: [(c) => `typeof ${c} === 'function' || isRecord(${c})`, 'a function or a record'],
   quorums: [(c) => `typeof ${c}?.within === 'function'`, 'an object with the method within'],
   elements: [(c) => `isSet(${c})`, 'an array of its elements'],
+  sequence: [(c) => `isList(${c})`, 'an array of its items'],
 };
 
 /** The first line of a generated file. */
@@ -107,7 +108,8 @@ const translate = (module: LocalModule, findings: Findings): GeneratedMonitor =>
   });
   const create = [
     ...prelude,
-    ...(to.usesFunctions ? functionPrelude : []),
+    ...(to.usesFunctions || to.hasSequences ? functionPrelude : []),
+    ...(to.hasSequences ? sequencePrelude : []),
     ...checks,
     ...variables,
     ...functions,
@@ -120,6 +122,7 @@ const translate = (module: LocalModule, findings: Findings): GeneratedMonitor =>
   ];
   const body = [
     `keys: ${JSON.stringify(to.keys)},`,
+    ...(to.hasSequences ? [`sequences: ${JSON.stringify([...findings.sequences])},`] : []),
     'create: (n, K, { same, set }) => {',
     ...create.map((line) => `  ${line}`),
     '},',
@@ -149,12 +152,13 @@ const translate = (module: LocalModule, findings: Findings): GeneratedMonitor =>
 
 /** Translates the module until nothing new is found. At first no constant is listed, and every function is sparse. */
 const generate = (module: LocalModule): GeneratedMonitor => {
-  const findings: Findings = { listed: new Set(), sparse: new Map() };
+  const findings = noFindings();
   for (const [variable, ofNodes] of module.initial) {
     const value = opened(argOf(ofNodes, -1));
     if (isBinder(value, 'function')) findings.sparse.set(variable, boundOf(value).domain);
   }
-  const count = (): number => findings.listed.size - findings.sparse.size;
+  const count = (): number =>
+    findings.listed.size + findings.sequences.size + Number(findings.hasSequences) - findings.sparse.size;
   for (;;) {
     const before = count();
     const monitor = translate(module, findings);

@@ -5,7 +5,9 @@
 import { argOf, type Local, type Term, type TermOf } from '../modules/terms.js';
 import type { Code, Kind } from './code.js';
 import { functionCode, refuseInfinite } from './functions.js';
+import { extendedHelpers } from './prelude.js';
 import { misshapen, notLocal, propertyName, type Role, roleRemedy, unsupported } from './refusals.js';
+import { sequenceCode, sequenceMember } from './sequences.js';
 import {
   type Bound,
   boundsOf,
@@ -23,7 +25,7 @@ import {
 } from './shapes.js';
 
 /** What the link must supply for a constant. */
-export type ConstantUse = 'value' | 'set' | 'function' | 'quorums' | 'elements';
+export type ConstantUse = 'value' | 'set' | 'function' | 'quorums' | 'elements' | 'sequence';
 
 /** What a translation finds out about the whole module. If it adds to this, its code is void and must be made again. */
 export interface Findings {
@@ -34,7 +36,19 @@ export interface Findings {
    * only single values of these.
    */
   readonly sparse: Map<string, Term>;
+  /** Whether the code uses a sequence. Any function may then be one. */
+  hasSequences: boolean;
+  /** The constants that the code uses as sequences. */
+  readonly sequences: Set<string>;
 }
+
+/** The findings before the first translation. */
+export const noFindings = (): Findings => ({
+  listed: new Set(),
+  sparse: new Map(),
+  hasSequences: false,
+  sequences: new Set(),
+});
 
 const typeTests: Readonly<Record<string, (x: string) => string>> = {
   Nat: (x) => `(Number.isSafeInteger(${x}) && ${x} >= 0)`,
@@ -62,7 +76,7 @@ export class Expressions {
   #node: Local | undefined;
   #names = 0;
 
-  constructor(roles: ReadonlyMap<string, Role>, findings: Findings = { listed: new Set(), sparse: new Map() }) {
+  constructor(roles: ReadonlyMap<string, Role>, findings: Findings = noFindings()) {
     this.#roles = roles;
     this.findings = findings;
   }
@@ -70,7 +84,17 @@ export class Expressions {
   /** The name of a helper for functions. */
   helper(name: string): string {
     this.usesFunctions = true;
-    return name;
+    return this.hasSequences && extendedHelpers.includes(name) ? this.sequenceHelper(name) : name;
+  }
+
+  /** The name of a helper for sequences. */
+  sequenceHelper(name: string): string {
+    this.findings.hasSequences = true;
+    return `lists.${name}`;
+  }
+
+  get hasSequences(): boolean {
+    return this.findings.hasSequences;
   }
 
   /** The fields by which the code selects records, the best index first. */
@@ -92,8 +116,14 @@ export class Expressions {
   }
 
   as(kind: Kind, term: Term): string {
+    if (kind === 'Sequence') {
+      const constant = opened(term).kind === 'call' ? constantOf(term) : undefined;
+      if (constant !== undefined) this.findings.sequences.add(constant);
+      this.findings.hasSequences = true;
+    }
     const code = this.value(term);
-    return code.kind === kind ? code.text : `as${kind}(${code.text})`;
+    if (code.kind === kind) return code.text;
+    return `as${kind === 'Record' && this.hasSequences ? 'Fields' : kind}(${code.text})`;
   }
 
   /** The value as a part of a record or set, which must not change when a variable does. */
@@ -105,10 +135,12 @@ export class Expressions {
   value(written: Term): Code {
     const term = opened(written);
     const test = (i: number): string => this.as('Boolean', argOf(term, i));
-    if (constantOf(term) !== undefined) return { text: `defined(${this.#constant(term, 'value')})` };
+    if (this.#constantOf(term) !== undefined) return { text: `defined(${this.#constant(term, 'value')})` };
+    if (term.kind === 'call' && constantOf(term) !== undefined)
+      return { text: this.#constant(term, 'sequence'), kind: 'Sequence' };
     const sparse = this.sparseIn(term);
     if (sparse !== undefined) this.useWhole(sparse, written);
-    const built = functionCode(this, term);
+    const built = functionCode(this, term) ?? sequenceCode(this, term);
     if (built !== undefined) return built;
     switch (term.kind) {
       case 'value':
@@ -166,7 +198,7 @@ export class Expressions {
   /** The table of a set that is enumerated. */
   listed(set: Term): string {
     if (isInfinite(set)) misshapen(set, 'a monitor cannot enumerate an infinite set; use a finite one, such as 1..k');
-    const constant = constantOf(set);
+    const constant = this.#constantOf(set);
     if (constant !== undefined) this.findings.listed.add(constant);
     return this.as('Set', set);
   }
@@ -214,6 +246,8 @@ export class Expressions {
     if (native === '\\') return `(${inArg(0)} && !${inArg(1)})`;
     if (native === 'SUBSET') return `(isSet(${x}) && ${this.#subset(x, argOf(term, 0))})`;
     if (native === 'DOMAIN') return `${this.helper('inDomain')}(${this.value(argOf(term, 0)).text}, ${x})`;
+    const ofSequence = sequenceMember(this, x, term);
+    if (ofSequence !== undefined) return ofSequence;
     if (this.#isUnlisted(term)) return `asBoolean(apply(${this.#constant(term, 'set')}, ${x}))`;
     if (term.kind === 'functionSet') {
       const y = this.bind({ name: 'y', arity: 0 });
@@ -227,8 +261,14 @@ export class Expressions {
     return `(fieldCount(${x}) === ${tests.length} && ${tests.join(' && ')})`;
   }
 
+  /** Like `constantOf`, but not for a sequence. The link gives all its items, so it is read like a variable. */
+  #constantOf(term: Term): string | undefined {
+    const constant = constantOf(term);
+    return this.findings.sequences.has(constant ?? '') ? undefined : constant;
+  }
+
   #isUnlisted(set: Term): boolean {
-    const constant = constantOf(set);
+    const constant = this.#constantOf(set);
     return constant !== undefined && !this.findings.listed.has(constant);
   }
 
@@ -314,8 +354,8 @@ export class Expressions {
     const key = (): string => this.value(argOf(term, 1)).text;
     const sparse = this.sparseIn(target);
     if (sparse !== undefined) return { text: `${sparse}$sparse.at(S.${sparse}, ${key()})` };
-    const record = this.as('Record', target);
     const field = textOf(argOf(term, 1));
+    const record = field === undefined && this.hasSequences ? this.value(target).text : this.as('Record', target);
     if (field === undefined) return { text: `${this.helper('valueAt')}(${record}, ${key()})` };
     return { text: `(${record}.${propertyName(term, field)} ?? missing())` };
   }
@@ -323,10 +363,15 @@ export class Expressions {
   /** A set with only one use may be a predicate or a test for quorums. With several, the link lists its elements. */
   #constant(written: Term, wanted: ConstantUse): string {
     const term = opened(written);
+    const apply = this.hasSequences ? this.helper('apply') : 'apply';
     if (term.kind === 'index')
-      return `apply(${this.#constant(argOf(term, 0), 'function')}, ${this.value(argOf(term, 1)).text})`;
+      return `${apply}(${this.#constant(argOf(term, 0), 'function')}, ${this.value(argOf(term, 1)).text})`;
     const name = propertyName(term, constantOf(term) as string);
     if (term.args.length > 0) unsupported(term, `the constant operator ${name}`);
+    if (wanted === 'sequence') {
+      this.constants.set(name, wanted);
+      return `K.${name}`;
+    }
     const use = wanted !== 'function' && this.findings.listed.has(name) ? 'elements' : wanted;
     const earlier = this.constants.get(name) ?? use;
     if (earlier !== use && [earlier, use].includes('function'))

@@ -52,13 +52,14 @@ export const refuseInfinite = (place: Term, domain: Term): void => {
 export const functionCode = (to: Operands, term: Term): Code | undefined => {
   const record = (text: string): Code => ({ text, kind: 'Record' });
   const [left, right] = [argOf(term, 0), argOf(term, 1)];
-  if (term.kind === 'tuple' && term.args.length === 0) return record('({})');
+  if (term.kind === 'tuple' && term.args.length === 0 && !to.hasSequences) return record('({})');
   if (nativeOf(term) === '@@') return record(`({ ...${to.as('Record', right)}, ...${to.as('Record', left)} })`);
   if (nativeOf(term) === ':>')
     return record(`${to.helper('functionOf')}([${to.value(left).text}], () => ${to.part(right)})`);
   if (isBinder(term, 'except')) {
     const { base, updates } = updatesOf(term);
-    return record(updatedCode(to, to.value(base).text, updates));
+    const text = updatedCode(to, to.value(base).text, updates);
+    return to.hasSequences ? { text } : record(text);
   }
   if (!isBinder(term, 'function')) return undefined;
   const { local, domain } = boundOf(term);

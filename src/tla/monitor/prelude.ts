@@ -45,3 +45,35 @@ const sparse = (has, initial) => {
   const store = (f, edits) => { for (const [field, { value, isInitial }] of edits) if (isInitial) delete f[field]; else f[field] = value; };
   return { at, edit, store };
 };`.split('\n');
+
+/**
+ * The helpers of a module that uses sequences. A sequence is a function, so `lists` extends the helpers for functions,
+ * and a function on 1..n is accepted wherever a sequence is.
+ */
+export const sequencePrelude: readonly string[] = `const { Sequence } = Table;
+const isList = (x) => x instanceof Sequence;
+const asSequence = (x) => Sequence.from(x) ?? fail(isSet(x) || Array.isArray(x) ? 'expected a sequence, which a link makes with linked.sequence' : 'expected a sequence');
+const asFields = (x) => (isList(x) ? x.toRow() : asRecord(x));
+const lists = {
+  of: Sequence.of,
+  tail: (s) => (s.length > 0 ? s.slice(2, s.length) : fail('expected a sequence that is not empty')),
+  slice: (s, a, b) => (b < a || (s.has(a) && s.has(b)) ? s.slice(a, b) : outside()),
+  isSequence: (x, test) => { const s = Sequence.from(x); return s !== undefined && test(s.toArray()); },
+  rangeOf: (f) => set(isList(f) ? f.toArray() : Object.values(asRecord(f))),
+  inDomain: (f, x) => (isList(f) ? f.has(x) : inDomain(f, x)),
+  valueAt: (f, x) => (!isList(f) ? valueAt(f, x) : f.has(x) ? f.get(x) : outside()),
+  apply: (f, x) => (isList(f) ? lists.valueAt(f, x) : apply(f, x)),
+  except: (f, x, change) => (!isList(f) ? except(f, x, change) : f.has(x) ? f.with(x, change(f.get(x))) : f),
+  domainOf: (f) => (isList(f) ? set(Array.from({ length: f.length }, (_, i) => i + 1)) : domainOf(f)),
+  isFunctionOn: (f, domain, test) => isFunctionOn(isList(f) ? f.toRow() : f, domain, test),
+};`.split('\n');
+
+/** The helpers that `lists` extends. */
+export const extendedHelpers: readonly string[] = [
+  'inDomain',
+  'valueAt',
+  'apply',
+  'except',
+  'domainOf',
+  'isFunctionOn',
+];

@@ -30,14 +30,14 @@ const formNames: Readonly<Partial<Record<Form | BinderForm | Term['kind'], strin
   choose: 'CHOOSE',
   enabled: 'ENABLED',
   functionSet: 'a set of functions [S -> T], except after \\in',
-  product: '\\X',
+  product: '\\X, except after \\in',
   recordSet: 'a set of records [f : S], except after \\in',
   recursiveFunction: 'a function definition f[x \\in S]',
-  tuple: 'a tuple or sequence',
   unsupported: 'an unbounded quantifier, or a number above 2^53 - 1',
 };
 
 const nameOf = (term: Term): string => {
+  if (term.kind === 'call' && term.operator.name === 'Seq') return 'the operator Seq, except after \\in';
   if (term.kind === 'call') return `the operator ${term.operator.name}`;
   return formNames[term.kind === 'binder' ? term.form : term.kind] ?? 'a temporal operator';
 };

@@ -48,12 +48,12 @@ export const constantOf = (written: Term): string | undefined => {
   return term.kind === 'call' && term.operator.declares === 'constant' ? term.operator.name : undefined;
 };
 
-/** Whether `written` is `Nat`, `Int` or `STRING`, perhaps with elements added or removed. */
+/** Whether `written` is `Nat`, `Int`, `STRING`, `Seq(S)` or a product of one, perhaps with elements added or removed. */
 export const isInfinite = (written: Term): boolean => {
   const term = opened(written);
   const native = nativeOf(term) ?? '';
-  if (native === '\\cup') return term.args.some(isInfinite);
-  return native === '\\' ? isInfinite(argOf(term, 0)) : ['Nat', 'Int', 'STRING'].includes(native);
+  if (native === '\\cup' || term.kind === 'product') return term.args.some(isInfinite);
+  return native === '\\' ? isInfinite(argOf(term, 0)) : ['Nat', 'Int', 'STRING', 'Seq'].includes(native);
 };
 
 export const isLocal = (written: Term, local: Local | undefined): boolean => {

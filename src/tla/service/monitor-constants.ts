@@ -1,5 +1,6 @@
 /** Checks the constants that a monitor's link supplies against the assumptions under which its module is proved. */
 import type { MonitorConstants } from '../../refinement/cluster/proved-module.js';
+import { Sequence } from '../../refinement/monitor/sequence.js';
 import { Table } from '../../refinement/monitor/table.js';
 import type { Violation } from '../../spec/check.js';
 import { loadSpec } from '../model/spec.js';
@@ -29,6 +30,7 @@ const isQuorums = (value: unknown): value is Quorums => typeof (value as Partial
 /** The value with `Set`s for its tables, or `undefined` if it has a function, which cannot be listed. */
 const listed = (value: unknown): unknown => {
   if (typeof value !== 'object' || value === null) return typeof value === 'function' ? undefined : value;
+  if (value instanceof Sequence) return listed(value.toRow());
   if (value instanceof Table) {
     const elements = value.toJSON().map(listed);
     return elements.includes(undefined) ? undefined : new Set(elements);

@@ -39,7 +39,7 @@ const mutant = async (file: string, find: string, replacement: string): Promise<
   const built = new URL('../../../dist/src/tla/monitor/', import.meta.url);
   const scripts = readdirSync(built).filter((name) => name.endsWith('.js'));
   mkdirSync(directory);
-  for (const script of [...scripts, '../../refinement/monitor/table.js']) {
+  for (const script of [...scripts, '../../refinement/monitor/table.js', '../../refinement/monitor/sequence.js']) {
     const text = readFileSync(new URL(script, built), 'utf8').replaceAll("from '../", `from '${built}../`);
     const isTarget = basename(script, '.js') === file;
     if (isTarget) expect(text).toContain(find);

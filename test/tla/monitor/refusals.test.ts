@@ -214,6 +214,7 @@ it.each<readonly [string, Edits]>([
   ],
   ['First is both applied and used whole', guard(tla`First.low < m /\ First # m`)],
   ['cannot enumerate an infinite set', guard(tla`\A k \in Nat \ {0} : k # m`)],
+  ['cannot enumerate an infinite set', guard(tla`\A s \in Seq({0}) : s # m`)],
   ['cannot hold all values of a function', guard(tla`m = [k \in Nat |-> 0]`)],
   ['cannot hold all values of a function', ['|-> 0]', tla`|-> [k \in Nat |-> 0]]`]],
 ])('a module in another form is refused: %s', (sentence, edits) => {
@@ -226,10 +227,10 @@ it.each<readonly [string, Edits]>([
   ['ENABLED', guard('ENABLED (m = 1)')],
   ['a function of several arguments', guard(tla`m = [x, y \in seen[n] |-> 1]`)],
   ['a set of functions', guard(tla`\E f \in [seen[n] -> BOOLEAN] : f[m]`)],
-  [tla`\X`, guard(tla`m \in Nat \X Nat`)],
+  [tla`\X, except after`, guard(tla`\E p \in seen[n] \X seen[n] : p = m`)],
+  ['the operator Seq, except after', guard('m = Seq(seen[n])')],
   ['a set of records', guard(tla`\E r \in [f : seen[n]] : r.f = m`)],
   ['a function definition', guard('f = m', tla`f[x \in Nat] == f[x]`)],
-  ['a tuple or sequence', guard('m = <<1>>')],
   ['a tuple of bound names', guard(tla`\E <<x, y>> \in seen[n] : x = y`)],
   ['an unbounded quantifier', guard(tla`\E x : x = m`)],
   ['the recursion of Down', guard('Down(m)', 'RECURSIVE Down(_)\nDown(x) == x = 0 \\/ Down(x - 1)')],
@@ -241,13 +242,13 @@ it.each<readonly [string, Edits]>([
 
 it('every standard operator that the comparison does not cover is refused by name', () => {
   const covered =
-    tla`= # <=> \in \notin \subseteq \cup \cap \ + - * \div % < > <= >= -. Cardinality DOMAIN :> @@ .. BOOLEAN`.split(
+    tla`= # <=> \in \notin \subseteq \cup \cap \ + - * \div % < > <= >= -. Cardinality DOMAIN :> @@ .. BOOLEAN Seq Len Append \o Head Tail SubSeq SelectSeq`.split(
       ' ',
     );
   const modules = ['Naturals', 'Integers', 'FiniteSets', 'Sequences', 'Bags', 'TLC'];
   const natives = [coreOperators, ...modules.map((name) => standardModules.get(name)?.natives ?? {})];
   const others = natives.flatMap(Object.entries).filter(([name]) => !covered.includes(name));
-  expect(others.length).toBeGreaterThan(30);
+  expect(others.length).toBeGreaterThan(20);
   for (const [name, { arities }] of others) {
     const args = arities.map((arity: number) => (arity === 0 ? 'm' : `LAMBDA ${['x', 'y'].slice(0, arity)} : m`));
     const isPrefix = ['SUBSET', 'UNION', 'DOMAIN'].includes(name);

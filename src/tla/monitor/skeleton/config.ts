@@ -11,6 +11,11 @@ type Line = readonly [text: string, comment: string];
 
 const strings: readonly string[] = ['"s1"', '"s2"'];
 
+const shortSequences: Line = [
+  '  Seq <- ShortSeq',
+  'Seq must be finite too. Define ShortSeq(S) == UNION {[1..k -> S] : k \\in 0..2} in the module.',
+];
+
 const literalOf = (written: Term): readonly string[] => {
   const term = opened(written);
   if (term.kind !== 'value') return [];
@@ -53,6 +58,7 @@ const constantLine = (module: LocalModule, name: string, use: ConstantUse | unde
   if (ofNodes) return isSubset ? line('{b, c}', 'Some of the nodes.') : line('a', 'One of the nodes.');
   if (allowed[0] !== undefined)
     return line(isSubset ? `{${allowed.toSorted().join(', ')}}` : allowed[0], 'A small value from its declared set.');
+  if (use === 'sequence') return [`  ${name} <- Small${name}`, `Define Small${name} in the module, as a sequence.`];
   if (use === 'function' || set?.kind === 'functionSet')
     return [`  ${name} <- Small${name}`, `Define Small${name} in the module, as a function or a record.`];
   if (isSubset || use === 'set' || use === 'elements')
@@ -78,6 +84,7 @@ export const configSkeleton = (module: LocalModule, { constants }: GeneratedMoni
       const elements = (set === 'STRING' ? strings : numbers).join(', ');
       return [`  ${set} = {${elements}}`, `The search tries each argument, so ${set} must be finite.`];
     }),
+    ...(terms.some((term) => nativeOf(term) === 'Seq') ? [shortSequences] : []),
     invariants.length > 0
       ? [`INVARIANTS ${invariants.join(' ')}`, 'What must hold in every state.']
       : ['\\* INVARIANTS Safety', 'Name what must hold in every state.'],

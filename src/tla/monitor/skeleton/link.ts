@@ -4,7 +4,7 @@ import type { GeneratedMonitor } from '../compile.js';
 import { effectsOf } from '../effects.js';
 import type { ConstantUse } from '../expressions.js';
 import type { LocalModule } from '../local-module.js';
-import { channelType, variableType } from './types.js';
+import { channelType, sequenceType, variableType } from './types.js';
 
 const indented = (depth: number, lines: readonly string[]): string =>
   lines.map((line) => `${'  '.repeat(depth)}${line}\n`).join('');
@@ -17,6 +17,7 @@ const constantLines = (name: string, use: ConstantUse): readonly string[] => {
   const lines: Readonly<Record<ConstantUse, readonly string[]>> = {
     value: [`${name}: ${todo}, // Its value, such as nodes[0]. An array stands for a set.`],
     elements: [`${name}: ${todo}, // An array of its elements.`],
+    sequence: [`${name}: ${todo}, // An array of its items, in order.`],
     set: [`${name}: (element: unknown): boolean => ${todo}, // Whether the set has this element.`],
     function: [`${name}: (argument: unknown): unknown => ${todo},`],
     quorums: [
@@ -51,6 +52,7 @@ export const linkSkeleton = (module: LocalModule, monitor: GeneratedMonitor, com
     (variable) =>
       `${variable}: todo('the variable ${variable}'), // At first ${quoted(argOf(module.initial.get(variable) as Term, -1))}`,
   );
+  const hasSequences = variables.some((variable) => variableType(module, variable).includes(sequenceType));
   return `/** The link: it translates the protocol's packets to those of ${name}.tla. Fill in each todo and each "...". */
 import type { EndPoint, Linked, MonitorLink } from 'ironkeel/refinement';
 import type { LinkTypes } from 'ironkeel/tla';
@@ -91,7 +93,7 @@ ${indented(2, carries(false))}    // Only a node has a monitor that checked the 
     if (!linked.constants.nodes.includes(source)) return;
 ${indented(2, carries(true))}  },
 ${indented(1, takes.length === 0 ? [] : observe)}  // The variables of a node in this state, for a monitor that has not seen its past.
-  adopt: (state): Variables => ({
+  adopt: (state${hasSequences ? ', linked' : ''}): Variables => ({
 ${indented(2, adopted)}  }),
 };
 `;

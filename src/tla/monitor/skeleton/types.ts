@@ -16,6 +16,9 @@ const nativeTypes: Readonly<Record<string, string>> = {
   STRING: 'string',
 };
 
+/** The result of `linked.sequence`. */
+export const sequenceType = "ReturnType<Linked<Types>['sequence']>";
+
 const unionOf = (types: readonly string[]): string =>
   types.length === 0 || types.includes('unknown') ? 'unknown' : [...new Set(types)].join(' | ');
 
@@ -46,6 +49,7 @@ export const elementType = (module: LocalModule, set: Term, place: Place, seen: 
   if (native === '\\' || native === '\\cap') return of(argOf(term, 0));
   if (native === 'SUBSET')
     return place === 'packet' ? "ReturnType<Linked<Types>['set']>" : `ReadonlyArray<${of(argOf(term, 0))}>`;
+  if (native === 'Seq' || term.kind === 'product') return sequenceType;
   if (term.kind === 'set') return unionOf(term.args.map(literalType));
   if (term.kind === 'recordSet') {
     const fields = fieldsOf(term).map(([name, part]) => `${name}: ${of(part)}`);
