@@ -16,7 +16,7 @@ import { placeIn, TextError } from '../../text/text-error.js';
 import { type Path, parseYaml, type YamlDocument } from '../../text/yaml.js';
 import { groupMistakes, replicatedName } from './groups.js';
 import { keyRingOf } from './keys.js';
-import { clusterFileOf, isPath, oneOf, type SystemShape } from './schema.js';
+import { clusterFileOf, isPath, oneOf, type SchemaError, type SystemShape } from './schema.js';
 
 export type { SystemShape } from './schema.js';
 
@@ -96,15 +96,13 @@ const pathOf = (context: t.Context): Path =>
   context.map((c) => (/^\d+$/.test(c.key) ? Number(c.key) : c.key)).filter((key) => key !== '');
 
 /** Formats errors and removes duplicates, because io-ts reports a value once for each type that rejects it. */
-const sentencesOf = (errors: t.Errors, where: (path: Path) => string): readonly string[] => {
+const sentencesOf = (errors: readonly SchemaError[], where: (path: Path) => string): readonly string[] => {
   const sentences = errors.map((error) => {
     const path = pathOf(error.context);
     const message = error.message ?? 'is not valid';
-    // A message about a key is complete. A message about a value needs the value's path as its subject.
-    const whole = message.startsWith('unknown key') || message.includes('is missing:') || message.startsWith('"');
-    const at = pathText(message.startsWith('unknown key') ? path.slice(0, -1) : path);
+    const at = pathText(error.sentence === 'key' ? path.slice(0, -1) : path);
     const prefix = at === '' ? '' : `${at}: `;
-    return `${where(path)}${whole ? `${prefix}${message}` : `${at === '' ? 'the file' : at} ${message}`}`;
+    return `${where(path)}${error.sentence ? `${prefix}${message}` : `${at === '' ? 'the file' : at} ${message}`}`;
   });
   return [...new Set(sentences)];
 };

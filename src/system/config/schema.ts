@@ -28,6 +28,19 @@ const kindOf = (u: unknown): string => {
 
 const fail = <A>(u: unknown, c: t.Context, message: string): t.Validation<A> => t.failure(u, c, message);
 
+/** An error of the schema. One without `sentence` needs the path of its value as its subject. */
+export interface SchemaError extends t.ValidationError {
+  /** The message is a whole sentence, about the value or about its key. */
+  readonly sentence?: 'value' | 'key';
+}
+
+const whole = (sentence: 'value' | 'key', value: unknown, context: t.Context, message: string): SchemaError => ({
+  value,
+  context,
+  message,
+  sentence,
+});
+
 const unknownKey = (key: string, known: readonly string[]): string => {
   const near = nearest(key, known);
   const hint = near === undefined ? `the valid keys are ${known.join(', ')}` : `did you mean "${near}"?`;
@@ -54,12 +67,12 @@ export const exactly = <R extends Fields, P extends Fields>(
       for (const key of Object.keys(u)) {
         if (isKnown(key)) continue;
         const context = t.appendContext(c, key, t.unknown, u[key]);
-        errors.push({ value: u[key], context, message: unknownKey(key, known) });
+        errors.push(whole('key', u[key], context, unknownKey(key, known)));
       }
       for (const [key, type] of Object.entries(fields)) {
         if (u[key] === undefined && key in optional) continue;
         if (u[key] === undefined) {
-          errors.push({ value: u, context: c, message: `"${key}" is missing: ${hints[key] ?? 'add it'}` });
+          errors.push(whole('value', u, c, `"${key}" is missing: ${hints[key] ?? 'add it'}`));
           continue;
         }
         const value = type.validate(u[key], t.appendContext(c, key, type, u[key]));
@@ -154,12 +167,13 @@ const addressOf = (member: string): t.Type<EndPoint, string, unknown> =>
       if (typeof u !== 'string') {
         return fail(u, c, `must be an address and a port such as 127.0.0.1:7001 or "[::1]:7001", but is ${kindOf(u)}`);
       }
+      const refuse = (sentence: string): t.Validation<EndPoint> => t.failures([whole('value', u, c, sentence)]);
       const problem = namelessProblem(u, member);
-      if (problem !== undefined) return fail(u, c, problem);
+      if (problem !== undefined) return refuse(problem);
       if (groupNameOf(u) !== undefined)
-        return fail(u, c, `"${u}" is reserved for a group: use the ${member}'s own address`);
+        return refuse(`"${u}" is reserved for a group: use the ${member}'s own address`);
       const parsed = parseEndPoint(u);
-      return E.isLeft(parsed) ? fail(u, c, parsed.left) : t.success(parsed.right);
+      return E.isLeft(parsed) ? refuse(parsed.left) : t.success(parsed.right);
     },
     t.identity,
   );
