@@ -172,18 +172,22 @@ export const writeAll = (disk: Disk, file: number, bytes: Uint8Array, from: numb
   for (let at = from; at < end; ) at += disk.write(file, bytes, at, end - at);
 };
 
+/** Fills `bytes` from the file at `position`, and returns the part that is filled. It is shorter at the file's end. */
+export const readInto = (disk: Disk, file: number, bytes: Buffer, position: number): Buffer => {
+  let length = 0;
+  while (length < bytes.length) {
+    const read = disk.read(file, bytes, length, bytes.length - length, position + length);
+    if (read === 0) break;
+    length += read;
+  }
+  return bytes.subarray(0, length);
+};
+
 /** Reads a file up to its end or `bytesMax`, continuing after partial reads. */
 export const readUpTo = (disk: Disk, path: string, bytesMax: number): Buffer => {
   const file = disk.open(path, 'r');
   try {
-    const bytes = Buffer.alloc(Math.min(disk.size(file), bytesMax));
-    let length = 0;
-    while (length < bytes.length) {
-      const read = disk.read(file, bytes, length, bytes.length - length, length);
-      if (read === 0) break;
-      length += read;
-    }
-    return bytes.subarray(0, length);
+    return readInto(disk, file, Buffer.alloc(Math.min(disk.size(file), bytesMax)), 0);
   } finally {
     disk.close(file);
   }

@@ -42,7 +42,7 @@ const directoryQuotas = { usually: 5, inTransfer: 10 } as const;
  */
 const pace = 4;
 
-/** The checkpoint of a full store, with its retained log, in Base64. */
+/** The checkpoint of a full store, with its retained log. While a version is held, it is in Base64. */
 const fullStateBytes = (quotaBytes: number): number => (4 / 3) * (1 + retainedShare) * quotaBytes;
 
 /** The WAL that fits beside the last checkpoint, the next one, and the steps during its write. */

@@ -20,12 +20,15 @@ export interface FirstFiles {
   readonly state: unknown;
   readonly stateVersion: number | undefined;
   readonly protocolVersion: number;
+  /** See `usesCompactFiles`. */
+  readonly isCompact: boolean;
   readonly origin: unknown;
   readonly writeOtherFiles: (() => void) | undefined;
 }
 
 const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew = true): void => {
-  const { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles } = files;
+  const { identity, state, stateVersion, protocolVersion, isCompact, origin, writeOtherFiles } = files;
+  const options = { isCompact, isNew };
   const name = stateFile(firstPlace);
   const head: StateHead = {
     nowMs: 0,
@@ -34,9 +37,9 @@ const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew
     name,
     ...versionField(protocolVersion),
   };
-  writeVerifiable(disk, join(directory, name), head, state, isNew);
+  writeVerifiable(disk, join(directory, name), head, state, options);
   const originHead: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
-  if (origin !== undefined) writeVerifiable(disk, join(directory, originFile), originHead, origin, isNew);
+  if (origin !== undefined) writeVerifiable(disk, join(directory, originFile), originHead, origin, options);
   writeOtherFiles?.();
   disk.syncFolder(directory);
   // Write the identity last. A directory without it is refused, so no node can start from a partial state.
@@ -61,23 +64,14 @@ export const replaceFirstFiles = (disk: Disk, directory: string, files: FirstFil
  * `stateVersion` and `protocolVersion` name. `origin` is the state from which the node may later have to rejoin. A
  * `Left` is a one-sentence error. A non-empty directory is refused and left unchanged.
  */
-export const makeDataDirectory = (
-  disk: Disk,
-  directory: string,
-  identity: Omit<Identity, 'format' | 'version' | 'birth'>,
-  state: unknown,
-  stateVersion: number | undefined,
-  protocolVersion: number,
-  origin?: unknown,
-  writeOtherFiles?: () => void,
-): E.Either<string, void> => {
+export const makeDataDirectory = (disk: Disk, directory: string, files: FirstFiles): E.Either<string, void> => {
   let wasEmpty = false;
   try {
     disk.makeFolder(directory);
     if (contentsOf({ disk, directory }).length > 0)
       return E.left(`${directory} is not empty. Choose an empty or new directory`);
     wasEmpty = true;
-    writeFirstFiles(disk, directory, { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles });
+    writeFirstFiles(disk, directory, files);
     return E.right(undefined);
   } catch (error) {
     // Partial files would waste disk space, and make the next attempt refuse the directory.

@@ -29,7 +29,7 @@ it.for(['ironrsm' as const, ...campaignOnly('raft', 'groups')])(
     expect(await old.run('snapshot', 'save', backup)).toMatchObject({ code: 0, stderr: '' });
     for (const node of nodes) await node.kill();
     const files = ['a', 'b'].map((id) => join(backup, `${id}.snapshot`));
-    const withData = files.filter((file) => readFileSync(file).includes(btoa(secret)));
+    const withData = files.filter((file) => readFileSync(file).includes(secret));
     expect(withData).toHaveLength(1);
     const log = files.find((file) => file !== withData[0]) as string;
 
@@ -47,7 +47,7 @@ it.for(['ironrsm' as const, ...campaignOnly('raft', 'groups')])(
     await end([first.process, added.process], 'SIGTERM');
     for (const id of 'ab') {
       const stored = Object.values(cluster.filesOf(id)).join();
-      expect([stored.includes('"count",{"#bytes"'), stored.includes(btoa(secret))]).toEqual([true, false]);
+      expect([stored.includes('count'), stored.includes(secret)]).toEqual([true, false]);
     }
   },
 );

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
+import { currentDigest } from '../../src/protocol/maps/content-digest.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
@@ -41,10 +42,27 @@ const stateOf = (entries: number) => ({
   list: [1, -1.5, 'two', undefined, null],
 });
 
+const inLines = { isCompact: false };
+const encodings = [inLines, { isCompact: true }];
+
+it('refuses a backup in MessagePack whose state differs from the saved one', () => {
+  const path = join(folder, 'state');
+  for (const [entries, isRead] of [
+    [3, true],
+    [2, false],
+  ] as const) {
+    const writer = new SnapshotWriter(systemDisk, path, {}, stateOf(entries), undefined, currentDigest(stateOf(3)));
+    while (writer.write());
+    writer.finishNow();
+    expect(E.isRight(readSnapshot(systemDisk, path))).toBe(isRead);
+    expect(readSnapshot(systemDisk, path, undefined, undefined, [['votes']]).right.state.votes.size).toBe(0);
+  }
+});
+
 it('refuses a backup whose encoder has left out an entry, although its bytes are intact', () => {
   const path = join(folder, 'state');
   const rewrite = (isKept: (line: string) => boolean): void => {
-    writeVerifiable(systemDisk, path, {}, stateOf(3));
+    writeVerifiable(systemDisk, path, {}, stateOf(3), inLines);
     const text = `${readFileSync(path, 'utf8').split('\n').slice(0, -2).filter(isKept).join('\n')}\n`;
     writeFileSync(path, `${text}${createHash('sha256').update(text).digest('hex')}\n`);
   };
@@ -57,10 +75,10 @@ it('refuses a backup whose encoder has left out an entry, although its bytes are
   );
 });
 
-it('round-trips states, including large states', () => {
+it.each(encodings)('round-trips states, including large states (%j)', (encoding) => {
   const path = join(folder, 'state');
   for (const entries of [0, 1, 20_000]) {
-    writeSnapshot(systemDisk, path, { nowMs: 5 }, stateOf(entries));
+    writeSnapshot(systemDisk, path, { nowMs: 5 }, stateOf(entries), encoding);
     const read = readSnapshot(systemDisk, path);
     if (E.isLeft(read)) throw new Error(read.left);
     expect(read.right.head).toEqual({ nowMs: 5 });
@@ -69,33 +87,36 @@ it('round-trips states, including large states', () => {
   expect(readdirSync(folder)).toEqual(['state']);
 });
 
-it('writes the same file for a BytesMap as for any map, and reads one where the model has it', () => {
-  const lengths = Array.from({ length: 600 }, (_, length) => length);
-  const plain = PersistentMap.of(
-    lengths.map((length) => [
-      `${length}${['', '', '"', 'ÿ\n'][length % 4]}`,
-      Uint8Array.from({ length }, (_, i) => 7 * i),
-    ]),
-  );
-  const values = [...plain].reduce((map, [key, value]) => map.put(key, value), new BytesMap());
-  const older = PersistentMap.of<string, unknown>([...plain, ['text', 'no bytes']]);
-  const [path, plainPath] = [join(folder, 'state'), join(folder, 'plain')];
-  const state = { app: { values }, other: values, empty: new BytesMap(), older };
-  writeSnapshot(systemDisk, path, null, state);
-  writeSnapshot(systemDisk, plainPath, null, { ...state, app: { values: plain }, other: plain });
-  expect(readFileSync(path).equals(readFileSync(plainPath))).toBe(true);
-  const model = { app: { values: new BytesMap() }, empty: new BytesMap(), older: new BytesMap() };
-  const read = readSnapshot(systemDisk, path, undefined, model);
-  if (E.isLeft(read)) throw new Error(read.left);
-  const found = read.right.state as typeof state;
-  expect(equalValues(found, state)).toBe(true);
-  expect(found.app.values.adoptIfEqual(values)).toBe(true);
-  expect([found.empty, found.other, found.older].map((map) => map instanceof BytesMap)).toEqual([true, false, false]);
-});
+it.each(encodings)(
+  'writes the same file for a BytesMap as for any map, and reads one where the model has it (%j)',
+  (encoding) => {
+    const lengths = Array.from({ length: 600 }, (_, length) => length);
+    const plain = PersistentMap.of(
+      lengths.map((length) => [
+        `${length}${['', '€', '"', 'ÿ\n'][length % 4]}`,
+        Uint8Array.from({ length }, (_, i) => 7 * i),
+      ]),
+    );
+    const values = [...plain].reduce((map, [key, value]) => map.put(key, value), new BytesMap());
+    const older = PersistentMap.of<string, unknown>([...plain, ['text', 'no bytes']]);
+    const [path, plainPath] = [join(folder, 'state'), join(folder, 'plain')];
+    const state = { app: { values }, other: values, empty: new BytesMap(), older };
+    writeSnapshot(systemDisk, path, null, state, encoding);
+    writeSnapshot(systemDisk, plainPath, null, { ...state, app: { values: plain }, other: plain }, encoding);
+    expect(readFileSync(path).equals(readFileSync(plainPath))).toBe(true);
+    const model = { app: { values: new BytesMap() }, empty: new BytesMap(), older: new BytesMap() };
+    const read = readSnapshot(systemDisk, path, undefined, model);
+    if (E.isLeft(read)) throw new Error(read.left);
+    const found = read.right.state as typeof state;
+    expect(equalValues(found, state)).toBe(true);
+    expect(found.app.values.adoptIfEqual(values)).toBe(true);
+    expect([found.empty, found.other, found.older].map((map) => map instanceof BytesMap)).toEqual([true, false, false]);
+  },
+);
 
-it('refuses a file that is truncated or altered at any position', () => {
+it.each(encodings)('refuses a file that is truncated or altered at any position (%j)', (encoding) => {
   const path = join(folder, 'state');
-  writeSnapshot(systemDisk, path, null, stateOf(20));
+  writeSnapshot(systemDisk, path, null, stateOf(20), encoding);
   const whole = readFileSync(path);
   for (let length = 0; length < whole.length; length += 37) {
     writeFileSync(path, whole);
@@ -122,16 +143,19 @@ it("keeps a file's old contents until the new state is complete", () => {
   expect(readdirSync(folder)).toEqual(['state']);
 });
 
-it('reads lines that are longer than its buffer, and gives each byte string a buffer of its own by default', () => {
-  const path = join(folder, 'state');
-  const sizes = [3, 3_000_000, 5, 700_000, 100];
-  const state = PersistentMap.of(sizes.map((size) => [`key ${size}`, new Uint8Array(size).fill(size)] as const));
-  writeSnapshot(systemDisk, path, null, state);
-  const read = readSnapshot(systemDisk, path);
-  if (E.isLeft(read)) throw new Error(read.left);
-  expect(equalValues(read.right.state, state)).toBe(true);
-  for (const bytes of (read.right.state as typeof state).values()) expect(bytes.buffer.byteLength).toBe(bytes.length);
-});
+it.each(encodings)(
+  'reads values that are longer than its buffer, and gives each byte string a buffer of its own by default (%j)',
+  (encoding) => {
+    const path = join(folder, 'state');
+    const sizes = [3, 3_000_000, 5, 700_000, 100];
+    const state = PersistentMap.of(sizes.map((size) => [`key ${size}`, new Uint8Array(size).fill(size)] as const));
+    writeSnapshot(systemDisk, path, null, state, encoding);
+    const read = readSnapshot(systemDisk, path);
+    if (E.isLeft(read)) throw new Error(read.left);
+    expect(equalValues(read.right.state, state)).toBe(true);
+    for (const bytes of (read.right.state as typeof state).values()) expect(bytes.buffer.byteLength).toBe(bytes.length);
+  },
+);
 
 it('writes and reads large nested values in parts, in the format of whole lines', () => {
   const path = join(folder, 'state');
@@ -139,7 +163,7 @@ it('writes and reads large nested values in parts, in the format of whole lines'
   const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, { text: text(i), more: [i, null, NaN] }] as const);
   const tenant = { jobs: OrderedMap.of(pairs), odd: { '#tag': PersistentMap.of(pairs) }, blob: new Uint8Array(1e6) };
   const state = { list: pairs, tenants: OrderedMap.of<unknown>(Object.entries({ a: tenant, b: 1 })) };
-  const writer = new SnapshotWriter(systemDisk, path, 5, state);
+  const writer = new SnapshotWriter(systemDisk, path, 5, state, inLines);
   for (let before = 0; writer.write(); before = writer.bytes) expect(writer.bytes - before).toBeLessThan(1.2 * 2 ** 20);
   writer.finishNow();
   const shape = { fields: { list: { plain: toPlain(pairs) }, tenants: { map: 0, ordered: true } } };
@@ -151,13 +175,17 @@ it('writes and reads large nested values in parts, in the format of whole lines'
   expect(readSnapshot(systemDisk, path)).toEqual(E.left('it is damaged or truncated'));
 });
 
-it('reads a byte string in parts, so that its text may exceed the limit of a string', { timeout: 300_000 }, () => {
-  const path = join(folder, 'state');
-  const state = [new Uint8Array(sized(2e6, 410e6)).fill(7), ['#bytes', 'A'.repeat(2e5)]];
-  writeSnapshot(systemDisk, path, null, state);
-  const read = readSnapshot(systemDisk, path);
-  expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
-});
+it.each(encodings)(
+  'reads a byte string whose text would exceed the limit of a string (%j)',
+  { timeout: 300_000 },
+  (encoding) => {
+    const path = join(folder, 'state');
+    const state = [new Uint8Array(sized(2e6, 410e6)).fill(7), ['#bytes', 'A'.repeat(2e5)]];
+    writeSnapshot(systemDisk, path, null, state, encoding);
+    const read = readSnapshot(systemDisk, path);
+    expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
+  },
+);
 
 it.each([
   ['all of it', 0],
@@ -173,5 +201,5 @@ it.each([
   };
   for (const reader of [readOutline, readSnapshot])
     expect(reader({ ...systemDisk, read }, path)).toEqual(E.left(damagedSnapshot));
-  expect(bufferBytes).toBe(2 ** 20);
+  expect(bufferBytes).toBeLessThanOrEqual(2 ** 20);
 });

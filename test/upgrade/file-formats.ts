@@ -7,6 +7,10 @@ import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
 import { systemDisk } from '../../src/host/disk.js';
 import { writeClockAnchor } from '../../src/node/clock-file.js';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { blockEncoding } from '../../src/storage/state-blocks.js';
+import { encodeSnapshot } from '../../src/storage/state-file.js';
 import { writeManifest } from '../../src/system/backup/backup-directory.js';
 import {
   type CopyMessage,
@@ -51,7 +55,22 @@ const withCopyMessages = (manifest: Format): Format => ({
   },
 });
 
-/** `clock.json`, regressions, plant seeds, histories and backups. */
+/** A state with every kind of token. Its long values make the file too large to show. */
+const stateFile = (): Format => {
+  const maps = { map: PersistentMap.of([[1, { a: 1.5 }]]), ordered: OrderedMap.of([['key', { a: Uint8Array.of(1) }]]) };
+  const run = PersistentMap.of([['key', Uint8Array.of(2)]]);
+  const state = { ...maps, run, list: [maps, null, undefined, true, 2n, 'text', '\ud800'] };
+  const long = ['a'.repeat(70_000), new Uint8Array(70_000)];
+  const [sample, large] = [state, long].map((one) => encodeSnapshot({ version: 1 }, one, Infinity) as Buffer);
+  return {
+    name: 'state-file',
+    version: blockEncoding,
+    versionIn: 'blockEncoding, src/storage/state-blocks.ts',
+    parts: { sample: sample.toString('hex').replace(/.{100}/g, '$&\n'), long: large.toString('latin1').slice(-65, -1) },
+  };
+};
+
+/** `clock.json`, state files, regressions, plant seeds, histories and backups. */
 export const sampledFormats = (): readonly Format[] => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-formats-'));
   const pathOf = (name: string): string => join(directory, `${name}.json`);
@@ -73,6 +92,7 @@ export const sampledFormats = (): readonly Format[] => {
     return [
       withCopyMessages(written('backup', 'writeManifest')),
       written('clock', 'writeClockAnchor'),
+      stateFile(),
       written('regressions', 'saveRegression'),
       written('plant-seeds', 'writeSeeds'),
       sampled('history', 'writeJsonHistory', historySample()),

@@ -6,23 +6,23 @@ import type { AnySystem, SentMessage } from '../../bench/fixtures/expected.js';
 import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
+import { systemDisk } from '../../src/host/disk.js';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import type { Identity } from '../../src/storage/identity.js';
+import { readOutline } from '../../src/storage/state-file.js';
 import { applications } from '../../systems/ironrsm/index.js';
 import { jsonIn, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();
 
-const firstLineIn = (
-  path: string,
-): { readonly head: { readonly version?: number; readonly protocolVersion?: number } } =>
-  JSON.parse(readFileSync(path, 'utf8').split('\n', 1)[0] as string);
+const headIn = (path: string): { readonly version?: number; readonly protocolVersion?: number } =>
+  readOutline(systemDisk, path).right.head;
 
 /** The formats that a file is an example of, each as `NAME VERSION`, taken from the file itself. */
 const formatsOf = (path: string): readonly string[] => {
   const name = basename(path);
   if (name.endsWith('.journal')) return [`journal ${readFileSync(path).readUInt16BE(6)}`];
-  if (name.endsWith('.snapshot')) return [`snapshot ${firstLineIn(path).head.version}`];
+  if (name.endsWith('.snapshot')) return [`snapshot ${headIn(path).version}`];
   if (name.endsWith('.checkpoint')) return [`checkpoint ${/"version":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1]}`];
   if (name === 'high-water') return [`progress-marks ${Number(readFileSync(path, 'latin1').slice(6, 8))}`];
   if (name === 'plant-seeds.json') return [`plant-seeds ${jsonIn(path).version}`];
@@ -33,12 +33,13 @@ const formatsOf = (path: string): readonly string[] => {
   if (/^state\.\d/.test(name)) {
     const identity = jsonIn<Identity>(join(path, '..', 'node.json'));
     const system = identity.terms.some((term) => term.name.startsWith('spec:')) ? 'deployed-spec' : identity.system;
-    const { version = 1, protocolVersion = 1 } = firstLineIn(path).head;
+    const { version = 1, protocolVersion = 1 } = headIn(path);
     const isEtcd = identity.terms.some(({ name, value }) => name === 'application' && value.startsWith('etcd'));
     const ofEtcd = isEtcd
       ? ['outages', 'deletions', 'charges'].map((part) => `etcd-v3-${part} ${protocolVersion}`)
       : [];
-    return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`, ...ofEtcd];
+    const encoding = /^\{"encoding":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1] ?? 1;
+    return [`state-file ${encoding}`, `${system}-state ${version}`, `${system} protocol ${protocolVersion}`, ...ofEtcd];
   }
   if (name === 'node.json') {
     const { version, terms } = jsonIn<Identity>(path);

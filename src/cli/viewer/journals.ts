@@ -106,6 +106,8 @@ export const openJournals = async (paths: readonly string[], options: JournalOpt
   const notes = E.isRight(report)
     ? [...report.right.open, ...report.right.notes]
     : [`The steps are listed without states, because they cannot be audited. ${report.left}`, ...list(files, kept)];
+  if (files.some((file) => file.header.abridgesSends === true))
+    notes.push('The view omits replies and long sent packets, because the log has only their checksums.');
   const steps = kept.merged();
   if (kept.dropped > 0)
     notes.push(`The view omits the first ${counted(kept.dropped, 'step')}. Raise --last to see more.`);

@@ -1,5 +1,5 @@
 /**
- * The on-disk journal format, version 6 (docs/formats.md has the tables). The WAL and the audit journal both use it. A
+ * The on-disk journal format, version 7 (docs/formats.md has the tables). The WAL and the audit journal both use it. A
  * journal is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
  *
  * A node starts a new journal whenever it restarts. In this directory, "incarnation" means the number of that journal.
@@ -18,7 +18,10 @@ import { upgradeHeaderV1 } from './header-v1.js';
 export const magic = 'IKJRNL';
 
 /** The current format version. */
-export const version = 6;
+export const version = 7;
+
+/** Version 6 lacks `abridgedSend` records. Only a WAL whose header has `abridgesSends` needs them. */
+const versionWithAllSends = 6;
 
 /**
  * Version 5 lacks `protocolVersion`, roles, groups and endpoints other than IPv4. A header that needs none of these is
@@ -95,11 +98,16 @@ export const recordKinds = {
   action: 8,
   /** The actions of the step, by their numbers, in order. */
   actions: 9,
+  /** A target, and the length (u32) and CRC-32 (u32) of the message. */
+  abridgedSend: 10,
 } as const;
 
 /** The name of a record kind, for error messages. */
 export const recordName = (kind: number): string =>
   Object.entries(recordKinds).find(([, k]) => k === kind)?.[0] ?? 'unknown';
+
+/** The size of an `abridgedSend` after its target. */
+export const abridgedBytes = 8;
 
 /** The size of an action record's number. */
 export const actionNumberBytes = 4;
@@ -175,6 +183,8 @@ export interface JournalHeader extends JournalIdentity {
    * value cannot be mistaken for a mark. Preallocated zeros may follow the last block of such a file.
    */
   readonly salt?: string;
+  /** Only in a WAL file that keeps checksums in place of sent messages. */
+  readonly abridgesSends?: boolean;
 }
 
 /** The hexadecimal digest of the cluster configuration in `identity`, including any node-local parameters. */
@@ -221,12 +231,17 @@ const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHe
   nodes.every(({ roles, group }) => roles === undefined && group === undefined) &&
   [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
 
+const oldestVersionFor = (header: JournalHeader): number => {
+  if (header.abridgesSends === true) return version;
+  return fitsVersion5(header) ? versionWithoutProtocol : versionWithAllSends;
+};
+
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */
 export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer => {
   const json = Buffer.from(JSON.stringify(header));
   const preamble = Buffer.alloc(preambleBytes);
   preamble.write(magic, 0, 'latin1');
-  preamble.writeUInt16BE(fitsVersion5(header) ? versionWithoutProtocol : version, magic.length);
+  preamble.writeUInt16BE(oldestVersionFor(header), magic.length);
   preamble.writeUInt32BE(json.length, magic.length + 2);
   const bytes = Buffer.concat([preamble, json, before]);
   return Buffer.concat([bytes, digestOf(bytes)]);

@@ -3,8 +3,9 @@
 import { endPointInText, unpackEndPoint } from '../../network/codec/packed-endpoint.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { StepEvent, StepRecord } from '../step/step-io.js';
+import type { AbridgedSend, StepEvent, StepRecord } from '../step/step-io.js';
 import {
+  abridgedBytes,
   actionNumberBytes,
   checksumBytes,
   endPointBytes,
@@ -40,6 +41,7 @@ export class StepBlock<W> {
   readonly #actionOf: (text: string) => E.Either<string, W>;
   readonly #events: StepEvent[] = [];
   readonly #actions: W[] = [];
+  readonly #abridgedSends: AbridgedSend[] = [];
   /** The message of each record that has one, by the record's number. */
   readonly #messages: (Uint8Array | undefined)[] = [];
 
@@ -58,7 +60,8 @@ export class StepBlock<W> {
       if (why !== undefined) return fault(record, why);
       at = payload.right.to + checksumBytes;
     }
-    const step = { step: this.#step, events: this.#events, actions: this.#actions, touches: [] };
+    const whole = { step: this.#step, events: this.#events, actions: this.#actions, touches: [] };
+    const step = this.#abridgedSends.length === 0 ? whole : { ...whole, abridgedSends: this.#abridgedSends };
     const stateDigest = table.get(stateDigestNumber) as StepRecord<W>['stateDigest'];
     table.delete(stateDigestNumber);
     return E.right(stateDigest === undefined ? step : { ...step, stateDigest });
@@ -90,6 +93,8 @@ export class StepBlock<W> {
         return this.#packet('send', record, from, to);
       case recordKinds.sameSend:
         return this.#packet('sameSend', record, from, to);
+      case recordKinds.abridgedSend:
+        return this.#abridged(from, to);
       case recordKinds.self:
         return this.#self(record, this.#view(from, to));
       case recordKinds.sameSelf:
@@ -136,6 +141,14 @@ export class StepBlock<W> {
     if (message === undefined) return 'it refers to a record that has no message';
     this.#messages[record] = message;
     this.#events.push(tag === 'receive' ? received(other, message) : { tag, target: other, bytes: message });
+    return undefined;
+  }
+
+  #abridged(from: number, to: number): string | undefined {
+    const [target, at] = this.#endPoint(from, to);
+    if (target === undefined || to - at !== abridgedBytes) return 'an abridged send needs an endpoint and eight bytes';
+    const bytes = this.#bytes;
+    this.#abridgedSends.push({ target, length: bytes.readUInt32BE(at), checksum: bytes.readUInt32BE(at + 4) });
     return undefined;
   }
 

@@ -6,6 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { checksumOf } from '../../network/checksum.js';
 import { endPointText, packEndPoint } from '../../network/codec/packed-endpoint.js';
 import { firstConfiguration } from '../../network/incarnation-filter.js';
@@ -14,6 +15,7 @@ import { refusalWords } from '../directories.js';
 import { type Disk, isSystemError, systemDisk, writeAll } from '../disk.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
 import {
+  abridgedBytes,
   actionNumberBytes,
   blockHeaderBytes,
   blockKinds,
@@ -57,6 +59,8 @@ export interface JournalWriterOptions<W> {
   readonly durable?: boolean;
   /** The number of zeros that `sync` preallocates whenever the previous ones are used up. */
   readonly preallocatedBytes?: number | undefined;
+  /** For a WAL: whether the next file keeps only checksums of sent messages. An audit needs the messages. */
+  readonly abridgesSends?: () => boolean;
 }
 
 const fileBytesDefault = 64 * 1024 * 1024;
@@ -70,6 +74,12 @@ const keptBufferBytesMax = 16 * 1024 * 1024;
 const heldBytesDefault = 256 * 1024;
 
 export const preallocatedBytesDefault = 256 * 1024;
+
+/**
+ * The longest sent messages that a WAL keeps whole. A checksum would save little on a client's acknowledgement, and the
+ * short messages between nodes show in `inspect` and `view` what the protocol did.
+ */
+const wholeBytesMax = { toClient: 32, toNode: 512 } as const;
 
 const initialBufferBytes = 64 * 1024;
 
@@ -95,6 +105,11 @@ export class JournalWriter<W> {
   readonly #heldBytesMax: number;
   readonly #durable: boolean;
   readonly #preallocatedBytes: number;
+  readonly #abridgesSends: (() => boolean) | undefined;
+  readonly #nodes: ReadonlySet<string>;
+  #isAbridging = false;
+  /** The length and the checksum of the last abridged message, which a broadcast repeats. */
+  readonly #abridgement = Buffer.alloc(abridgedBytes);
   #path = '';
   #salt = '';
   #handle = -1;
@@ -130,6 +145,8 @@ export class JournalWriter<W> {
     this.#heldBytesMax = heldBytesMax ?? heldBytesDefault;
     this.#durable = durable === true;
     this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
+    this.#abridgesSends = options.abridgesSends;
+    this.#nodes = new Set(identity.nodes.map(({ address }) => address));
     try {
       this.#disk.makeFolder(directory);
       const { configuration = firstConfiguration } = identity;
@@ -355,11 +372,13 @@ export class JournalWriter<W> {
     this.#file++;
     const common = commonDigest(this.#identity);
     this.#salt = randomBytes(9).toString('base64');
+    this.#isAbridging = this.#abridgesSends?.() === true;
     const place = {
       file: this.#file,
       firstStep,
       firstBlock: this.#block + 1,
       ...(this.#durable && { salt: this.#salt }),
+      ...(this.#isAbridging && { abridgesSends: true }),
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
     this.#fileBytes = header.length;
@@ -399,15 +418,20 @@ export class JournalWriter<W> {
     let sends = false;
     let last: Uint8Array | undefined;
     let lastRecord = 0;
+    let abridged: Uint8Array | undefined;
     for (const event of events) {
       const bytes = event.tag === 'send' || event.tag === 'self' ? event.bytes : undefined;
       sends ||= event.tag === 'send';
       if (bytes !== undefined && bytes === last) this.#addSame(event, step, lastRecord);
-      else {
+      else if (event.tag === 'send' && this.#abridges(event.target, event.bytes)) {
+        if (bytes !== abridged) this.#abridge(event.bytes);
+        abridged = bytes;
+        this.#addPacket(recordKinds.abridgedSend, step, event.target, this.#abridgement);
+      } else {
+        last = bytes;
         lastRecord = this.#record;
         this.#addEvent(event, step);
       }
-      last = bytes;
     }
     if (stateDigest !== undefined) {
       const text = Buffer.from(JSON.stringify(stateDigest));
@@ -415,6 +439,16 @@ export class JournalWriter<W> {
     }
     this.#endBlock(kind, step);
     return sends;
+  }
+
+  #abridges(target: EndPoint, { length }: Uint8Array): boolean {
+    if (!this.#isAbridging || length <= wholeBytesMax.toClient) return false;
+    return length > wholeBytesMax.toNode || !this.#nodes.has(target);
+  }
+
+  #abridge(message: Uint8Array): void {
+    this.#abridgement.writeUInt32BE(message.length);
+    this.#abridgement.writeUInt32BE(crc32(message), 4);
   }
 
   #addEvent(event: StepEvent, step: number): void {

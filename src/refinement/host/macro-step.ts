@@ -3,7 +3,7 @@
  * The host's action records are hints: a wrong one can cause a false alarm, but cannot hide a bug.
  */
 
-import type { StepEvent, StepRecord } from '../../host/step/step-io.js';
+import type { AbridgedSend, StepEvent, StepRecord } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
 import type { Successor } from '../../protocol/protocol.js';
 import { type Check, holds, ofKind, type Violation, violated } from '../../spec/check.js';
@@ -13,6 +13,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
 import type { HostTypes } from '../system-types.js';
 import { showValue } from '../values/index.js';
+import { matchAbridged } from './abridged-sends.js';
 import type { HostRefinement, StepContext, StepInvariant } from './host-refinement.js';
 import { reductionObligation } from './obligation.js';
 import { underOtherClock } from './other-clock.js';
@@ -47,7 +48,7 @@ export const refineStep = <T extends HostTypes>(
   const decoded = decode(record.events, me, refinement.codec);
   if (E.isLeft(decoded)) return decoded;
   const step = new MacroStep(refinement, me, decoded.right, onSame);
-  return underOtherClock(() => step.run(from, record.actions, taken));
+  return underOtherClock(() => step.run(from, record, taken));
 };
 
 /** Checks one protocol step against `invariants`, and returns the first violation. */
@@ -147,7 +148,11 @@ class MacroStep<T extends HostTypes> {
     this.#selfUnconsumed = new Unconsumed(decoded.toSelf);
   }
 
-  run(from: T['state'], actions: readonly T['action'][], taken: Transition<T>[]): E.Either<Violation, Judged<T>> {
+  run(
+    from: T['state'],
+    { actions, abridgedSends }: StepRecord<T['action']>,
+    taken: Transition<T>[],
+  ): E.Either<Violation, Judged<T>> {
     let state = from;
     for (const action of actions) {
       const transition = this.#take(state, action);
@@ -155,7 +160,7 @@ class MacroStep<T extends HostTypes> {
       taken.push(transition.right);
       state = transition.right.after;
     }
-    const end = this.#finish();
+    const end = this.#finish(abridgedSends);
     return E.isLeft(end) ? end : E.right(taken);
   }
 
@@ -234,7 +239,7 @@ class MacroStep<T extends HostTypes> {
     return layer === undefined ? {} : { layer };
   }
 
-  #finish(): Check {
+  #finish(abridged: readonly AbridgedSend[] | undefined): Check {
     const left = this.#unconsumed.size + this.#selfUnconsumed.size;
     if (left > 0) {
       const packet = this.#unconsumed.first ?? this.#selfUnconsumed.first;
@@ -246,7 +251,10 @@ class MacroStep<T extends HostTypes> {
     }
     // A packet to the node itself that was not delivered within the step must be sent like any other.
     const sent = this.#sentToSelf.length === 0 ? this.#sent : this.#sent.concat(this.#sentToSelf);
-    const difference = sendsDiffer(sent, this.#decoded.released, this.#onSame, (p) => this.#layerOf(p, 'sender'));
+    const matched = abridged && matchAbridged(this.#refinement.codec, sent, abridged);
+    const difference =
+      sendsDiffer(matched?.others ?? sent, this.#decoded.released, this.#onSame, (p) => this.#layerOf(p, 'sender')) ??
+      (matched?.missing && { protocolOnly: 'nothing', hostOnly: showValue(matched.missing) });
     if (difference === undefined) return holds;
     return violated('SENDS_MISMATCH', 'the host releases exactly the packets that the protocol sends', difference);
   }

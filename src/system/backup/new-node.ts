@@ -26,6 +26,7 @@ import {
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupsOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
+import { usesCompactFiles } from '../../storage/compact-files.js';
 import { makeDataDirectory } from '../../storage/new-directory.js';
 import {
   type Beginning,
@@ -405,20 +406,19 @@ export const makeNode = async <T extends HostTypes>(
     advanced === undefined ? state : definition.refinement.protocol.init(constants.right, node.node.address);
   // The group's other nodes may start empty, at position 0. Their first entry would conflict with a compacted one here.
   const firstState = isInLaterGroup(config.nodes, node.node.address) ? state : (advanced ?? state);
-  const folder = makeDataDirectory(
-    systemDisk,
-    directory,
+  const folder = makeDataDirectory(systemDisk, directory, {
     identity,
-    stored(firstState),
-    definition.stateVersion,
-    version,
-    rejoins ? stored(origin) : undefined,
-    () =>
+    state: stored(firstState),
+    stateVersion: definition.stateVersion,
+    protocolVersion: version,
+    isCompact: usesCompactFiles(definition, version),
+    origin: rejoins ? stored(origin) : undefined,
+    writeOtherFiles: () =>
       writeFormerNames(
         directory,
         snapshots.map(({ facts }) => facts),
       ),
-  );
+  });
   if (E.isRight(folder)) restrictToOwner(directory);
   return E.map(() => report)(folder);
 };

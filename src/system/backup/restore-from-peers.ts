@@ -12,6 +12,7 @@ import { baseVersion, reverted, writtenVersion } from '../../refinement/versions
 import { equalBytes } from '../../spec/bytes.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { usesCompactFiles } from '../../storage/compact-files.js';
 import { snapshotTerm } from '../../storage/identity.js';
 import type { FirstFiles } from '../../storage/new-directory.js';
 import { type Origin, originFile, readOriginFile, restoredFrom } from '../../storage/origin.js';
@@ -92,6 +93,7 @@ export const restoreFromPeers = async <T extends HostTypes>(
     state,
     stateVersion: definition.stateVersion,
     protocolVersion,
+    isCompact: usesCompactFiles(definition, protocolVersion),
     origin: letsForgottenIn(definition) ? state : undefined,
     writeOtherFiles: () => storeFormerNames(directory, facts.formerNames),
   });

@@ -10,6 +10,7 @@ import type { HostTypes } from '../../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { usesCompactFiles } from '../../storage/compact-files.js';
 import { isMarkedDiverged } from '../../storage/divergence.js';
 import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
 import { replayFor } from '../../storage/replay.js';
@@ -189,7 +190,9 @@ export const saveNode = async <T extends HostTypes>(
   const facts = { ...factsOf(read.right, parts, state), ...versionField(version) };
   try {
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
-    const write = (file: string): number => writeVerifiable(disk, file, headWith(facts), stored, true);
+    const isCompact = usesCompactFiles(definition, version, read.right.header.abridgesSends);
+    const head = headWith(facts, isCompact);
+    const write = (file: string): number => writeVerifiable(disk, file, head, stored, { isCompact, isNew: true });
     // The files of a cluster's backup are in a draft already.
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));

@@ -3,16 +3,17 @@ import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
-import type { Allocate } from '../../storage/entry-line.js';
 import { readOutline, readSnapshot } from '../../storage/state-file.js';
+import type { Allocate } from '../../storage/state-shape.js';
 import { foreignFormatOf } from './foreign-files.js';
 
 const format = 'ironkeel-snapshot';
 
-/** The newest version of the form. */
-export const version = 3;
+/** The newest version of the form. It has the fields of version 3, in MessagePack and not in JSON lines. */
+export const version = 4;
 
 /** Only a snapshot with `dataIn` needs version 3. An earlier build would restore it as an empty store. */
+const versionWithoutData = 3;
 const versionWithData = 2;
 
 /** A snapshot without a `protocolVersion`, roles or groups is written as version 1, which is otherwise the same. */
@@ -50,16 +51,19 @@ const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
   protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
 
 const oldestVersionFor = (of: SnapshotFacts): number => {
-  if (of.dataIn !== undefined) return version;
+  if (of.dataIn !== undefined) return versionWithoutData;
   return fitsVersion1(of) ? versionWithoutProtocol : versionWithData;
 };
 
 /** The file header for this metadata, with the oldest format version that can hold it. */
-export const headWith = (of: SnapshotFacts): unknown => ({
+export const headWith = (of: SnapshotFacts, isCompact = false): unknown => ({
   format,
-  version: oldestVersionFor(of),
+  version: isCompact ? version : oldestVersionFor(of),
   ...of,
 });
+
+/** Whether the snapshot whose header had these facts is in MessagePack. */
+export const isCompactSnapshot = (of: SnapshotFacts): boolean => 'version' in of && of.version === version;
 
 /** A snapshot that has been read and verified. */
 export interface SnapshotFile {
@@ -125,7 +129,7 @@ export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> =
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
-  if (found.version !== version && found.version !== versionWithData && found.version !== versionWithoutProtocol)
+  if (![versionWithoutProtocol, versionWithData, versionWithoutData, version].includes(found.version as number))
     return E.left(
       `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
     );

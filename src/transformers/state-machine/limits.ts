@@ -175,7 +175,11 @@ export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
     current: plainConfirmingVersion,
     earlier: { 1: {} },
     inGroups: { startVersion: 1 },
-    switchover: { message: inputOf, active: (state) => (usageOf(state) === undefined ? 1 : plainConfirmingVersion) },
+    switchover: {
+      message: inputOf,
+      compactFilesSince: plainConfirmingVersion,
+      active: (state) => (usageOf(state) === undefined ? 1 : plainConfirmingVersion),
+    },
   }),
   confirmedSince: plainConfirmingVersion,
   piece: pieceOf,

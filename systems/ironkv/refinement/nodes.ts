@@ -93,6 +93,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
       verifiedCopiesSince: 5,
     },
     switchover: {
+      compactFilesSince: 5,
       message: (version) => ({ tag: 'upgrade', version }),
       active: versionOf,
       quota: { since: quotaVersion, message: (quotaBytes) => ({ tag: 'upgrade', version: quotaVersion, quotaBytes }) },
