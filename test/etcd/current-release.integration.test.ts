@@ -5,7 +5,7 @@ import { post } from './json-client.js';
 import { connect, gatewaysForTest, portOf } from './processes.js';
 
 test('Status of an empty store has a size above 0, the quota and the versions', async () => {
-  const port = portOf((await gatewaysForTest({ nodes: 1, memoryBytesMax: 2 ** 24 })).node('r1'));
+  const port = portOf((await gatewaysForTest({ nodes: 1, run: 'protocol', memoryBytesMax: 2 ** 24 })).node('r1'));
   const status = await post(port, 'maintenance/status');
   expect(Number(status.dbSize)).toBeGreaterThan(0);
   expect(status).toMatchObject({

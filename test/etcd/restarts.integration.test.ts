@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { patiently, TestClient } from './client.js';
 import { post } from './json-client.js';
 import { gatewaysForTest, ironkeel, tcpPorts } from './processes.js';
@@ -61,7 +61,8 @@ test.each(['ironrsm', ...campaignOnly('raft')])(
       }
     });
     const advances = (goal = writes + 30): Promise<void> => expect.poll(() => writes, patiently).toBeGreaterThan(goal);
-    for (const node of cluster.nodes) {
+    // The first node leads a new cluster.
+    for (const node of cluster.nodes.slice(0, sized(1, 3))) {
       await advances();
       await node.end('SIGTERM');
       await cluster.restart(node);
