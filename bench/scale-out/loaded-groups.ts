@@ -52,7 +52,7 @@ const writerOf = (hosts: readonly EndPoint[], onWritten: () => void): ClientProg
   let driven: DrivenClients<KvMessage> | undefined;
   const start = (io: ClientIo<KvMessage>): void => {
     const drawn = { random: () => io.random.next(), nonce: () => io.random.int(0, wireMax.nonce) };
-    const own = { hosts, ordered: false, scales: true, window: defaultParameters.sessionWindowMax };
+    const own = { hosts, ordered: false, window: defaultParameters.sessionWindowMax };
     const write = (): void => {
       core.request(io.nowMs(), { tag: 'set', key: keyOf(io.random.next() * keyCount), value, when: 'always' }, 30_000);
       driven?.wake(core);

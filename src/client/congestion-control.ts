@@ -34,12 +34,9 @@ export class CongestionControl {
   #givenUp: number[] = [];
   #holdsBack = false;
 
-  /**
-   * A reply within `slowMs` never counts as slow. `waitMsMax` caps the retry delay. Simulated runs that were saved up
-   * to 0.4.0 need `allowsDistance` off.
-   */
-  constructor(slowMs: number, waitMsMax: number, allowsDistance = false) {
-    this.#toleranceMsMax = allowsDistance ? 2 * slowMs : 0;
+  /** A reply within `slowMs` never counts as slow. `waitMsMax` caps the retry delay. */
+  constructor(slowMs: number, waitMsMax: number) {
+    this.#toleranceMsMax = 2 * slowMs;
     this.#slowMs = slowMs;
     this.#waitMsMax = waitMsMax;
   }

@@ -35,7 +35,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
 
   constructor(retries: RetryOptions, effects: ClientEffects<M, O>, firstId = 1) {
     this.effects = effects;
-    this.clock = new RetryClock(retries, effects.transferMs !== undefined);
+    this.clock = new RetryClock(retries);
     this.#nextId = firstId;
   }
 

@@ -37,11 +37,9 @@ export class RetryClock {
   #spread: number;
   #wakeAtMs = Infinity;
 
-  /** With `allowsDistance`, congestion control tolerates more delay on a long round trip. */
-  constructor(options: RetryOptions, allowsDistance = false) {
+  constructor(options: RetryOptions) {
     this.#options = options;
-    this.#congestion =
-      options.paced === true ? new CongestionControl(options.retryMs, options.retryMsMax, allowsDistance) : undefined;
+    this.#congestion = options.paced === true ? new CongestionControl(options.retryMs, options.retryMsMax) : undefined;
     this.#spread = this.#drawSpread();
   }
 

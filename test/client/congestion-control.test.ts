@@ -52,7 +52,7 @@ describe("a client's congestion window", () => {
   it('shrinks even if the first replies were already slow', () => {
     const pace = new CongestionControl(100, 1000);
     rounds(pace, 3, 400);
-    pace.answeredAfter(500, 900);
+    pace.answeredAfter(650, 900);
     expect(roomOf(pace, 900)).toBe(4);
   });
 
@@ -93,7 +93,7 @@ it.each([
   [300, 550, false],
   [2, 110, false],
 ])('after a reply in %d ms, one in %d ms lets the window grow: %s', (quickestMs, ms, grows) => {
-  const pace = new CongestionControl(100, 1000, true);
+  const pace = new CongestionControl(100, 1000);
   pace.answeredAfter(quickestMs, 1000);
   pace.allows(2, 1000);
   pace.answeredAfter(ms, 2000);

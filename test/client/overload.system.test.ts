@@ -99,7 +99,8 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, at ten times its capacit
   });
 
   it('does the same if one request from each client takes longer than the retry interval', () => {
-    const later = run(client, 10, true, 10, 50).slice(4);
+    // The clients take the first, queued replies for a long distance, until the queue has once drained.
+    const later = run(client, 10, true, 16, 50).slice(10);
     for (const { answered, unknown } of later) {
       expect(answered).toBeGreaterThan(160);
       expect(unknown).toBeLessThan(10);

@@ -42,10 +42,12 @@ class World {
     const core: ClientCore = new ClientCore(
       { hosts, ordered: false, window: 1024, renewMs: 3000, nonce: () => number, ...retries },
       {
-        send: ([target = hostAt(0)], m) => {
-          const host = hosts.indexOf(target);
-          if (this.messageMs[host] === Infinity) return true;
-          this.#queues[host]?.push(() => core.onPacket(target, this.#answer(host, m), this.#nowMs));
+        send: (targets, m) => {
+          for (const target of targets) {
+            const host = hosts.indexOf(target);
+            if (this.messageMs[host] === Infinity) continue;
+            this.#queues[host]?.push(() => core.onPacket(target, this.#answer(host, m), this.#nowMs));
+          }
           return true;
         },
         settled: (id, end) => {
@@ -58,9 +60,16 @@ class World {
     return core;
   }
 
+  #status(nonce: number): KvMessage {
+    const ranges = this.owners.map((host, i) => ({ lo: Uint8Array.of(97 + i), hi: Uint8Array.of(98 + i), host }));
+    const members = hosts.map((address) => ({ address, key: '', standing: 'member' }));
+    return { tag: 'status', nonce, ranges, next: null, hosts: members };
+  }
+
   #answer(host: number, m: KvMessage): KvMessage {
     const time = this.#nowMs;
     if (m.tag === 'open') return { tag: 'opened', session: { number: time, nonce: m.nonce }, time };
+    if (m.tag === 'statusRequest') return this.#status(m.nonce);
     if (m.tag !== 'request') throw new Error(`a client sent ${m.tag}`);
     const { session, seqno } = m;
     const [byte = 0] = m.command.key;
@@ -91,12 +100,13 @@ describe('a client of several hosts', () => {
     expect(world.run(1)['b answered']).toBeGreaterThan(990);
   });
 
-  it('is answered at once by a host that is back', () => {
+  it('is answered by a host that is back, from its next probe on', () => {
     const world = new World();
     world.run(1);
     world.messageMs[0] = Infinity;
     world.run(3);
     world.messageMs[0] = 0.125;
+    expect(world.run(0.25)['a answered']).toBeGreaterThan(0);
     const ends = world.run(1);
     expect(ends['a answered']).toBeGreaterThan(990);
     expect(ends['a not executed']).toBeUndefined();

@@ -10,7 +10,7 @@ const steady = { lost: 0, repeated: 0, delayMsMax: 1 };
 
 it.each([false, true])('200 ordered reads take a few round trips (unordered reads: %s)', (unorderedReads) => {
   const world = new World(1, steady, 1);
-  const client = world.client({ ordered: true, scales: true, unorderedReads, window: 256 });
+  const client = world.client({ ordered: true, unorderedReads, window: 256 });
   client.ask(increment('k'));
   world.run();
   const sinceMs = world.nowMs;
@@ -23,7 +23,7 @@ it.each([false, true])('200 ordered reads take a few round trips (unordered read
 it.each([1, 2, 3, 4, 5, 6])('pipelined reads never go back in time under loss and moves (seed %i)', (seed) => {
   const world = new World(seed, { ...bad, delayMsMax: seed % 2 === 0 ? 1 : 5 });
   const writer = world.client({ ordered: true });
-  const reader = world.client({ ordered: true, scales: true, unorderedReads: seed > 3 });
+  const reader = world.client({ ordered: true, unorderedReads: seed > 3 });
   // The writer counts a and z up in turn, so the nth write is visible only together with all earlier ones.
   for (let i = 0; i < 600; i++) writer.ask(increment('az'[i % 2]));
   const keys = Array.from({ length: 600 }, (_, i) => 'az'[(i >> 2) % 2]);
@@ -43,7 +43,7 @@ it.each([1, 2, 3, 4, 5, 6])('pipelined reads never go back in time under loss an
 
 it('requests for a silent host neither execute nor delay those for keys that have left it', () => {
   const world = new World(1, steady, 3);
-  const client = world.client({ scales: true, paced: true, firstHost: 0 });
+  const client = world.client({ paced: true, firstHost: 0 });
   client.ask(increment('z'));
   world.run();
   world.shard('m', null, 0, 2);
@@ -78,7 +78,7 @@ it('writes are held back for a silent host whose range has moved twice', () => {
     world.pass(200);
   }
   world.isLost = ({ target }) => target === hostAt(2);
-  const client = world.client({ scales: true, paced: true, firstHost: 0 });
+  const client = world.client({ paced: true, firstHost: 0 });
   for (let i = 0; i < 12; i++) {
     client.ask(increment(`z${i}`), 4000);
     world.pass(400);

@@ -5,6 +5,8 @@ import type { RunResult } from '../../src/checks/simulator/run-result.js';
 import { eventLoop } from '../../src/network/event-loop.js';
 import { KeyOrder } from '../../src/redis/sharded/key-order.js';
 import { simulationNamed } from '../../src/registry/systems.js';
+import { Outages } from '../../systems/ironkv/client/outages.js';
+import { ReadRuns } from '../../systems/ironkv/client/read-runs.js';
 import { campaignOnly } from '../campaign-size.js';
 import { runOnLink } from '../checks/simulator/link-runs.js';
 import { watchGatewayPaths } from './gateway-paths.js';
@@ -19,13 +21,11 @@ describe.each(['ironkv', ...campaignOnly('ironkv-replicated')])('a gateway of %s
     expect(reached).toMatchObject({ 'rounds and outages of a Redis gateway checked': 1 });
   });
 
-  it('fails both checks with the code of release 0.5.0', async () => {
-    const { found } = await runOnLink(system, 'rtt=10,bytes=100', { systemOptions: { scales: false } });
-    const slow = ['MGET', 'MSET', 'DEL', 'EXISTS', 'MULTI', 'reads from one', 'and writes to one', 'writes to several'];
-    const excesses = [
-      ...slow.map((name) => `${name}.*: \\d\\d rounds`),
-      ...['another', 'a shared'].map((which) => `${which} connection in an outage.*: \\[\\] within`),
-    ].map((pattern) => expect.stringMatching(pattern));
+  it('fails both checks if it reads one key at a time, and waits for an owner that is down', async () => {
+    vi.spyOn(ReadRuns.prototype, 'advance').mockReturnValue(false);
+    vi.spyOn(Outages.prototype, 'isDown').mockReturnValue(false);
+    const { found } = await runOnLink(system, 'rtt=10,bytes=100');
+    const excesses = [/: \d\d rounds/, /connection in an outage/].map((pattern) => expect.stringMatching(pattern));
     expect(found).toMatchObject({ code: 'LINK_COST', evidence: { excesses: expect.arrayContaining(excesses) } });
   });
 });

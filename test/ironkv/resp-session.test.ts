@@ -59,7 +59,7 @@ describe('a transaction whose keys are on two hosts', () => {
       void Promise.resolve().then(() => settled({ tag: 'outcome', outcome }));
     };
     const runs = new Runs({ request, close: () => undefined }, { owns: () => false, valueAt: () => undefined });
-    const parts = { cursors: new Cursors(), valueBytesMax, countKeys: async () => 0, savesRounds: true };
+    const parts = { cursors: new Cursors(), valueBytesMax, countKeys: async () => 0 };
     const session = new KvRespSession(runs, { ...parts, tags: { probe: async () => isMoving, timeoutMs: 1000 } });
     const sets = keys.map((text) => ({ tag: 'set', key: Buffer.from(text), value: after, when: 'always' }) as const);
     const results: string[] = [];

@@ -27,11 +27,8 @@ const runMsMax = 1e9;
 
 const keyNames = ['k2', 'k*', '', 'k\r\n\0\xff', `k${'3'.repeat(130)}`];
 
-/** Places at which a sharded store should split its ranges: most between groups, and some inside one. */
-export const redisSplitPoints: readonly string[] = ['', 'a1:', 'b', 'b1:k2', 'c', 'k2'];
-
-/** The same, with one more between the keys of the first contended group, whose commands then have two owners. */
-export const contendedSplitPoints: readonly string[] = [...redisSplitPoints, 'a0:k2'].sort();
+/** Places at which a sharded store should split its ranges: most between groups, and some inside a contended one. */
+export const redisSplitPoints: readonly string[] = ['', 'a0:k2', 'a1:', 'b', 'b1:k2', 'c', 'k2'];
 
 /** Keeps some groups of connections busy, and replaces each group that ends. */
 export class RedisWorkload {

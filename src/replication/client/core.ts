@@ -175,11 +175,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
 
   /**
    * Forgets the presumed leader after a timeout. A timeout can come before the first retry, and is then the only sign
-   * of a dead leader. Clients without congestion control (`paced`) skip this, so that simulated runs saved up to 0.3.0
-   * still replay.
+   * of a dead leader.
    */
   #suspectLeader(): void {
-    if (this.#options.paced === true) this.#leader.forget();
+    this.#leader.forget();
   }
 
   protected override unsent(timeoutMs: number): Outcome {

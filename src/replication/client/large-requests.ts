@@ -33,7 +33,7 @@ export class LargeRequests {
   }
 
   includes({ value }: Pending): boolean {
-    return value.length > largeRequestBytes && this.#options.probes !== false;
+    return value.length > largeRequestBytes;
   }
 
   sent(pending: Pending): void {

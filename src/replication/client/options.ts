@@ -25,8 +25,6 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly membersMs?: number;
   /** A session that was idle for this long is replaced before its next request. By default, it never is. */
   readonly idleMsMax?: number;
-  /** If false, a large request is retried like a small one, as in the simulator runs that earlier releases saved. */
-  readonly probes?: boolean;
   /** The client's public key, if the cluster has keys. */
   readonly opener?: string;
 }

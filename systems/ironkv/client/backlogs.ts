@@ -8,9 +8,6 @@ import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import { WaitingQueue } from '../../../src/client/waiting-queue.js';
 import type { Command } from '../shared/commands.js';
 
-/** `allowsDistance` is as in `CongestionControl`. */
-type BacklogOptions = RetryOptions & { readonly allowsDistance?: boolean };
-
 /** A client's congestion window and queued requests for one host. */
 export class Backlog {
   readonly pace: CongestionControl;
@@ -22,8 +19,8 @@ export class Backlog {
   /** The fastest reply so far, or `Infinity`. Unlike `pace`, it outlasts an outage or a long transfer. */
   quickestMs = Infinity;
 
-  constructor({ retryMs, retryMsMax, allowsDistance }: BacklogOptions, waiting = new WaitingQueue<Request<Command>>()) {
-    this.pace = new CongestionControl(retryMs, retryMsMax, allowsDistance);
+  constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
+    this.pace = new CongestionControl(retryMs, retryMsMax);
     this.waiting = waiting;
   }
 
@@ -51,13 +48,13 @@ export interface BacklogEffects {
 
 /** The backlogs of an unordered client. */
 export class Backlogs {
-  readonly #options: BacklogOptions;
+  readonly #options: RetryOptions;
   readonly #effects: BacklogEffects;
   readonly #byHost: Backlog[] = [];
   /** The round-robin position among hosts, so that the requests for one host cannot fill the session's window. */
   #turn = 0;
 
-  constructor(options: BacklogOptions, effects: BacklogEffects) {
+  constructor(options: RetryOptions, effects: BacklogEffects) {
     this.#options = options;
     this.#effects = effects;
   }
@@ -91,7 +88,7 @@ export class Backlogs {
   /** Records the latency of a reply. */
   answeredAfter(host: number, ms: number): void {
     const backlog = this.of(host);
-    if (this.#options.allowsDistance) backlog.quickestMs = Math.min(backlog.quickestMs, ms);
+    backlog.quickestMs = Math.min(backlog.quickestMs, ms);
   }
 
   /** The delay before a first retry. A retry within the round trip would fetch a large value twice. */

@@ -71,12 +71,12 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#repeats = options.repeats ?? new Repeats();
     const anyHost =
       options.firstHost ?? reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
-    const { scales = false, outages } = this.#options;
+    const { outages } = this.#options;
     const directory = this.#directory;
-    if (scales && options.paced === true && !options.ordered)
+    if (options.paced === true && !options.ordered)
       this.#ownOutages = new Outages({ directory, ranges: this.#ranges, suspectMs: options.retryMsMax });
     this.#outages = outages ?? this.#ownOutages;
-    if (scales && options.ordered) this.#reads = this.#readRuns();
+    if (options.ordered) this.#reads = this.#readRuns();
     const onAsked = (host: number): void => this.#asked(host);
     this.#sessions = new Sessions(options, this.clock, { anyHost, directory, onAsked }, effects);
     this.#lane = new OrderedSender({
@@ -91,8 +91,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       pump: (nowMs) => this.advance(nowMs),
     });
     if (options.paced !== true || options.ordered) return;
-    const retries = { ...options, allowsDistance: effects.transferMs !== undefined };
-    this.#backlogs = new Backlogs(retries, {
+    this.#backlogs = new Backlogs(options, {
       ownerOf: ({ key }) => this.#ownerOf(textOfKey(key)),
       areSeveral: () => this.#directory.after(0, 1) !== 0,
       wakeBy: (timeMs) => this.clock.wakeBy(timeMs),

@@ -27,12 +27,10 @@ export const bytesHeldBy = ({ expected, outcomes }: Draft): number => {
   return [...values].reduce((sum, value) => sum + (value?.length ?? 0), 0);
 };
 
-export const byText = (
-  all: readonly { readonly key: Uint8Array }[],
-  isSorted: boolean,
-): ReadonlyMap<string, Uint8Array> => {
+/** The distinct keys in order, so that each range is asked once. */
+export const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<string, Uint8Array> => {
   const keys = all.map(({ key }) => key);
-  return new Map((isSorted ? keys.sort(Buffer.compare) : keys).map((key) => [textOfKey(key), key]));
+  return new Map(keys.sort(Buffer.compare).map((key) => [textOfKey(key), key]));
 };
 
 /**

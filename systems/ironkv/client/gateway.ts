@@ -47,8 +47,7 @@ export interface KvSessions {
   /** Lends an ordered session, until its `close`. */
   session(): Session;
   close(): Promise<void>;
-  /** Absent if the cores' `scales` is off. */
-  readonly routing?: Omit<Shards, 'unordered'> & { readonly unordered: () => Session };
+  readonly routing: Omit<Shards, 'unordered'> & { readonly unordered: () => Session };
 }
 
 /** Overrides the options of a gateway's cores. */
@@ -91,9 +90,9 @@ const sessionsOn = (
   chosen: GatewayChoices & Pick<ScaleOptions, 'hosts' | 'window'> & { readonly directory: HostDirectory },
 ): KvSessions => {
   const shared = { ranges: new RangeCache(), times: new HostTimes(), repeats: new Repeats() };
-  const fixed = { ordered: true, scales: true, survivesExpiry: true, nonce: drawToken };
+  const fixed = { ordered: true, survivesExpiry: true, nonce: drawToken };
   const options = { ...fixed, ...retries, ...shared, ...chosen };
-  const { directory, ranges, retryMsMax, reliableHost = 0, scales } = options;
+  const { directory, ranges, retryMsMax, reliableHost = 0 } = options;
   const downMs = Math.max(down.retries * retryMsMax, down.timeoutShare * place.timeoutMs);
   const outages = new Outages({
     directory,
@@ -102,9 +101,8 @@ const sessionsOn = (
     gateway: { downMs, localHost: options.reliableHost },
   });
   const coreWith = (own: ScaleOptions) => (effects: ClientEffects) => new ClientCore(own, effects);
-  const core = coreWith(scales ? { ...options, outages } : options);
+  const core = coreWith({ ...options, outages });
   const sessions = new GatewaySessions(transport, place, { codec: kvCodec, core, ...naming });
-  if (!scales) return sessions;
   sessions.session((effects) => proberOf(outages, directory, effects));
   const unordered = coreWith({ ...options, outages, ordered: false, paced: false });
   const ownerOf = (key: Uint8Array): number => ranges.hostOf(textOfKey(key)) ?? reliableHost;

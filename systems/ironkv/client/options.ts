@@ -62,10 +62,8 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly repeats?: Repeats;
 }
 
-/** Further options of Ironkeel's own clients. Simulated runs that were saved up to 0.5.0 have neither. */
+/** The further option of a gateway's clients. */
 export interface ScaleOptions extends ClientCoreOptions {
-  /** Whether an ordered client pipelines its reads, and an unordered one holds back the requests for a silent host. */
-  readonly scales?: boolean;
   /** What a gateway knows of silent hosts. The client refuses requests for those that are down. */
   readonly outages?: Outages;
 }

@@ -68,7 +68,6 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       retryMs,
       retryMsMax,
       paced: true,
-      scales: true,
       unorderedReads: options.groups !== undefined,
       renewMs: renewMsDefault,
       random: Math.random,

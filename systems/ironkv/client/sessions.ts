@@ -139,12 +139,10 @@ export class Sessions {
 
   /**
    * Stops opening a session, because all requests have timed out. The next attempt goes to another host: with short
-   * timeouts, the client could otherwise keep asking a dead host. A client without congestion control (`paced`) does
-   * not switch hosts, so that simulation runs saved by releases up to 0.3.0 still replay.
+   * timeouts, the client could otherwise keep asking a dead host.
    */
   endQuestion(): void {
-    const { paced, reliableHost } = this.#options;
-    if (paced === true && reliableHost === undefined && this.#opener.underWay !== undefined)
+    if (this.#options.reliableHost === undefined && this.#opener.underWay !== undefined)
       this.#anyHost = this.#directory.after(this.#anyHost, 1);
     this.#opener.end();
   }

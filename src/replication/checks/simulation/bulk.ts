@@ -16,13 +16,10 @@ import type { ServiceMessage } from '../../shared/messages.js';
 
 const sessionOf = (replicas: readonly EndPoint[], window: number, ordered: boolean) =>
   new BulkClient<ServiceMessage, Asked, Outcome>({
-    core: (effects, { random, transferMs }) => {
+    core: (effects, { random }) => {
       // Tokens are even, because unauthorized senders use odd ones.
       const drawn = { random: () => random.next(), token: () => 2 * random.int(0, 2 ** 50) };
-      return new ClientCore(
-        { replicas, window, ordered, probes: transferMs !== undefined, ...defaultRetries, ...drawn },
-        effects,
-      );
+      return new ClientCore({ replicas, window, ordered, ...defaultRetries, ...drawn }, effects);
     },
     request: (key, value) =>
       value === undefined

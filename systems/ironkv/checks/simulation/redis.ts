@@ -28,14 +28,14 @@ const keysIn = (states: ReadonlyMap<EndPoint, HostState>): number =>
   [...states.values()].reduce((sum, { table }) => sum + table.size, 0);
 
 /** A gateway on a member of each of the groups `hosts`. It reaches its own group over the network too. */
-export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters }, hosts, scales) => ({
+export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters }, hosts) => ({
   codec: kvCodec,
   hosts,
   isInProcess: false,
   hasVersions: () => true,
   open: ({ me, transport, timeoutMs, retries, random }, states) => {
     const cluster = { hosts: [...new Set([me, ...all])], window: parameters.sessionWindowMax };
-    const chosen = { ...retries, ...cluster, scales, nonce: () => random.int(0, wireMax.nonce) };
+    const chosen = { ...retries, ...cluster, nonce: () => random.int(0, wireMax.nonce) };
     const sessions = groupSessionsOn(transport, timeoutMs, chosen);
     return groupStoreOn(sessions, {
       ...parameters,
@@ -48,18 +48,14 @@ export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters 
 /**
  * A gateway on each of `hosts`. It guesses the results of batched GETs from its host's durable state, which may lag.
  */
-export const redisBackend = (
-  configuration: Configuration,
-  hosts: readonly EndPoint[],
-  scales: boolean,
-): RedisBackend<KvTypes> => ({
+export const redisBackend = (configuration: Configuration, hosts: readonly EndPoint[]): RedisBackend<KvTypes> => ({
   codec: kvCodec,
   hosts,
   isInProcess: true,
   hasVersions: (states) => hosts.every((host) => isSwitched(states.get(host))),
   open: ({ me, transport, openDoor, timeoutMs, retries, random }, states) => {
     const localOnly = new WeakSet<Command>();
-    const chosen = { ...retries, scales, localOnly, nonce: () => random.int(0, wireMax.nonce) };
+    const chosen = { ...retries, localOnly, nonce: () => random.int(0, wireMax.nonce) };
     const valueAt = (key: string): Uint8Array | undefined => states.get(me)?.table.get(key);
     const owns = (key: Uint8Array): boolean => {
       const state = states.get(me);

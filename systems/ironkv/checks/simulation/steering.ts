@@ -10,8 +10,6 @@ export type KvSteering = {
   readonly gatewayShare?: number;
   /** The seeds with Redis clients keep them despite other options, and use the gateway of replicated groups. */
   readonly groupGateways?: boolean;
-  /** The option `scales` of all clients and gateways. By default it is on from simulator version 4. */
-  readonly scales?: boolean;
   /** Gateways never give up on a request. */
   readonly patientGateways?: boolean;
   /** Fixed habits of every session. */
@@ -20,7 +18,7 @@ export type KvSteering = {
   readonly thinkMsMax?: NumberChoice;
   /** The keys that clients use. */
   readonly keys?: readonly string[];
-  /** Whether the keys have tags. By default they do in some runs without other options, from simulator version 5. */
+  /** Whether the keys have tags. By default they do in some runs without other options. */
   readonly tags?: boolean;
   /** Whether clients send transactions that exceed the budget of a request. */
   readonly costly?: boolean;
