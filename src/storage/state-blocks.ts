@@ -10,6 +10,7 @@ import { checksumOf } from '../network/checksum.js';
 import { latin1Of } from '../platform/byte-text.js';
 import { BytesMap, stringBytesMax } from '../protocol/maps/bytes-map.js';
 import type { MapKey } from '../protocol/maps/persistent-map.js';
+import { jsonParts } from './long-line.js';
 import type { AnyMap, Front, MapBuilder, StateBuilder } from './state-shape.js';
 import { TokenReader, TokenWriter } from './value-tokens.js';
 
@@ -80,8 +81,10 @@ function* valuesOf(map: AnyMap): Generator<readonly unknown[]> {
   if (lengths.length > 0) yield takeRun();
 }
 
-function* fileValues(front: Front, maps: readonly AnyMap[]): Generator<readonly unknown[]> {
-  yield [front];
+function* fileValues({ head, content, shape }: Front, maps: readonly AnyMap[]): Generator<readonly unknown[]> {
+  // The head is no protocol value: a monitor's tables convert themselves with `toJSON`.
+  for (const part of jsonParts(head ?? null)) yield [part];
+  yield [{ content, shape }];
   for (const map of maps) yield* valuesOf(map);
 }
 
@@ -144,7 +147,12 @@ export class BlockReader {
   }
 
   front(): Front {
-    return this.#tokens.value((length) => new Uint8Array(length)) as Front;
+    const parts: string[] = [];
+    for (;;) {
+      const value = this.#tokens.value((length) => new Uint8Array(length));
+      if (typeof value !== 'string') return { ...(value as Front), head: JSON.parse(parts.join('')) };
+      parts.push(value);
+    }
   }
 
   /** Reads the rest of the file into `state`. */

@@ -75,6 +75,13 @@ it('refuses a backup whose encoder has left out an entry, although its bytes are
   );
 });
 
+it.each(encodings)('stores the header as JSON, which the tables of a monitor need (%j)', (encoding) => {
+  const path = join(folder, 'state');
+  const list = Array.from({ length: 3000 }, (_, i) => i);
+  writeSnapshot(systemDisk, path, { table: new Date(0), absent: undefined, list }, null, encoding);
+  expect(readSnapshot(systemDisk, path).right.head).toStrictEqual({ table: '1970-01-01T00:00:00.000Z', list });
+});
+
 it.each(encodings)('round-trips states, including large states (%j)', (encoding) => {
   const path = join(folder, 'state');
   for (const entries of [0, 1, 20_000]) {
