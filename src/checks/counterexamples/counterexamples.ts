@@ -17,7 +17,7 @@ import {
   type ShownExecution,
   shownIn,
 } from './counterexample-results.js';
-import { executeHealed, windowOf } from './healed-run.js';
+import { executeHealed } from './healed-run.js';
 import type { PlainConstants } from './plain-constants.js';
 import { clusterOf, headOf, plainSchedule, readSchedule, runOptionsOf, violationOf } from './plain-form.js';
 import { protocolOnly } from './protocol-only.js';
@@ -32,6 +32,7 @@ import {
 } from './scheduled-run.js';
 import { type Failing, kindOfViolation, type SearchLimits } from './search.js';
 import { type Shrunk, shrink } from './shrink.js';
+import { StallCauses } from './stall-causes.js';
 import { subjectOf } from './subject.js';
 import { WholeRuns } from './whole-runs.js';
 
@@ -174,7 +175,10 @@ class Maker<T extends SystemTypes> implements Counterexamples {
       onStep: (step) => steps.push(step),
     });
     const shown = shownIn(this.#system, cluster, steps);
-    return E.right({ ...shown, window: healed && windowOf(shown, healed), found });
+    if (healed === undefined) return E.right({ ...shown, window: undefined, found });
+    const causes = new StallCauses(this.#system, cluster.hosts, found ?? file.violation);
+    for (const step of steps) causes.add(step);
+    return E.right({ ...shown, window: { leftOut: 0, healedAfter: healed.after, ...causes.shown }, found });
   }
 
   async #systemOf(file: Counterexample): Promise<ScheduledSystem<T>> {

@@ -5,8 +5,6 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { type Healed, noProgress, type Progress } from '../simulator/checkers/progress.js';
 import { answersTo } from '../simulator/users/simulated-users.js';
 import type { Counterexample } from './counterexample.js';
-import type { ShownExecutedStep, ShownExecution, ShownWindow } from './counterexample-results.js';
-import { LastChanges } from './last-changes.js';
 import type { DrawnCluster } from './recorder.js';
 import { RequestHistory } from './request-history.js';
 import { receivesIn, type Schedule } from './schedule.js';
@@ -81,18 +79,4 @@ export const executeHealed = <T extends SystemTypes>(
     ...execution,
     found: { ...stall, node: 'cluster', at: schedule.length - 1, stoppedBeforeRelease: undefined },
   };
-};
-
-/** The steps that explain a stall. Those before the heal are chosen by themselves, because they hold its cause. */
-export const windowOf = (
-  { hosts, steps }: Pick<ShownExecution, 'hosts' | 'steps'>,
-  { after }: HealedEnd,
-): ShownWindow => {
-  const changesIn = (part: readonly ShownExecutedStep[], offset: number) => {
-    const last = new LastChanges<SystemTypes>(hosts);
-    for (const step of part) last.add(step);
-    return last.changes.map(({ number, step }) => ({ number: number + offset, step }));
-  };
-  const lastChanges = [...changesIn(steps.slice(0, after), 0), ...changesIn(steps.slice(after), after)];
-  return { leftOut: 0, healedAfter: after, lastChanges };
 };

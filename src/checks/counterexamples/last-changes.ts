@@ -8,8 +8,7 @@ import { stranger } from '../simulator/users/environment.js';
 import { packetKey } from './schedule.js';
 import type { ExecutedStep } from './scheduled-run.js';
 
-const changesMax = 12;
-const idleRequestsMax = 3;
+const stepsMax = { changes: 6, requests: 3, idleRequests: 1 };
 
 /** Fields that change on every retry: timers, and the seed of the random backoff. */
 const isTimerField = (name: string): boolean => name.endsWith('Ms') || name === 'seed';
@@ -24,7 +23,7 @@ const differs = (before: unknown, after: unknown): boolean => {
   }
 };
 
-const differsBeyondTimers = (before: unknown, after: unknown): boolean => {
+export const differsBeyondTimers = (before: unknown, after: unknown): boolean => {
   if (before === after) return false;
   const [was, is] = [kindIfAny(before), kindIfAny(after)];
   if (was?.kind !== 'object' || is?.kind !== 'object') return differs(before, after);
@@ -34,7 +33,7 @@ const differsBeyondTimers = (before: unknown, after: unknown): boolean => {
 };
 
 /** `number` counts all steps, from 1. */
-interface NumberedStep<T extends SystemTypes> {
+export interface NumberedStep<T extends SystemTypes> {
   readonly number: number;
   readonly step: ExecutedStep<T>;
 }
@@ -57,7 +56,7 @@ export class LastChanges<T extends SystemTypes> {
 
   get changes(): readonly NumberedStep<T>[] {
     const { changes, requests, idleRequests } = this.#kept;
-    return [...changes, ...requests, ...idleRequests.slice(-idleRequestsMax)].sort((a, b) => a.number - b.number);
+    return [...changes, ...requests, ...idleRequests].sort((a, b) => a.number - b.number);
   }
 
   add(step: ExecutedStep<T>): void {
@@ -68,7 +67,7 @@ export class LastChanges<T extends SystemTypes> {
         this.#seen.add(packetKey(source, step.scheduled.node, bytes));
     const [isRequest, changes] = [this.#seen.size > known, differsBeyondTimers(step.before, step.after)];
     if (!isRequest && !changes) return;
-    const kept = this.#kept[!isRequest ? 'changes' : changes ? 'requests' : 'idleRequests'];
-    if (kept.push({ number: this.#count, step }) > changesMax) kept.shift();
+    const kind = !isRequest ? 'changes' : changes ? 'requests' : 'idleRequests';
+    if (this.#kept[kind].push({ number: this.#count, step }) > stepsMax[kind]) this.#kept[kind].shift();
   }
 }

@@ -21,7 +21,6 @@ import {
   shownIn,
 } from './counterexample-results.js';
 import { lacksLinks } from './hints.js';
-import { LastChanges } from './last-changes.js';
 import { headOf, runOptionsOf, violationOf } from './plain-form.js';
 import { Recorder } from './recorder.js';
 import { smallerRun } from './run-search.js';
@@ -33,6 +32,7 @@ import {
   execute,
   type FoundInSchedule,
 } from './scheduled-run.js';
+import { StallCauses } from './stall-causes.js';
 
 /** Only this many final steps are displayed. */
 const windowSteps = 200;
@@ -110,11 +110,14 @@ export class WholeRuns<T extends SystemTypes> {
     const withClients = this.#system.scheduledClients !== undefined;
     const cluster = { ...recorder.cluster, hosts: [...recorder.cluster.hosts, ...recorder.libraries] };
     const schedule = recorder.scheduleWithClients.filter(({ node }) => withClients || cluster.hosts.includes(node));
+    const stall = result.found?.code === 'NO_PROGRESS' ? result.found : undefined;
     const replayed = (
       how: ExecutionOptions<T>,
-    ): { readonly window: Window<T>; readonly last: LastChanges<T>; readonly execution: Execution } | undefined => {
+    ):
+      | { readonly window: Window<T>; readonly causes: StallCauses<T> | undefined; readonly execution: Execution }
+      | undefined => {
       const window = new Window<T>(windowSteps);
-      const last = new LastChanges<T>(cluster.hosts);
+      const causes = stall && new StallCauses(this.#system, cluster.hosts, stall);
       const execution = execute({ ...this.#system, lacksLinks: lacksLinks(options.right) }, cluster, schedule, {
         ...how,
         hints: recorder.hints,
@@ -124,11 +127,11 @@ export class WholeRuns<T extends SystemTypes> {
         sidesFrom: schedule.length - windowSteps,
         onStep: (step) => {
           window.add(step);
-          if (result.found?.code === 'NO_PROGRESS') last.add(step);
+          causes?.add(step);
         },
       });
       const expected = withClients ? recorder.traceHashWithClients : recorder.traceHash;
-      return execution.traceHash === expected ? { window, last, execution } : undefined;
+      return execution.traceHash === expected ? { window, causes, execution } : undefined;
     };
     // The simulation above has judged every step in full, so cheaper checks suffice. Try the cluster-wide checks first,
     // because only they compute the spec's states. If the steps differ from the run's, replay with the recorded
@@ -137,20 +140,16 @@ export class WholeRuns<T extends SystemTypes> {
       replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
     if (shown === undefined)
       return E.left('the run cannot be exported, because replaying its schedule gives different steps');
-    const { window, last, execution } = shown;
+    const { window, causes, execution } = shown;
     const { found } = result;
     const steps = window.steps;
     const at = steps.length - 1;
-    const { strip } = this.#system.definition.refinement.trace;
     return E.right({
       ...shownIn(this.#system, cluster, steps, window.before, window.specBefore),
       window: {
         leftOut: execution.happened.length - steps.length,
         healedAfter: placeAfter(schedule, stepsBeforeHeal(result), new Set(cluster.hosts)),
-        lastChanges: last.changes.map(({ number, step }) => ({
-          number,
-          step: { ...step, before: strip(step.before), after: strip(step.after) },
-        })),
+        ...causes?.shown,
       },
       found: found && { ...found, check: found.check as FoundInSchedule['check'], at },
     });

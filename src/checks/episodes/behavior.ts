@@ -26,6 +26,8 @@ export interface Setting<T extends SystemTypes> {
   readonly run: RunOptions;
   readonly cluster: DrawnCluster<T['constants']>;
   readonly requests: Requests<T['message']> | undefined;
+  /** The time that the simulator allows for progress, which a system may raise. */
+  readonly withinMs?: number | undefined;
 }
 
 /** The packets that are delivered in a row before the nodes count as sending for ever. */
@@ -114,7 +116,8 @@ export class Behavior<T extends SystemTypes> {
     // This also turns off the faults of `#step`, and stays if a limit ends the behavior.
     this.convergence = 'undecided';
     const goal = goalOf(system, constants, { running: healing.running, stateOf: cluster.stateOf });
-    this.convergence = new Healing(this.#stage, healing, goal, this.plan.retries).run(goesOn);
+    const withinMs = Math.max(goal.withinMs, this.setting.withinMs ?? 0);
+    this.convergence = new Healing(this.#stage, healing, { ...goal, withinMs }, this.plan.retries).run(goesOn);
   }
 
   #take(event: PlannedEvent): void {

@@ -7,6 +7,7 @@ import { Random } from '../../platform/random.js';
 import { withoutPurityChecks } from '../../protocol/purity/pure.js';
 import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
 import type { FaultName } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
@@ -104,8 +105,13 @@ const drawBehaviors = <T extends SystemTypes>(
   ofHealed: Random,
 ): readonly (readonly [Setting<T>, Plan])[] => {
   const any = drawSetting(system, ofCluster, (seed) => seed);
-  const healed = drawSetting(system, ofHealed, livenessSeed);
-  return aimsOf(system, any.simulated, healed.simulated).map(([aim, may]) => {
+  const live = drawSetting(system, ofHealed, livenessSeed);
+  const aims = aimsOf(system, any.simulated, live.simulated);
+  const { constants, hosts, progress } = live.simulated;
+  const stateOf = (me: EndPoint): T['state'] => system.definition.refinement.protocol.init(constants, me);
+  const heals = aims.some(([aim]) => aim === 'convergence');
+  const healed = { ...live, withinMs: heals ? progress?.({ running: hosts, stateOf }).withinMs : undefined };
+  return aims.map(([aim, may]) => {
     const [setting, random] = aim === 'convergence' ? [healed, ofHealed] : [any, ofPlans];
     return [setting, drawPlan(random.fork(), setting.cluster.hosts, setting.requests !== undefined, may, aim)];
   });

@@ -6,7 +6,16 @@ const shown = (value: unknown): string =>
 
 /** The component and both values if the evidence names them, then its other fields. Empty if there are none. */
 export const evidenceParts = (evidence: Violation['evidence']): readonly string[] => {
-  const { component, where, host, protocol, stack: _stack, picture: _picture, ...rest } = evidence;
+  const {
+    component,
+    where,
+    host,
+    protocol,
+    stack: _stack,
+    picture: _picture,
+    waitingClients: _clients,
+    ...rest
+  } = evidence;
   const parts: string[] = [];
   if (component !== undefined && host === undefined && protocol === undefined) parts.push(`in ${shown(component)}`);
   else if (component !== undefined) {

@@ -3,6 +3,8 @@ import type { Violation } from '../../spec/check.js';
 import { thrownAt } from '../../text/thrown-at.js';
 import { evidenceParts } from './evidence-words.js';
 
+const goalsShownMax = 8;
+
 const pictureOf = ({ evidence }: Violation): readonly string[] =>
   Array.isArray(evidence.picture) ? evidence.picture.map(String) : [];
 
@@ -31,8 +33,11 @@ export const violationHeadline = (found: Violation): string => {
 export const evidenceLines = (found: Violation): readonly string[] => {
   const violation = withUsersRule(found);
   const { waitingFor, ...rest } = violation.evidence;
-  if (Array.isArray(waitingFor) && waitingFor.every((item) => typeof item === 'string'))
-    return [...waitingFor.map((item) => `  waitingFor: ${item}`), ...evidenceLines({ ...violation, evidence: rest })];
+  if (Array.isArray(waitingFor) && waitingFor.every((item) => typeof item === 'string')) {
+    const more = waitingFor.length - goalsShownMax;
+    const goals = more > 1 ? [...waitingFor.slice(0, goalsShownMax), `${more} more`] : waitingFor;
+    return [...goals.map((item) => `  waitingFor: ${item}`), ...evidenceLines({ ...violation, evidence: rest })];
+  }
   const { message, ...others } = violation.evidence;
   const isInHeadline = thrownAt(others.stack) !== undefined && !String(message).includes('\n');
   const parts = evidenceParts(isInHeadline ? others : violation.evidence);

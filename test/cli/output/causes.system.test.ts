@@ -47,7 +47,7 @@ it('a request stays among the causes of a stall after many other changes', () =>
   const { steps } = run([[like(1)], ...Array.from({ length: 30 }, (_, i) => [fromRuntime(2 + i)])]);
   const last = new LastChanges<Types>(hosts);
   for (const step of steps) last.add(step);
-  expect(last.changes.slice(0, 2).map(({ number }) => number)).toEqual([1, 20]);
+  expect(last.changes.slice(0, 2).map(({ number }) => number)).toEqual([1, 26]);
 });
 
 it('a forged packet that breaks a rule is shown', async () => {

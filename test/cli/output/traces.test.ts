@@ -27,6 +27,28 @@ it('a step shows only what changed, even at the end of a long list', () => {
   ]);
 });
 
+const thirty = Array.from({ length: 30 }, (_, i) => [`key${i}`, i] as const);
+
+it.each([
+  ['map', PersistentMap.of(thirty), PersistentMap.empty(), '30 removed'],
+  ['object', {}, Object.fromEntries(thirty), '30 added'],
+  ['list', thirty, thirty.map(([key]) => [key, -1]), '30 changed'],
+])('many changes of a %s take one line, and hide no other field', (_, before, after, count) => {
+  const stateOf = (entries: unknown, status: string) => ({ state: { entries, votes: { a: status }, status } });
+  expect(stateChanges(stateOf(before, 'old'), stateOf(after, 'new'), 12)).toEqual([
+    'state.votes.a = "new"',
+    'state.status = "new"',
+    `state.entries: ${count}`,
+  ]);
+});
+
+it('a changed field is shown among many others, whether those changed or were removed', () => {
+  const before = { ...Object.fromEntries(thirty), status: 'old' };
+  const others = Object.fromEntries(thirty.map(([key]) => [key, -1]));
+  expect(stateChanges(before, { status: 'new' }, 12)).toEqual(['status = "new"', 'state: 30 removed']);
+  expect(stateChanges(before, { ...others, status: 'new' }, 12)).toContain('status = "new"');
+});
+
 it("an exception is placed in the system's own code, where its cause was thrown", () => {
   const frame = (file: string, line: number): string =>
     `\n    at f (${pathToFileURL(join(process.cwd(), file)).href}?apart=1:${line}:3)`;

@@ -70,6 +70,7 @@ export const noProgress = (
   rule: 'the system makes progress after the faults heal',
   evidence: {
     waitingFor: progress.waitingFor(),
+    waitingClients: progress.waitingClients?.() ?? [],
     steps,
     simulatedMs: Math.round(ms),
     withinSteps: progress.withinSteps,

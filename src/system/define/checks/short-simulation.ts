@@ -75,6 +75,7 @@ const both = (one: Progress, other: Progress): Progress => ({
   withinMs: one.withinMs + other.withinMs,
   reached: () => one.reached() && other.reached(),
   waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
+  waitingClients: one.waitingClients,
 });
 
 /** Expands a `ShortSimulation`. Its `draw` throws if the system rejects the generated configuration. */
