@@ -41,7 +41,12 @@ const leadershipIn = async ({ config, socket }: ToolContext): Promise<Leadership
 const transferLeadership = defineCommand({
   description:
     'Move the leadership of a Raft cluster to another member. This does not wait for an election timeout. For IronKV with groups, use "group transfer-leadership".',
-  examples: ['ironkeel transfer-leadership --config cluster.yaml --to b'],
+  examples: [
+    'ironkeel init --config examples/raft-replicas.yaml',
+    ...['a', 'b', 'c'].map((node) => `ironkeel serve --config examples/raft-replicas.yaml --node ${node} &`),
+    '# Once the nodes are ready',
+    'ironkeel transfer-leadership --config examples/raft-replicas.yaml --to b',
+  ],
   flags: {
     to: {
       type: 'string',

@@ -1,37 +1,13 @@
 /** Every command has help with examples, and the command line accepts each example. */
 import { existsSync } from 'node:fs';
-import { Command, CommanderError } from 'commander';
-import { describe, expect, it, vi } from 'vitest';
+import { CommanderError } from 'commander';
+import { describe, expect, it } from 'vitest';
 import { builtInExamples } from '../../src/cli/help/examples.js';
 import { examplesOf } from '../../src/cli/help/help.js';
-import { runCommand } from '../../src/cli/main.js';
-
-const withDescendants = (command: Command): readonly Command[] => [
-  command,
-  ...command.commands.flatMap(withDescendants),
-];
-
-const pathOf = (command: Command): string =>
-  command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
-
-/** The whole command tree, taken at the point where it would parse. Its commands do nothing and print nothing. */
-const loadProgram = async (): Promise<Command> => {
-  const parse = vi.spyOn(Command.prototype, 'parseAsync').mockReturnThis();
-  await runCommand([]);
-  const program = parse.mock.contexts[0] as Command;
-  parse.mockRestore();
-  const quiet = (): void => undefined;
-  for (const command of withDescendants(program)) {
-    command.configureOutput({ writeOut: quiet, writeErr: quiet, outputError: quiet });
-    if (command.commands.length === 0 || command.registeredArguments.length > 0) command.action(quiet);
-  }
-  return program;
-};
+import { loadProgram, pathOf, withDescendants, wordsOf } from './command-tree.js';
 
 /** Commander resets a command's options each time that it parses. */
 const parser = await loadProgram();
-
-const wordsOf = (line: string): readonly string[] => line.replace(/ &$/, '').match(/"[^"]*"|\S+/g) ?? [];
 
 /** Rejects if the command line refuses `line`, or if `line` names a missing file of the package. */
 const parse = async (line: string): Promise<void> => {

@@ -5,7 +5,8 @@ const running = '# With the cluster from "ironkeel serve --help" running';
 const saveCounterexample = 'ironkeel simulate lockserv --faults duplicate --seed 1 --out two-holders.json';
 const saveSnapshot = `ironkeel snapshot save backup ${replicas}`;
 const onNats = '# With "nats-server -js" running, and its address in NATS_URL';
-const submitSeeds = 'ironkeel campaign submit simulate lock --runs 10000 --name nightly';
+const submitSeeds = 'ironkeel campaign submit simulate lock --runs 100 --name nightly';
+const workOnSeeds = 'ironkeel campaign work nightly &';
 const groups = '--config examples/replicated-store.yaml';
 const withGroups = '# With the cluster from "ironkeel group add --help" running';
 const withNodeD = [
@@ -51,11 +52,11 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel group': [withGroups, `ironkeel group list ${groups}`],
   'ironkeel group list': [withGroups, `ironkeel group list ${groups}`],
   'ironkeel group add': [
-    '# Start b and c like a, and e and f like d',
     `ironkeel init ${groups}`,
-    `ironkeel serve ${groups} --node a &`,
-    `ironkeel serve ${groups} --node d --join &`,
-    '# Once all have started',
+    ...['a', 'b', 'c'].map((node) => `ironkeel serve ${groups} --node ${node} &`),
+    '# Once these are ready, start the nodes of the new group',
+    ...['d', 'e', 'f'].map((node) => `ironkeel serve ${groups} --node ${node} --join &`),
+    '# Once they have started',
     `ironkeel group add g2 ${groups}`,
   ],
   'ironkeel group remove': [withGroups, `ironkeel group remove g2 --move-keys ${groups}`],
@@ -93,18 +94,22 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Describe the plants of a system',
     'ironkeel plants raft --list',
   ],
-  'ironkeel campaign': [onNats, submitSeeds, 'ironkeel campaign work nightly &', 'ironkeel campaign watch nightly'],
+  'ironkeel campaign': [onNats, submitSeeds, workOnSeeds, 'ironkeel campaign watch nightly'],
   'ironkeel campaign submit simulate': [onNats, submitSeeds],
   'ironkeel campaign submit plants': [onNats, 'ironkeel campaign submit plants ironrsm --seed 52001'],
-  'ironkeel campaign submit mutants': [onNats, 'ironkeel campaign submit mutants lock --count 50'],
+  'ironkeel campaign submit mutants': [
+    '# In a source checkout of Ironkeel',
+    onNats,
+    'ironkeel campaign submit mutants lock --count 50',
+  ],
   'ironkeel campaign submit walks': [onNats, 'ironkeel campaign submit walks paxos --size 5 --runs 1000'],
   'ironkeel campaign work': [
     onNats,
     'ironkeel campaign work',
     '# Also take campaigns of your own system',
-    'ironkeel campaign work --module ./system.ts',
+    'ironkeel campaign work --module ./examples/abd.ts',
   ],
-  'ironkeel campaign watch': [onNats, submitSeeds, 'ironkeel campaign watch nightly --time-limit 3600'],
+  'ironkeel campaign watch': [onNats, submitSeeds, workOnSeeds, 'ironkeel campaign watch nightly --time-limit 3600'],
   'ironkeel campaign cancel': [onNats, submitSeeds, 'ironkeel campaign cancel nightly --delete'],
   'ironkeel replay': [saveCounterexample, 'ironkeel replay two-holders.json'],
   'ironkeel scenario': ['ironkeel scenario lock systems/lock/scenarios/goes-round.txt'],
@@ -130,10 +135,13 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel bench kv --workload b --durable',
   ],
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
-  'ironkeel prove': ['ironkeel prove lock', 'ironkeel prove Lock.tla --invariant Inv --safety Mutex'],
+  'ironkeel prove': [
+    'ironkeel prove lock',
+    'ironkeel prove systems/lock/proof/LockNode.tla --invariant Inv --safety Safety',
+  ],
   'ironkeel compile': [
     'ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated',
-    'ironkeel compile LockNode.tla --monitor',
+    'ironkeel compile systems/lock/proof/LockNode.tla --monitor --out generated',
   ],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
   'ironkeel config new': [

@@ -97,7 +97,9 @@ export const rebalance = defineCommand({
   description:
     'Balance the data and load of an IronKV cluster. Measures each key range, and proposes moves that fill no recipient above 80% of its quota.',
   examples: [
-    '# With hosts a, b and c of this cluster running: print a plan, then measure again and carry it out',
+    'ironkeel init --config examples/sharded-store.yaml',
+    ...['a', 'b', 'c'].map((node) => `ironkeel serve --config examples/sharded-store.yaml --node ${node} &`),
+    '# Once the hosts are ready: print a plan, then measure again and carry it out',
     'ironkeel rebalance --config examples/sharded-store.yaml',
     'ironkeel rebalance --config examples/sharded-store.yaml --apply',
   ],
