@@ -15,6 +15,7 @@ import { type AskArguments, wordsOf } from '../system/define/clients/ask-words.j
 import type { ClientParts } from '../system/define/clients/asked-system.js';
 import { type Promises, withDefaults } from '../system/define/defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define/define-system.js';
+import { assertRecovery, type Recovery } from '../system/define/recovery.js';
 import { ModuleFault } from '../system/modules/modules.js';
 import type { AnyService } from '../system/service/api.js';
 import type { Carrier } from '../system/service/clients.js';
@@ -92,6 +93,8 @@ interface HandlerDeclaration<S, M extends Tagged, In, Out, P extends ParameterTa
     >,
     Handlers<S, M, In, NoInfer<Out>, P>,
     Promises<NoInfer<S>> {
+  /** Lets a node that has lost its data directory get its state back from the others. */
+  readonly recovery?: Recovery<NoInfer<S>>;
   /** The service that the handlers implement, from `service`. `onInput` gets its requests. It replaces `clients`. */
   readonly api?: AnyService & { readonly request: Schema<In>; readonly replies?: readonly Out[] };
   /** By default, runs have up to five nodes, or the least number if that is more, and default parameters. */
@@ -136,7 +139,7 @@ const clientParts = <M extends Tagged, In, Out>(
   };
 };
 
-const ownParts = ['name', 'nodes', 'messages', 'clients', 'invariants', 'timedInvariants', 'eventually'];
+const ownParts = ['name', 'nodes', 'messages', 'clients', 'invariants', 'timedInvariants', 'eventually', 'recovery'];
 const handlerNames = ['init', 'reboot', 'onStart', 'onInput', 'onMessage', 'onTimeout'];
 
 /** The parts that mean the same as in `defineSystem`. */
@@ -166,6 +169,15 @@ const overStates = <S, Rest extends unknown[]>(
       (nodes, ...rest) => predicate(new Map([...nodes].map(([node, { state }]) => [node, state])), ...rest),
     ]),
   );
+
+const recoveryOfNode = <S, N extends { readonly state: S }>(recovery: Recovery<S>): Recovery<N> => {
+  assertRecovery(recovery);
+  return {
+    ...recovery,
+    start: (initial, incarnation) => ({ ...initial, state: recovery.start(initial.state, incarnation) }),
+    isRecovering: ({ state }) => state !== undefined && recovery.isRecovering(state),
+  };
+};
 
 const reservedTags = ['input', 'output', 'redirect', 'boot'];
 
@@ -238,6 +250,7 @@ export const handlers = <
     invariants: overStates(invariants),
     timedInvariants: overStates(timedInvariants),
     ...(eventually && { eventually: overStates(eventually) }),
+    ...(parts.recovery !== undefined && { recovery: recoveryOfNode<S, Types['state']>(parts.recovery) }),
     ...(requests && { toleratesRetries: true }),
     ...(clients && {
       asks: clients.asks,

@@ -50,6 +50,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
     ...guide('recover-from-disk-damage'),
     ...guide('replace-a-node'),
   ],
+  "recovering a user's system": () => guide('recover-state'),
   'changing members': () => [...localCluster(), ...guide('change-members')],
   'evolving a service': () => guide('evolve-a-service'),
   'running IronKV': () => page('docs/ironkv.md'),

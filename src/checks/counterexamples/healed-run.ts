@@ -2,7 +2,8 @@
 import { reported } from '../../refinement/check-kind.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import { type Healed, noProgress, type Progress } from '../simulator/checkers/progress.js';
+import { both, type Healed, noProgress, type Progress } from '../simulator/checkers/progress.js';
+import { recoveries } from '../simulator/checkers/recoveries.js';
 import { answersTo } from '../simulator/users/simulated-users.js';
 import type { Counterexample } from './counterexample.js';
 import type { DrawnCluster } from './recorder.js';
@@ -21,13 +22,17 @@ export type HealedEnd = NonNullable<Counterexample['run']['healed']>;
 
 const noGoal: Progress = { withinMs: 0, withinSteps: 0, reached: () => true, waitingFor: () => [] };
 
-/** The system's `eventually`. The simulator adds the time that it allows for replies, so a stall must outlast that too. */
+/**
+ * The system's `eventually`, and the end of all recoveries. The simulator adds the time that it allows for replies, so
+ * a stall must outlast that too.
+ */
 export const goalOf = <T extends SystemTypes>(
-  { eventually, askedService }: ScheduledSystem<T>,
+  { definition, eventually, askedService }: ScheduledSystem<T>,
   constants: T['constants'],
   healed: Healed<T['state']>,
 ): Progress => {
-  const goal = eventually?.(constants, healed) ?? noGoal;
+  const goals = [eventually?.(constants, healed), recoveries(definition.returning, healed)];
+  const goal = goals.reduce<Progress>((all, one) => (one ? both(all, one) : all), noGoal);
   const { withinMs, withinSteps } = askedService ? answersTo([]) : noGoal;
   return { ...goal, withinMs: goal.withinMs + withinMs, withinSteps: goal.withinSteps + withinSteps };
 };
@@ -51,7 +56,7 @@ export const executeHealed = <T extends SystemTypes>(
   const states = new Map(hosts.map((me) => [me, system.definition.refinement.protocol.init(constants, me)]));
   const running = hosts.filter((host) => healed.running.includes(host));
   const goal = goalOf(system, constants, { running, stateOf: (host) => states.get(host) as T['state'] });
-  let isReached = system.eventually === undefined;
+  let isReached = false;
   const onStep = (step: ExecutedStep<T>): void => {
     if (step.after !== undefined) states.set(step.scheduled.node, step.after);
     isReached ||= step.scheduled.id >= healed.after && goal.reached();

@@ -11,16 +11,19 @@ import type { ScheduledSystem } from './scheduled-run.js';
 
 export type RunnerOf<T extends SystemTypes> = ProtocolRunner<T['constants'], T['state'], T['message']>;
 
-/** A new node. The system must have an understudy, which shows that its protocol is a table of actions. */
+type Table<T extends SystemTypes> = ActionProtocol<T['constants'], T['state'], T['message'], ActionStep<T['message']>>;
+
+/** The system must have an understudy, which shows that its protocol is a table of actions. */
+const tableOf = <T extends SystemTypes>({ definition }: SimulatedSystem<T>): Table<T> =>
+  definition.refinement.protocol as unknown as Table<T>;
+
+/** A new node, by default in its initial state. */
 export const newRunner = <T extends SystemTypes>(
-  { definition }: SimulatedSystem<T>,
+  system: SimulatedSystem<T>,
   constants: T['constants'],
   me: EndPoint,
-): RunnerOf<T> => {
-  type Table = ActionProtocol<T['constants'], T['state'], T['message'], ActionStep<T['message']>>;
-  const protocol = definition.refinement.protocol as unknown as Table;
-  return new ProtocolRunner(protocol, me, protocol.init(constants, me));
-};
+  state: T['state'] = tableOf(system).init(constants, me),
+): RunnerOf<T> => new ProtocolRunner(tableOf(system), me, state);
 
 /** `system` without its host code, and with clients that send only `requests`. */
 export const protocolOnly = <T extends SystemTypes>(
@@ -38,6 +41,7 @@ export const protocolOnly = <T extends SystemTypes>(
     definition: {
       ...continuedAlone(definition, undefined),
       createHost: (constants, me) => newRunner(system, constants, me) as never,
+      understudy: (me, state) => new ProtocolRunner(tableOf(system), me, state),
     },
     ...(askedService && {
       scheduledClients: (constants) => {

@@ -11,6 +11,7 @@ import { refineStep } from '../../refinement/host/macro-step.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import { linkFor, Monitor } from '../../refinement/monitor/monitor.js';
 import { TrialAdoptions, trialStepsMax } from '../../refinement/monitor/trial-adoptions.js';
+import { ProtocolRunner } from '../../refinement/run/protocol-runner.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -63,7 +64,10 @@ export class ScheduledNode<T extends HostTypes> {
     const { codec } = definition.refinement;
     const nowMs = (): number => this.#nowMs;
     this.#parts = parts;
-    const host = definition.createHost(constants, me);
+    const created = definition.createHost(constants, me);
+    // A protocol that runs by itself has no `restore`, and starts in the given state instead.
+    const resumed = state !== undefined && definition.restore === undefined && definition.understudy?.(me, state);
+    const host = resumed && (created as object) instanceof ProtocolRunner ? (resumed as unknown as HostOf<T>) : created;
     this.#host = parts.onStep === undefined ? host : watched(host, me, codec, parts.onStep);
     this.#judge = new HostJudge(definition.refinement, constants, me, parts.thoroughness);
     if (state !== undefined) {

@@ -13,6 +13,7 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { blamed, tookWithoutRight } from '../simulator/checkers/blame.js';
 import { DecisionJudge } from '../simulator/checkers/decisions.js';
+import { mayRecover } from '../simulator/checkers/recoveries.js';
 import { endless } from '../simulator/endless.js';
 import type { ScheduledClients, SimulatedSystem } from '../simulator/simulated-system.js';
 import { stranger } from '../simulator/users/environment.js';
@@ -254,6 +255,7 @@ class Run<T extends SystemTypes> {
       this.#clientReceives(step);
       return;
     }
+    if (step.life !== undefined && !this.#mayLoseState(step.node)) return;
     if (step.instant) this.#judge?.setTime(timeAt(step.instant));
     const receives = this.#arrivals(step);
     const scheduled = { ...step, receives };
@@ -300,6 +302,13 @@ class Run<T extends SystemTypes> {
     const node = restart && this.#nodeOf(me, restart.state, restart.byProtocol);
     if (node !== undefined) this.#nodes.set(me, node);
     return node;
+  }
+
+  /** Shrinking may remove the end of one recovery. The next loss would then break the protocol's assumption. */
+  #mayLoseState(me: EndPoint): boolean {
+    const { returning } = this.#system.definition;
+    if (returning?.recoveringMax === undefined || this.#judge === undefined) return true;
+    return mayRecover(returning, this.#nodes, me);
   }
 
   /** Restarts a host without its state, as incarnation `life`. Without `returning`, it gets the initial state. */

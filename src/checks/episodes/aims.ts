@@ -20,19 +20,21 @@ export const aimsOf = <T extends SystemTypes>(
   { constants, hosts, roles }: SimulatedCluster<T>,
   healedCluster: SimulatedCluster<T>,
 ): readonly Aimed[] => {
+  const recovers = claims.recovers === true;
   const tolerated = (allows: (fault: FaultName) => boolean): Tolerated => ({
     loss: allows('loss'),
     duplicate: allows('duplicate'),
     reorder: allows('reorder'),
     jump: allows('jump'),
-    restart: allows('restart') && definition.refinement.protocol.boot !== undefined,
+    restart: allows('restart') && (definition.refinement.protocol.boot !== undefined || recovers),
+    forget: allows('forget') && recovers && roles === undefined,
     // A minority of all nodes may be the whole of one role.
     crash: allows('crash') && roles === undefined,
   });
   const isSafe = (fault: FaultName): boolean => safeFaults(claims, [fault]).length > 0;
   const [safe, live] = [tolerated(isSafe), tolerated((fault) => isSafe(fault) && claimsLiveness(claims, [fault]))];
   const isTimed = claims.clocks !== undefined || model(constants).invariants.some((invariant) => invariant.isTimed);
-  const converges = (eventually !== undefined || owesReplies(healedCluster)) && claims.liveUnder.length > 0;
+  const converges = (eventually !== undefined || recovers || owesReplies(healedCluster)) && claims.liveUnder.length > 0;
   const hasQuorums = safe.reorder && hosts.length > 2;
   const aimIn = (round: number): Aim => {
     if (hasQuorums && (round === 5 || (round === 8 && !isTimed))) return 'quorums';

@@ -109,15 +109,24 @@ export class Behavior<T extends SystemTypes> {
   }
 
   #heal(goesOn: () => boolean): void {
-    const { healing } = this.plan;
     const { system, constants, cluster } = this.#stage;
-    if (healing === undefined) return;
+    if (this.plan.healing === undefined) return;
+    const healing = { ...this.plan.healing, running: this.#survivors(this.plan.healing.running) };
     cluster.checkDeferred();
     // This also turns off the faults of `#step`, and stays if a limit ends the behavior.
     this.convergence = 'undecided';
     const goal = goalOf(system, constants, { running: healing.running, stateOf: cluster.stateOf });
     const withinMs = Math.max(goal.withinMs, this.setting.withinMs ?? 0);
     this.convergence = new Healing(this.#stage, healing, { ...goal, withinMs }, this.plan.retries).run(goesOn);
+  }
+
+  /** Spares nodes from their planned crash, so that the crashed and the recovering nodes together stay a minority. */
+  #survivors(planned: readonly EndPoint[]): readonly EndPoint[] {
+    const { system, hosts, cluster } = this.#stage;
+    const intact = hosts.filter((host) => system.definition.returning?.isIn(cluster.stateOf(host)) !== false);
+    const crashesMax = Math.max(0, intact.length - (hosts.length >> 1) - 1);
+    const crashed = intact.filter((host) => !planned.includes(host)).slice(0, crashesMax);
+    return hosts.filter((host) => !crashed.includes(host));
   }
 
   #take(event: PlannedEvent): void {
@@ -130,7 +139,7 @@ export class Behavior<T extends SystemTypes> {
     if (isNew) this.#network.connect(episode, resumes);
     this.#random = random;
     this.#clocks.advance(1);
-    if (isNew) for (const node of episode.restarted) this.#boot(node);
+    if (isNew) for (const node of episode.restarted) this.#restart(node);
     this.#act(event);
     this.#flow(deliveries);
   }
@@ -142,7 +151,7 @@ export class Behavior<T extends SystemTypes> {
     else if (kind === 'wait') this.#wait(connected);
     else if (kind === 'tick') this.#tick(connected);
     else if (kind === 'expire') this.expiry.expire(position, connected, random);
-    else if (kind === 'restart') for (const one of random.chance(0.15) ? connected : [node]) this.#boot(one);
+    else if (kind === 'restart') for (const one of random.chance(0.15) ? connected : [node]) this.#restart(one);
     else if (kind === 'release') this.#network.releaseSome(random);
     else if (kind === 'read') this.clients?.read(connected, random);
     else if (kind === 'retry') this.clients?.retry(connected, random);
@@ -160,6 +169,12 @@ export class Behavior<T extends SystemTypes> {
       this.#fireTimer(random.pick(connected));
       this.#flow(Infinity);
     }
+  }
+
+  #restart(node: EndPoint): void {
+    const { wipeChance } = this.plan;
+    if (wipeChance > 0 && this.#random.chance(wipeChance)) this.cluster.wipe(node, this.#random.int(1, seedMax));
+    this.#boot(node);
   }
 
   /** A node's whole state is durable, so a restart shows to its protocol only as the boot input. */

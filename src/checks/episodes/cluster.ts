@@ -17,6 +17,7 @@ import { E } from '../../spec/prelude.js';
 import { newRunner, type RunnerOf } from '../counterexamples/protocol-only.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import { type Instant, type Schedule, timeAt } from '../counterexamples/schedule.js';
+import { mayRecover } from '../simulator/checkers/recoveries.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import type { Clocks } from './clocks.js';
 import { LazySentPackets } from './sent.js';
@@ -35,7 +36,7 @@ const nothing = (): number => 0;
 
 export class ProtocolCluster<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
-  readonly #runners: ReadonlyMap<EndPoint, RunnerOf<T>>;
+  readonly #runners: Map<EndPoint, RunnerOf<T>>;
   readonly #constants: T['constants'];
   readonly #monitors = new Map<EndPoint, Monitor<T>>();
   readonly #judge: ClusterJudge<T>;
@@ -45,12 +46,15 @@ export class ProtocolCluster<T extends SystemTypes> {
     timeMs: number;
     packet: Packet<T['message']> | undefined;
     instant?: Instant | undefined;
+    life?: number | undefined;
   }[] = [];
   readonly #clocks: Clocks;
   readonly #sent: LazySentPackets<T['message']>;
   readonly #fromOutside = new Set<Packet<T['message']>>();
   readonly #spent = { packets: 0, bytes: 0 };
   #hasChanged = false;
+  /** The incarnation ID of the node that has just lost its disk. Its next step records it. */
+  #life: number | undefined;
 
   /** With `defers`, the invariants that have no incremental check wait for `checkDeferred`. */
   constructor(
@@ -81,11 +85,12 @@ export class ProtocolCluster<T extends SystemTypes> {
 
   get schedule(): Schedule {
     const { encode } = this.#system.definition.refinement.codec;
-    return this.#steps.map(({ node, timeMs, packet, instant }, id) => ({
+    return this.#steps.map(({ node, timeMs, packet, instant, life }, id) => ({
       id,
       node,
       timeMs,
       ...(instant && { instant }),
+      ...(life !== undefined && { life }),
       receives: packet ? [{ source: packet.source, bytes: encode(packet.message) }] : [],
     }));
   }
@@ -95,6 +100,22 @@ export class ProtocolCluster<T extends SystemTypes> {
   }
 
   readonly stateOf = (node: EndPoint): T['state'] => (this.#runners.get(node) as RunnerOf<T>).state;
+
+  get wipes(): number {
+    return this.#steps.filter(({ life }) => life !== undefined).length;
+  }
+
+  /** Gives `node` an empty disk, if the system's `recovery` allows that now. The node must take the next step. */
+  wipe(node: EndPoint, life: number): void {
+    const { returning, refinement } = this.#system.definition;
+    if (returning === undefined || !mayRecover(returning, this.#runners, node)) return;
+    this.checkDeferred();
+    const state = returning.from(refinement.protocol.init(this.#constants, node), life);
+    this.#runners.set(node, newRunner(this.#system, this.#constants, node, state));
+    this.#judge.returns(node, state);
+    this.#monitors.delete(node);
+    this.#life = life;
+  }
 
   /** The clock readings at which `node` has stepped. */
   readingsOf(node: EndPoint): ReadonlySet<number> {
@@ -141,7 +162,9 @@ export class ProtocolCluster<T extends SystemTypes> {
       touch: nothing,
       deliverToSelf: nothing,
     };
-    this.#steps.push({ node, timeMs, packet, instant });
+    const life = this.#life;
+    this.#life = undefined;
+    this.#steps.push({ node, timeMs, packet, instant, life });
     runner.next(io as StepIo<T['message'], ActionRecord>);
     const sends: Packet<T['message']>[] = [];
     for (const taken of runner.taken) for (const sent of taken.sends) if (sent.target !== node) sends.push(sent);
@@ -154,7 +177,7 @@ export class ProtocolCluster<T extends SystemTypes> {
       assertHolds(this.#judge.environmentSends(packet));
     }
     const { stepInvariants, protocol } = this.#system.definition.refinement;
-    const monitor = this.#monitorOf(node, before);
+    const monitor = this.#monitorOf(node, before, life === undefined);
     if (monitor) assertHolds(monitor.follow(runner.taken as readonly Transition<T>[], protocol.consumes));
     for (const taken of runner.taken) {
       assertHolds(checkStepInvariants(stepInvariants, taken.before, taken.after));
@@ -180,11 +203,11 @@ export class ProtocolCluster<T extends SystemTypes> {
   }
 
   /** A monitor starts with its node's first step, so that an exception of its link ends the behavior like any other. */
-  #monitorOf(node: EndPoint, state: T['state']): Monitor<T> | undefined {
+  #monitorOf(node: EndPoint, state: T['state'], isFounder: boolean): Monitor<T> | undefined {
     const { monitor, refinement } = this.#system.definition;
     const link = linkFor(monitor, refinement.protocol);
     if (link && !this.#monitors.has(node))
-      this.#monitors.set(node, new Monitor(link, this.#constants, node, state, 'initial'));
+      this.#monitors.set(node, new Monitor(link, this.#constants, node, state, isFounder ? 'initial' : undefined));
     return this.#monitors.get(node);
   }
 

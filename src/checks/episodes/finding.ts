@@ -64,6 +64,7 @@ const withFewerEvents = <T extends SystemTypes>(first: Confirmed<T>, goesOn: () 
 
 /** A real node takes no step before its boot input. */
 const bootsFirst = (schedule: Schedule, hosts: readonly string[]): boolean =>
+  schedule.every(({ life, receives }) => life === undefined || receives[0]?.source === bootSource) &&
   hosts.every((host) => {
     const first = schedule.find(({ node }) => node === host);
     return first === undefined || first.receives[0]?.source === bootSource;

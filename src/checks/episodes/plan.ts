@@ -7,7 +7,9 @@ import type { Random } from '../../platform/random.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
 /** The faults that the system claims to tolerate. Any system must tolerate slow links and paused nodes. */
-export type Tolerated = Readonly<Record<'loss' | 'duplicate' | 'reorder' | 'restart' | 'jump' | 'crash', boolean>>;
+export type Tolerated = Readonly<
+  Record<'loss' | 'duplicate' | 'reorder' | 'restart' | 'forget' | 'jump' | 'crash', boolean>
+>;
 
 export interface Episode {
   readonly connected: readonly EndPoint[];
@@ -65,6 +67,8 @@ export interface Plan {
   /** Whether each broadcast reaches only a bare majority of its own at first. */
   readonly splitsBroadcasts: boolean;
   readonly healing: HealingPlan | undefined;
+  /** The chance that a restarting node has lost its disk, if the system's `recovery` allows one more. */
+  readonly wipeChance: number;
   readonly events: readonly PlannedEvent[];
 }
 
@@ -233,6 +237,7 @@ export const drawPlan = (
     delayShare: aim === 'deadlines' ? random.pick([0, 0.03, 0.2, 1]) : 0,
     splitsBroadcasts: aim === 'quorums',
     healing: aim === 'convergence' ? drawHealing(random, hosts, hasClients, may) : undefined,
+    wipeChance: may.forget ? random.pick([0.3, 1]) : 0,
     events,
   };
 };

@@ -38,6 +38,8 @@ export interface EpisodeCounts {
   largeStates: number;
   /** Behaviors in which `eventually` was false, and came to hold on a healed network. */
   converged: number;
+  /** The disks that nodes lost. */
+  wipes: number;
   /** Behaviors in which every request was answered on a healed network. */
   answered: number;
   /** Behaviors that met a limit of the search while they waited for replies or for `eventually`. */
@@ -119,13 +121,14 @@ const drawBehaviors = <T extends SystemTypes>(
 
 const count = <T extends SystemTypes>(
   counts: EpisodeCounts,
-  { cluster, clients, isCutShort, verdict, expiry, convergence }: Behavior<T>,
+  { setting, cluster, clients, isCutShort, verdict, expiry, convergence }: Behavior<T>,
 ): void => {
   counts.behaviors++;
   counts.steps += cluster.stepCount;
   counts.deadlines += expiry.reached;
   if (expiry.isPartial) counts.largeStates++;
-  if (convergence === 'converged') counts.converged++;
+  counts.wipes += cluster.wipes;
+  if (convergence === 'converged' && setting.system.eventually) counts.converged++;
   if (clients && (convergence === 'converged' || convergence === 'held')) counts.answered++;
   if (convergence === 'undecided') counts.unsettled++;
   if (isCutShort) counts.cutShort++;
@@ -149,6 +152,7 @@ export const searchEpisodes = <T extends SystemTypes>(
     deadlines: 0,
     largeStates: 0,
     converged: 0,
+    wipes: 0,
     answered: 0,
     unsettled: 0,
   };

@@ -52,6 +52,9 @@ const returningOf = ({ systems }: Stack): Parts => {
     returning: {
       ...stackedMembers({ upper, lower }),
       ...((upper.onlyNew ?? lower.onlyNew) && { onlyNew: true }),
+      ...((upper.recoveringMax ?? lower.recoveringMax) && {
+        recoveringMax: Math.min(upper.recoveringMax ?? Infinity, lower.recoveringMax ?? Infinity),
+      }),
       from: (initial, life) => ({ upper: upper.from(initial.upper, life), lower: lower.from(initial.lower, life) }),
     },
   };

@@ -22,7 +22,7 @@ interface CapabilityParts {
 }
 
 const requiredPart: Partial<Record<Capability, string>> = {
-  rejoin: 'returning',
+  rejoin: 'recovery',
   membership: 'members',
   snapshots: 'snapshots',
   gateway: 'gateway',

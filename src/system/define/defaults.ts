@@ -24,6 +24,7 @@ import { nodesOf } from './checks/short-exploration.js';
 import type { ShortSimulation } from './checks/short-simulation.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from './define-system.js';
 import { membersOf } from './members.js';
+import { assertRecovery, type Recovery, withRecovery } from './recovery.js';
 
 type Networks = readonly (NetworkName | NetworkSemantics)[];
 
@@ -70,6 +71,8 @@ export interface SystemDeclaration<T extends ActionTypes & SystemTypes>
     Promises<NoInfer<T['state']>> {
   /** The smallest and the largest cluster. The protocol's constants are then `{ nodes, parameters }`. */
   readonly nodes?: readonly [number, number];
+  /** Lets a node that has lost its data directory get its state back from the others. */
+  readonly recovery?: Recovery<NoInfer<T['state']>>;
   /** Invariants over packets and ghost history, and the mapping from the protocol to a spec. */
   readonly cluster?: (constants: T['constants']) => Partial<ModelOf<T>>;
   /** The clusters that the simulator generates. By default they have up to five nodes, and default parameters. */
@@ -232,7 +235,10 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
     hosted: Boolean(host),
     safeUnder: claimed?.safeUnder,
   };
-  return {
+  if (parts.recovery !== undefined && nodes[1] < 3)
+    throw new ModuleFault(`"recovery" needs three or more nodes, so that a majority keeps its state: raise "nodes"`);
+  if (parts.recovery !== undefined) assertRecovery(parts.recovery, sampleOf(given).state);
+  return withRecovery<T, SystemParts<T>>({
     ...(membersOf(parameters, nodes) as Pick<SystemParts<T>, 'parameters' | 'constants' | 'plain'>),
     fixed: [],
     explorations: defaultExplorations<T>({ ...explored, trustsClocks: claimed?.clocks !== undefined }),
@@ -246,7 +252,7 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
       const model = { ...withoutSpec(name), ...parts.cluster?.(constants) } as ModelOf<T>;
       return { ...model, invariants: [...model.invariants, ...added] };
     },
-  };
+  });
 };
 
 /** The parts of a system in either form. */
@@ -254,7 +260,12 @@ const partsOf = <T extends Types>(given: SystemDeclaration<T>): SystemParts<T> =
   const isLong = Boolean(given.constants && given.cluster && given.simulation && given.fixed);
   if (given.nodes !== undefined && !isLong) {
     const all: keyof SystemParts<Types> extends (typeof partNames)[number] ? typeof partNames : never = partNames;
-    assertFields('a system', given, ['nodes', 'api', 'protocol', 'schema', 'fixed', 'host', ...promiseNames], all);
+    assertFields(
+      'a system',
+      given,
+      ['nodes', 'api', 'protocol', 'schema', 'fixed', 'host', 'recovery', ...promiseNames],
+      all,
+    );
     if (typeof given.service === 'object') throw new ModuleFault('pass a service as "api", not as "service"');
     return withDefaults(given as Short<T>);
   }
@@ -262,7 +273,7 @@ const partsOf = <T extends Types>(given: SystemDeclaration<T>): SystemParts<T> =
   const hasPredicates = (part: unknown): boolean => Object.values(part ?? {}).some((one) => typeof one === 'function');
   const short = promiseNames.find((part) => (isLong ? hasPredicates(given[part]) : given[part]));
   const unused = short ?? (isService(given.api) && !given.clients ? 'api' : undefined);
-  if (unused === undefined) return given as SystemParts<T>;
+  if (unused === undefined) return withRecovery<T, SystemParts<T>>(given as SystemParts<T>);
   throw new ModuleFault(`a system with "${unused}" needs "nodes", such as nodes: [3, 7], in the place of membersOf`);
 };
 

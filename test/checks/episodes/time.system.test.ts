@@ -117,7 +117,15 @@ it('the two phases of one write can reach different majorities', async () => {
   const { constants, hosts } = system.draw(random, run);
   const service = system.askedService?.(constants);
   const setting = { system, run, cluster: { constants, hosts }, requests: service && drawRequests(service, random) };
-  const may = { loss: false, duplicate: false, reorder: false, restart: false, jump: false, crash: false };
+  const may = {
+    loss: false,
+    duplicate: false,
+    reorder: false,
+    restart: false,
+    forget: false,
+    jump: false,
+    crash: false,
+  };
   const participants = Array.from({ length: 20 }, () => {
     const plan = drawPlan(random, hosts, true, may, 'quorums');
     const events = plan.events.slice(0, 1).map((event) => ({ ...event, deliveries: Infinity }));

@@ -118,6 +118,11 @@ export class BootstrapChecker {
     return 2 * (this.#hosts.filter((other) => this.#belongs(other)).length - 1) > this.#hosts.length;
   }
 
+  /** Whether `host` has lost its state since the bootstrap, and has not been readmitted. */
+  lacksState(host: EndPoint): boolean {
+    return this.served && this.#nodeAt(host)?.crashed === false && !this.#belongs(host);
+  }
+
   /** Whether every host has entered the cluster at some time. */
   get isComplete(): boolean {
     return this.#entered.size === this.#hosts.length;

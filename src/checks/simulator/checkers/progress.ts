@@ -70,13 +70,22 @@ export const noProgress = (
   rule: 'the system makes progress after the faults heal',
   evidence: {
     waitingFor: progress.waitingFor(),
-    waitingClients: progress.waitingClients?.() ?? [],
+    ...(progress.waitingClients && { waitingClients: progress.waitingClients() }),
     steps,
     simulatedMs: Math.round(ms),
     withinSteps: progress.withinSteps,
     withinMs: progress.withinMs,
     picture: nodeLines,
   },
+});
+
+/** Requires both progress conditions, within the sum of their limits. */
+export const both = (one: Progress, other: Progress): Progress => ({
+  withinSteps: one.withinSteps + other.withinSteps,
+  withinMs: one.withinMs + other.withinMs,
+  reached: () => one.reached() && other.reached(),
+  waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
+  waitingClients: one.waitingClients,
 });
 
 /** Appends the goal `last` to the chain of goals that starts with `first`. */

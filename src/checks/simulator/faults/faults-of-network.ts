@@ -26,15 +26,23 @@ export const allFaultsOf = (network: NetworkSemantics): readonly AnyFaultName[] 
   return faults.includes('power') ? [...faults, 'reboot'] : faults;
 };
 
-const coveredBy = (networks: readonly NetworkSemantics[], faults: readonly AnyFaultName[]): boolean => {
+const coveredBy = (
+  networks: readonly NetworkSemantics[],
+  faults: readonly AnyFaultName[],
+  recovers = false,
+): boolean => {
   const covered = new Set(networks.flatMap(allFaultsOf));
+  if (recovers && covered.has('restart')) covered.add('forget');
   return faults.every((fault) => covered.has(fault));
 };
 
 /** Whether a system claims to be live once `fired` have healed; the faults of several networks may come together. */
-export const claimsLiveness = ({ liveUnder }: Claims, fired: readonly AnyFaultName[]): boolean =>
-  coveredBy(liveUnder, fired);
+export const claimsLiveness = ({ liveUnder, recovers }: Claims, fired: readonly AnyFaultName[]): boolean =>
+  coveredBy(liveUnder, fired, recovers);
 
 /** Those of `faults` under which a system claims to be safe. */
-export const safeFaults = <F extends AnyFaultName>({ safeUnder, clocks }: Claims, faults: readonly F[]): readonly F[] =>
-  faults.filter((fault) => coveredBy(safeUnder, [fault]) && (fault !== 'jump' || clocks === undefined));
+export const safeFaults = <F extends AnyFaultName>(
+  { safeUnder, clocks, recovers }: Claims,
+  faults: readonly F[],
+): readonly F[] =>
+  faults.filter((fault) => coveredBy(safeUnder, [fault], recovers) && (fault !== 'jump' || clocks === undefined));

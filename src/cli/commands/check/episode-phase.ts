@@ -14,7 +14,7 @@ import { livenessGaps, neverChecked, unexercised } from './warnings.js';
 
 const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase => {
   const { behaviors, steps, replies, cutShort, undecided, unconfirmed, deadlines, largeStates } = counts;
-  const { answered, converged, unsettled } = counts;
+  const { wipes, answered, converged, unsettled } = counts;
   const some = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${counted(count, 'behavior')} of the episode search: ${what}`];
   return {
@@ -23,6 +23,7 @@ const coverageOf = (counts: EpisodeCounts, gaps: readonly string[] = []): Phase 
     details: [
       `the protocol alone, ${counted(steps, 'step')}, ${counted(replies, 'result')} checked`,
       ...(deadlines > 0 ? [`time moved to ${counted(deadlines, 'deadline')}`] : []),
+      ...(wipes > 0 ? [`nodes lost ${counted(wipes, 'disk')}`] : []),
       ...(answered > 0 ? [`every request was answered in ${counted(answered, 'healed behavior')}`] : []),
       ...(converged > 0 ? [`"eventually" came to hold in ${counted(converged, 'healed behavior')}`] : []),
     ],

@@ -1,6 +1,6 @@
 /** Derives a full simulation, including its clients, from the short form of `simulation`. */
 
-import type { Healed, Progress } from '../../../checks/simulator/checkers/progress.js';
+import { both, type Healed, type Progress } from '../../../checks/simulator/checkers/progress.js';
 import type { ClockBound } from '../../../checks/simulator/clock-bound.js';
 import type { CheckExceptions } from '../../../checks/simulator/exceptions.js';
 import type { Trigger } from '../../../checks/simulator/faults/triggers.js';
@@ -68,15 +68,6 @@ export const shortGoals = <T extends SystemTypes>(
     ...(triggers && { triggers }),
   };
 };
-
-/** Requires both progress conditions, within the sum of their limits. */
-const both = (one: Progress, other: Progress): Progress => ({
-  withinSteps: one.withinSteps + other.withinSteps,
-  withinMs: one.withinMs + other.withinMs,
-  reached: () => one.reached() && other.reached(),
-  waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
-  waitingClients: one.waitingClients,
-});
 
 /** Expands a `ShortSimulation`. Its `draw` throws if the system rejects the generated configuration. */
 export const shortSimulation = <T extends SystemTypes>(
