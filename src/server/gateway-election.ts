@@ -1,10 +1,11 @@
 /** Connects a node's Redis gateway to those of the other members, so that they name the same Sentinel master. */
-import { connect } from 'node:net';
+import { connect, isIPv4 } from 'node:net';
 import type { GatewayAddress } from '../ports/address.js';
 import type { GatewayChannel } from '../redis/sentinel/election.js';
 import type { RespPort } from '../redis/server.js';
 import { addressOf, isHostName } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import type { ServeFlags } from './flags.js';
 import { localAddressOf } from './host-names.js';
 
 const probeTimeoutMs = 1000;
@@ -19,12 +20,25 @@ const isRefused = (address: GatewayAddress): Promise<boolean> =>
     socket.on('connect', end).on('timeout', end).on('error', end);
   });
 
-/** A gateway that listens on every interface announces the address of its node. */
-export const startElection = async (port: RespPort, channel: GatewayChannel | undefined): Promise<void> => {
+/** A gateway that listens on every interface announces the address of its node, if it listens there. */
+const announcedHost = async (bound: string, node: string): Promise<string> => {
+  if (bound !== '0.0.0.0' && bound !== '::') return bound;
+  const resolved = isHostName(node) ? await localAddressOf(node) : E.right(node);
+  return E.isRight(resolved) && (bound === '::' || isIPv4(resolved.right)) ? resolved.right : '127.0.0.1';
+};
+
+const settingsOf = ({ respCert, respCa, respOrder = 'connection', respSplit, respWatchValues }: ServeFlags): string =>
+  [respCert && 'tls', respCa && 'ca', respOrder, respSplit && 'split', respWatchValues && 'values']
+    .filter(Boolean)
+    .join();
+
+/** Makes the gateway take part in the choice of the master until its port closes. */
+export const startElection = async (
+  port: RespPort,
+  channel: GatewayChannel | undefined,
+  flags: ServeFlags,
+): Promise<void> => {
   if (channel === undefined) return;
-  const host = ['0.0.0.0', '::'].includes(port.host) ? addressOf(channel.me) : port.host;
-  const resolved = isHostName(host) ? await localAddressOf(host) : E.right(host);
-  // Without an address, the gateway names itself, and the others never name it.
-  const announced = E.isRight(resolved) ? resolved.right : '127.0.0.1';
-  port.election.start({ channel, address: { host: announced, port: port.port }, isRefused });
+  const address = { host: await announcedHost(port.host, addressOf(channel.me)), port: port.port };
+  port.election.start({ channel, address, settings: settingsOf(flags), isRefused });
 };

@@ -401,7 +401,7 @@ export class NodeServer {
   }
 
   async #openGateway(port: RespPort): Promise<void> {
-    await startElection(port, this.#node?.gatewayChannel);
+    await startElection(port, this.#node?.gatewayChannel, this.#flags);
     const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);

@@ -1,8 +1,10 @@
 /** Each check of the contract fails on a cluster that lacks what it checks. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { MemberList } from '../../src/client/member-list.js';
 import { audit, capabilityChecks, recovery } from '../../src/vitest/contract/checks.js';
 import { ContractCluster } from '../../src/vitest/contract/cluster.js';
 import { subjectOf } from '../../src/vitest/contract/subject.js';
+import { isCampaign } from '../campaign-size.js';
 import { exampleFile } from '../mpcal/examples/models.js';
 
 let cluster: ContractCluster;
@@ -34,6 +36,20 @@ it('fails for a node that cannot rejoin', async () => {
 it('fails if the journals hold too few steps of the spec', async () => {
   await expect(audit.run(cluster)).rejects.toThrow('greater than or equal to 1000000');
 });
+
+it.runIf(isCampaign)(
+  'fails if a running connection does not discover new members',
+  async () => {
+    const deaf = vi.spyOn(MemberList.prototype, 'report').mockReturnValue();
+    onTestFinished(() => deaf.mockRestore());
+    const moving = await ContractCluster.start(await subjectOf('ironkv', { nodes: 1 }));
+    onTestFinished(() => moving.stop());
+    await expect(capabilityChecks.membership.run(moving)).rejects.toThrow(
+      'a running connection has discovered node r2',
+    );
+  },
+  180_000,
+);
 
 it('asks for a workload if it cannot call the system by itself', async () => {
   await expect(subjectOf('wormspace', {})).rejects.toThrow('Pass contractSuite a workload');

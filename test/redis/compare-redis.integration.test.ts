@@ -63,15 +63,18 @@ describe.skipIf(!isInstalled)(
       await stopGateways();
     });
 
-    const isOfToday = ({ since = 0 }: RedisCase): boolean => since <= version;
+    const isOfToday = ({ since = 0, until = Infinity }: RedisCase): boolean => since <= version && version <= until;
 
-    it.skip.each(redisCases.filter((one) => !isOfToday(one)))('$name (Redis is older)', () => undefined);
+    it.skip.each(redisCases.filter((one) => !isOfToday(one)))('$name (another version of Redis)', () => undefined);
 
     it.each(redisCases.filter(isOfToday))('$name', async ({ sent, differs, isResp3 }) => {
       // The reply to HELLO names the server, so it is cut off.
       const ask = async (place: number | string): Promise<string> =>
         isResp3 === true
-          ? (await exchanged(place, command('HELLO', '3') + sent)).replace(/^%7.*?modules/s, '')
+          ? (await exchanged(place, command('HELLO', '3') + sent)).replace(
+              /^%7.*?modules\r\n(?:\*0|.*?args\r\n\*0)/s,
+              '',
+            )
           : exchanged(place, sent);
       const answer = await ask(server.socket);
       for (const port of ports) {

@@ -11,6 +11,8 @@ export interface RedisCase {
   readonly differs?: string;
   /** The first version of Redis that answers so. */
   readonly since?: number;
+  /** The last version of Redis that answers so. */
+  readonly until?: number;
   /** The connection switches to RESP3 first. */
   readonly isResp3?: boolean;
 }

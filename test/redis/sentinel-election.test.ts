@@ -18,7 +18,7 @@ afterEach(() => {
 
 const rounds = (count: number) => vi.advanceTimersByTimeAsync(count * roundMs);
 
-const startGateway = async (index: number, host = `10.0.0.${index + 1}`) => {
+const startGateway = async (index: number, host = `10.0.0.${index + 1}`, settings = '') => {
   const me = nodes[index];
   const address = { host, port: 6379 + index };
   const state = { canServe: true };
@@ -26,6 +26,7 @@ const startGateway = async (index: number, host = `10.0.0.${index + 1}`) => {
   crashed.delete(host);
   election.start({
     address,
+    settings,
     isRefused: async (probed) => crashed.has(probed.host),
     channel: {
       me,
@@ -129,4 +130,9 @@ it('names itself to a client on another network, and again when any gateway is l
 it("never names another machine's loopback port, and names no remote gateway on loopback", async () => {
   const gateways = [await startGateway(0, '127.0.0.1'), await startGateway(1), await startGateway(2, '127.0.0.1')];
   for (const { election, address } of gateways) expect(election.masterFor(address)).toEqual(address);
+});
+
+it('names no gateway with other settings', async () => {
+  const gateways = [await startGateway(0, undefined, 'split'), await startGateway(1), await startGateway(2)];
+  expect(gateways.map(({ named }) => named())).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.2']);
 });

@@ -12,6 +12,7 @@ export interface Heartbeat extends GatewayAddress {
   readonly since: number;
   /** The receiver's `since` if the sender has given up on it, and otherwise 0. */
   readonly deposed: number;
+  readonly settings: string;
 }
 
 /** A node's control channel to the gateways of the other members. */
@@ -27,6 +28,8 @@ export interface ElectionParts {
   readonly channel: GatewayChannel;
   /** Where clients on the cluster's network reach this gateway. */
   readonly address: GatewayAddress;
+  /** Describes the node-local settings that clients notice. A gateway names only those with the same ones. */
+  readonly settings: string;
   /** Whether the machine of a silent gateway reports that nothing listens there, which proves a crash. */
   readonly isRefused: (address: GatewayAddress) => Promise<boolean>;
 }
@@ -48,6 +51,7 @@ interface Candidate {
 }
 
 interface Peer extends Candidate {
+  readonly settings: string;
   silentRounds: number;
   isDown: boolean;
 }
@@ -130,7 +134,7 @@ export class MasterElection {
   /** The master, unless that is this gateway. */
   #senior(): Peer | undefined {
     if (this.#parts === undefined) return undefined;
-    const { channel, address } = this.#parts;
+    const { channel, address, settings } = this.#parts;
     const self: Candidate = { node: channel.me, address, since: this.#since || Infinity };
     // A port on loopback is of use only on its own machine, and a client that chose one wants no remote gateway.
     const isReachable = (peer: Peer): boolean =>
@@ -140,21 +144,22 @@ export class MasterElection {
         : !isLoopback(peer.address.host);
     let senior: Peer | undefined;
     for (const peer of this.#peers.values())
-      if (!peer.isDown && isReachable(peer) && isOlder(peer, senior ?? self)) senior = peer;
+      if (!peer.isDown && peer.settings === settings && isReachable(peer) && isOlder(peer, senior ?? self))
+        senior = peer;
     return senior;
   }
 
   #announce(): void {
     if (this.#parts === undefined) return;
-    const { channel, address } = this.#parts;
+    const { channel, address, settings } = this.#parts;
     for (const member of channel.members()) {
       const peer = this.#peers.get(member);
       const deposed = peer?.isDown === true ? peer.since : 0;
-      if (member !== channel.me) channel.send(member, { since: this.#since, deposed, ...address });
+      if (member !== channel.me) channel.send(member, { since: this.#since, deposed, settings, ...address });
     }
   }
 
-  #receive({ channel }: ElectionParts, node: EndPoint, { since, deposed, host, port }: Heartbeat): void {
+  #receive({ channel }: ElectionParts, node: EndPoint, { since, deposed, settings, host, port }: Heartbeat): void {
     if (!channel.members().includes(node)) return;
     // A master that returns from a stall must not take its clients back, which would move them a second time.
     if (deposed > 0 && deposed === this.#since) this.#since = this.#newSince();
@@ -163,7 +168,7 @@ export class MasterElection {
     else if (known?.since === since) known.silentRounds = 0;
     else {
       this.#lose(known);
-      this.#peers.set(node, { node, address: { host, port }, since, silentRounds: 0, isDown: false });
+      this.#peers.set(node, { node, address: { host, port }, since, settings, silentRounds: 0, isDown: false });
     }
     if (known !== this.#peers.get(node) || since === 0) this.update();
   }

@@ -10,7 +10,14 @@ const topic = 'gateway';
 
 const codec = codecOf(
   messagesOf({
-    heartbeat: { topic: S.text(topic.length), since: S.nat, deposed: S.nat, host: S.text(64), port: S.int(0, 65_535) },
+    heartbeat: {
+      topic: S.text(topic.length),
+      since: S.nat,
+      deposed: S.nat,
+      settings: S.text(64),
+      host: S.text(64),
+      port: S.int(0, 65_535),
+    },
   }),
 );
 

@@ -335,6 +335,9 @@ const sequences: Readonly<Record<string, readonly (readonly string[])[]>> = {
 /** Redis 7.0 writes a fraction with 17 digits. */
 const sinceOf = (script: string): number => (/double=0\.1|'a', 0\.1/.test(script) ? 7.2 : 0);
 
+/** Later versions have `os.clock`, and let a line feed into an error. */
+const untilOf = (script: string): number => (/\{os\}|error\('a\\nb'/.test(script) ? 7.2 : Infinity);
+
 const results = (scriptsByTopic.results ?? [])
   .filter((script) => sinceOf(script) === 0)
   .map(exchangeOf)
@@ -351,7 +354,12 @@ const differences: Readonly<Record<string, string>> = {
 /** The cases for the comparison with redis-server. */
 export const scriptCases = [
   ...Object.entries(scriptsByTopic).flatMap(([topic, scripts]) =>
-    scripts.map((script) => ({ name: `Lua ${topic}: ${script}`, sent: exchangeOf(script), since: sinceOf(script) })),
+    scripts.map((script) => ({
+      name: `Lua ${topic}: ${script}`,
+      sent: exchangeOf(script),
+      since: sinceOf(script),
+      until: untilOf(script),
+    })),
   ),
   ...Object.entries(sequences).map(([name, commands]) => ({
     name: `Lua: ${name}`,
