@@ -174,27 +174,33 @@ const startSpare = async (
   return node;
 };
 
-const replace = async (cluster: ContractCluster, replaced: NodeProcess, spareId?: string): Promise<NodeProcess> => {
-  const added = await startSpare(cluster, spareId);
-  await cluster.run('member', 'replace', replaced.id, added.id);
-  await added.ready;
-  await eventually(`the removed node ${replaced.id} exits`, () => replaced.gone);
-  expect(replaced.exit?.code).toBe(0);
-  return added;
+const expectExit = async (removed: NodeProcess): Promise<void> => {
+  await eventually(`the removed node ${removed.id} exits`, () => removed.gone);
+  expect(removed.exit?.code).toBe(0);
 };
 
-/** The connection must discover the new node before the only node that it knows has left. */
-const replaceOnlyNode = async (
-  cluster: ContractCluster,
-  only: NodeProcess,
-  connection: RunningConnection,
-): Promise<NodeProcess> => {
-  const added = await startSpare(cluster);
-  await cluster.run('member', 'add', added.id);
-  await connection.expectStatusOf(added);
-  await cluster.run('member', 'remove', only.id);
-  await eventually(`the removed node ${only.id} exits`, () => only.gone);
-  return added;
+const replace = async (cluster: ContractCluster, replaced: NodeProcess, added: NodeProcess): Promise<void> => {
+  await cluster.run('member', 'replace', replaced.id, added.id);
+  await added.ready;
+};
+
+const replaceInitialNodes = async (cluster: ContractCluster, connection: RunningConnection): Promise<void> => {
+  const initial = cluster.running;
+  const spares = await Promise.all(initial.map(() => startSpare(cluster)));
+  await connection.expectServed();
+  for (const [i, added] of spares.entries()) {
+    const replaced = initial[i] as NodeProcess;
+    if (initial.length === 1) {
+      // The connection must discover the new node before the only node that it knows has left.
+      await cluster.run('member', 'add', added.id);
+      await connection.expectStatusOf(added);
+      await cluster.run('member', 'remove', replaced.id);
+    } else await replace(cluster, replaced, added);
+    await connection.expectServed();
+    await connection.expectStatusOf(added);
+  }
+  await Promise.all(initial.map(expectExit));
+  await connection.expectServed();
 };
 
 const replaceGroup = async (cluster: ContractCluster, connection: RunningConnection): Promise<void> => {
@@ -210,24 +216,19 @@ const replaceGroup = async (cluster: ContractCluster, connection: RunningConnect
   await connection.expectServed();
 };
 
-const replaceMembers = async (cluster: ContractCluster, connection: RunningConnection): Promise<void> => {
-  const initial = cluster.running;
-  await connection.expectServed();
-  for (const node of initial) {
-    const added = await (initial.length === 1 ? replaceOnlyNode(cluster, node, connection) : replace(cluster, node));
-    await connection.expectServed();
-    await connection.expectStatusOf(added);
-  }
-  // A removed node returns at its address, with an empty data directory.
-  if (cluster.subject.has('rejoin')) await replace(cluster, cluster.node(0), initial[0]?.id);
-  // Only a system that keeps copies can serve without one of its nodes.
-  await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
-};
-
 const membership = async (cluster: ContractCluster): Promise<void> => {
   const connection = await RunningConnection.open(cluster);
   try {
-    await replaceMembers(cluster, connection);
+    const first = cluster.node(0);
+    await replaceInitialNodes(cluster, connection);
+    if (cluster.subject.has('rejoin')) {
+      // A removed node returns at its address, with an empty data directory.
+      const next = cluster.node(0);
+      await replace(cluster, next, await startSpare(cluster, first.id));
+      await expectExit(next);
+    }
+    // Only a system that keeps copies can serve without one of its nodes.
+    await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
     const { groups, members } = cluster.subject.system;
     if (groups === true && members !== undefined) await replaceGroup(cluster, connection);
   } finally {
