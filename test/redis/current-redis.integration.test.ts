@@ -1,4 +1,4 @@
-/** What Redis has added or changed since 7.0. The expected replies are those of Redis 8.8, which `REDIS_SERVER` can name. */
+/** What has changed since Redis 7.0. The expected replies are those of Redis 8.8, which `REDIS_SERVER` can name. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { commandTable } from '../../src/redis/dispatch.js';

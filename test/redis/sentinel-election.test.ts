@@ -1,8 +1,9 @@
 /** Which gateway is named as the master, and what subscribers receive, on a network in memory. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { eventLoop } from '../../src/network/event-loop.js';
 import { type Reply, ReplyWriter } from '../../src/redis/resp-reply.js';
 import { type Heartbeat, MasterElection, roundMs, silentRoundsMax } from '../../src/redis/sentinel/election.js';
-import { SentinelSession } from '../../src/redis/sentinel/session.js';
+import { reconnectMs, SentinelSession } from '../../src/redis/sentinel/session.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 
 const nodes = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
@@ -21,7 +22,11 @@ const rounds = (count: number) => vi.advanceTimersByTimeAsync(count * roundMs);
 const startGateway = async (index: number, host = `10.0.0.${index + 1}`, settings = '') => {
   const me = nodes[index];
   const address = { host, port: 6379 + index };
-  const state = { canServe: true };
+  const state = { canServe: true, isStalled: false };
+  const intervals = vi.spyOn(eventLoop, 'setInterval').mockImplementation((callback, ms) => {
+    const timer = setInterval(() => state.isStalled || callback(), ms);
+    return () => clearInterval(timer);
+  });
   const election = new MasterElection(() => state.canServe);
   crashed.delete(host);
   election.start({
@@ -35,6 +40,7 @@ const startGateway = async (index: number, host = `10.0.0.${index + 1}`, setting
       onHeartbeat: (callback) => void receivers.set(me, callback),
     },
   });
+  intervals.mockRestore();
   await rounds(3);
   const crash = (): void => {
     election.stop();
@@ -49,7 +55,7 @@ type Gateway = Awaited<ReturnType<typeof startGateway>>;
 const startAll = async () => [await startGateway(0), await startGateway(1), await startGateway(2)];
 
 /** The texts of the messages that a client receives. Like Jedis, it first asks for the master. */
-const listen = ({ election, address }: Gateway, local = address): string[] => {
+const listen = ({ election, address }: Gateway, local = address, asks = true): string[] => {
   const texts: string[] = [];
   const receive = (message: Reply): void => {
     const writer = new ReplyWriter();
@@ -57,7 +63,7 @@ const listen = ({ election, address }: Gateway, local = address): string[] => {
     texts.push(String(writer.take()).split('\r\n').at(-2) ?? '');
   };
   const session = new SentinelSession(election, local, () => ['m'], receive);
-  session.ask(() => ({ tag: 'bulk', value: null }));
+  if (asks) session.ask(() => ({ tag: 'bulk', value: null }));
   session.subscribe('channels', '+switch-master');
   return texts;
 };
@@ -86,17 +92,39 @@ it('replaces a crashed master without waiting for the timeout, and keeps its suc
   expect(heard.flat()).toHaveLength(2);
 });
 
-it('replaces a silent master after the timeout, and does not go back to it', async () => {
+it.each(['stalls', 'is unplugged'])('replaces a master that %s, and does not go back to it', async (fault) => {
   const [a, b, c] = await startAll();
   const heard = listen(c);
-  unplugged.add(nodes[0]);
+  if (fault === 'stalls') a.state.isStalled = true;
+  else unplugged.add(nodes[0]);
   await rounds(silentRoundsMax - 1);
   expect(heard).toEqual([]);
   await rounds(3);
   expect(heard).toEqual([fromFirstToSecond]);
+  a.state.isStalled = false;
   unplugged.clear();
   await rounds(3 * silentRoundsMax);
   expect([a, b, c].map(({ named }) => named())).toEqual(Array(3).fill('10.0.0.2'));
+  expect(heard).toEqual([fromFirstToSecond]);
+});
+
+it('keeps the master when another gateway returns from a partition', async () => {
+  const [a, b, c] = await startAll();
+  const heard = [listen(a), listen(b)];
+  unplugged.add(nodes[2]);
+  await rounds(3 * silentRoundsMax);
+  unplugged.clear();
+  await rounds(3 * silentRoundsMax);
+  expect([c.named(), heard]).toEqual(['10.0.0.1', [[], []]]);
+});
+
+it('gives a subscriber that has not asked time to reconnect by itself', async () => {
+  const [a, , c] = await startAll();
+  const heard = listen(c, c.address, false);
+  a.crash();
+  await vi.advanceTimersByTimeAsync(reconnectMs);
+  expect([c.named(), heard]).toEqual(['10.0.0.2', []]);
+  await rounds(4);
   expect(heard).toEqual([fromFirstToSecond]);
 });
 

@@ -10,8 +10,6 @@ import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 export interface Heartbeat extends GatewayAddress {
   /** When the sender began to serve, or 0 if it cannot serve. */
   readonly since: number;
-  /** The receiver's `since` if the sender has given up on it, and otherwise 0. */
-  readonly deposed: number;
   readonly settings: string;
 }
 
@@ -34,7 +32,7 @@ export interface ElectionParts {
   readonly isRefused: (address: GatewayAddress) => Promise<boolean>;
 }
 
-/** The master's heartbeat interval. Time is counted in rounds, so that a stall of this node deposes nobody. */
+/** The master's heartbeat interval. Silence is counted in rounds, so that this node's own stall does not count. */
 export const roundMs = 250;
 const standbyRounds = 3;
 const roundsBeforeProbe = 2;
@@ -67,6 +65,7 @@ export class MasterElection {
   #parts: ElectionParts | undefined;
   #since = 0;
   #rounds = 0;
+  #lastRoundMs = 0;
   #isStopped = false;
   #stopTimer: (() => void) | undefined;
   #settle: (() => void) | undefined;
@@ -83,6 +82,7 @@ export class MasterElection {
   start(parts: ElectionParts): void {
     if (this.#isStopped) return;
     this.#parts = parts;
+    this.#lastRoundMs = eventLoop.nowMs();
     parts.channel.onHeartbeat((source, heartbeat) => this.#receive(parts, source, heartbeat));
     this.#stopTimer = eventLoop.setInterval(() => this.#round(parts), roundMs);
     if (parts.channel.members().some((member) => member !== parts.channel.me))
@@ -152,25 +152,21 @@ export class MasterElection {
   #announce(): void {
     if (this.#parts === undefined) return;
     const { channel, address, settings } = this.#parts;
-    for (const member of channel.members()) {
-      const peer = this.#peers.get(member);
-      const deposed = peer?.isDown === true ? peer.since : 0;
-      if (member !== channel.me) channel.send(member, { since: this.#since, deposed, settings, ...address });
-    }
+    for (const member of channel.members())
+      if (member !== channel.me) channel.send(member, { since: this.#since, settings, ...address });
   }
 
-  #receive({ channel }: ElectionParts, node: EndPoint, { since, deposed, settings, host, port }: Heartbeat): void {
+  #receive({ channel }: ElectionParts, node: EndPoint, { since, settings, host, port }: Heartbeat): void {
     if (!channel.members().includes(node)) return;
-    // A master that returns from a stall must not take its clients back, which would move them a second time.
-    if (deposed > 0 && deposed === this.#since) this.#since = this.#newSince();
     const known = this.#peers.get(node);
-    if (since === 0) this.#lose(known);
-    else if (known?.since === since) known.silentRounds = 0;
-    else {
-      this.#lose(known);
-      this.#peers.set(node, { node, address: { host, port }, since, settings, silentRounds: 0, isDown: false });
+    if (known?.since === since && !known.isDown) {
+      known.silentRounds = 0;
+      return;
     }
-    if (known !== this.#peers.get(node) || since === 0) this.update();
+    this.#lose(known);
+    if (since > 0)
+      this.#peers.set(node, { node, address: { host, port }, since, settings, silentRounds: 0, isDown: false });
+    this.update();
   }
 
   #lose(peer: Peer | undefined): void {
@@ -181,10 +177,16 @@ export class MasterElection {
 
   #round({ channel, isRefused }: ElectionParts): void {
     if (++this.#rounds === listeningRounds + 1) this.#endSettling();
+    const hasStalled = eventLoop.nowMs() - this.#lastRoundMs >= silentRoundsMax * roundMs;
+    this.#lastRoundMs = eventLoop.nowMs();
+    const lossesBefore = this.losses;
     for (const peer of this.#peers.values()) {
       if (++peer.silentRounds > silentRoundsMax) this.#lose(peer);
       if (peer.isDown && !channel.members().includes(peer.node)) this.#peers.delete(peer.node);
     }
+    const isIsolated = this.losses > lossesBefore && [...this.#peers.values()].every(({ isDown }) => isDown);
+    // The others may have chosen a successor. Taking the clients back would move them a second time.
+    if (this.#since > 0 && (hasStalled || isIsolated)) this.#since = this.#newSince();
     const senior = this.#senior();
     if (senior?.silentRounds === roundsBeforeProbe + 1)
       void isRefused(senior.address).then((hasCrashed) => {

@@ -1,5 +1,6 @@
-/** One connection as a client of a Sentinel: the master that it was told, and its subscriptions to Sentinel's events. */
+/** One connection as a Sentinel's client: the master that it was told, and its subscriptions to events. */
 import { Budget } from '../../key-value/budget.js';
+import { eventLoop } from '../../network/event-loop.js';
 import type { GatewayAddress } from '../../ports/address.js';
 import { isMatch } from '../glob.js';
 import { bulk, type Reply } from '../resp-reply.js';
@@ -7,6 +8,12 @@ import type { MasterElection } from './election.js';
 
 /** A subscription is to a channel or to a pattern. */
 export type SubscriptionKind = 'channels' | 'patterns';
+
+/**
+ * ioredis closes for good if `+switch-master` arrives while it asks for the master, which it does repeatedly
+ * after a crash. Clients that ask on other connections therefore get time to reconnect by themselves.
+ */
+export const reconnectMs = 2000;
 
 const push = (...words: readonly string[]): Reply => ({ tag: 'array', items: words.map(bulk), isPush: true });
 
@@ -85,7 +92,10 @@ export class SentinelSession {
     if (!hasMoved && !needsMaster) return;
     for (const name of this.#names()) {
       if (hasMoved) this.#publish('+sdown', `master ${name} ${old.host} ${old.port}`);
-      this.#publish('+switch-master', `${name} ${old.host} ${old.port} ${master.host} ${master.port}`);
+      const announce = (): void =>
+        this.#publish('+switch-master', `${name} ${old.host} ${old.port} ${master.host} ${master.port}`);
+      if (this.#hasAsked) announce();
+      else eventLoop.setTimeout(announce, reconnectMs);
     }
   }
 

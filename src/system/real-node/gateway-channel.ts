@@ -13,7 +13,6 @@ const codec = codecOf(
     heartbeat: {
       topic: S.text(topic.length),
       since: S.nat,
-      deposed: S.nat,
       settings: S.text(64),
       host: S.text(64),
       port: S.int(0, 65_535),

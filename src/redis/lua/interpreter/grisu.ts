@@ -1,6 +1,6 @@
 /**
- * Doubles as text, as Redis writes them since 7.2. Its digits come from Grisu2 (Loitsch, "Printing Floating-Point Numbers
- * Quickly and Accurately with Integers", 2010), and for about one number in a thousand they differ from JavaScript's.
+ * Doubles as text, as Redis writes them since 7.2. Its digits come from Grisu2 (Loitsch, 2010), so a few
+ * numbers have more digits than in JavaScript: 0.23314 becomes 0.23313999999999999.
  */
 
 /** The number `significand * 2 ** exponent`. */
