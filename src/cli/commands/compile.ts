@@ -14,6 +14,7 @@ interface CompileFlags {
   readonly out?: string;
   readonly monitor?: boolean;
   readonly skeleton?: boolean;
+  readonly unchanged?: boolean;
   readonly library?: readonly string[];
   readonly config?: string;
   readonly json?: boolean;
@@ -42,25 +43,39 @@ const write = (directory: string, path: string, code: string): void => {
   }
 };
 
+const rewrite = async (file: string, libraries: readonly string[]): Promise<readonly string[]> => {
+  const { writeUnchanged } = await import('../../tla/monitor/unchanged.js');
+  try {
+    return writeUnchanged(file, libraries);
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    throw new UsageError(`${file} cannot be written: ${refusalWords(error)}. Edit a copy, or remove --unchanged.`);
+  }
+};
+
 const compileMonitor = async (file: string, flags: CompileFlags): Promise<void> => {
   if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a local TLA+ module.`);
   if (flags.config !== undefined) throw new UsageError('--config does not apply to a monitor. Remove it.');
+  const json = flags.json === true;
+  const rewritten = flags.unchanged && (await withSpecErrors(file, () => rewrite(file, flags.library ?? [])));
+  if (!json && rewritten && rewritten.length > 0)
+    process.stdout.write(`Wrote the UNCHANGED lists of ${rewritten.join(', ')} in ${file}.\n`);
   const { path, monitor } = await withSpecErrors(file, () => generateMonitor(file, flags.out, flags.library));
   const { code, version, ...names } = monitor;
   write(dirname(path), path, code);
-  const json = flags.json === true;
   if (!json) process.stdout.write(describeMonitor(path, monitor));
   const skeleton =
     flags.skeleton === true
       ? await withSpecErrors(file, () => writeSkeleton(file, flags.library ?? [], path, monitor))
       : undefined;
   if (!json) process.stdout.write((skeleton ?? []).map(describeSkeleton).join(''));
-  conclude({ command: 'compile', exitCode: exitCodes.ok, json, fields: { file: path, ...names, skeleton } });
+  conclude({ command: 'compile', exitCode: exitCodes.ok, json, fields: { file: path, ...names, skeleton, rewritten } });
 };
 
 const compile = async (file: string, flags: CompileFlags): Promise<void> => {
   if (flags.monitor === true) return compileMonitor(file, flags);
-  if (flags.skeleton === true) throw new UsageError('--skeleton applies only to a monitor. Add --monitor.');
+  for (const flag of ['skeleton', 'unchanged'] as const)
+    if (flags[flag] === true) throw new UsageError(`--${flag} applies only to a monitor. Add --monitor.`);
   if (flags.out === undefined) throw new UsageError('Name the directory for the generated file with --out.');
   if (flags.library !== undefined) throw new UsageError('--library applies only with --monitor. Remove it.');
   if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a spec with an "--mpcal" block.`);
@@ -91,6 +106,7 @@ export const registerCompile = (program: Command): void => {
     .option('--out <dir>', "directory for the generated file (required without --monitor; default: the module's)")
     .option('--monitor', 'write the monitor with which each node checks its steps against the module')
     .option('--skeleton', "with --monitor: also write the monitor's link and a .cfg file, unless they exist")
+    .option('--unchanged', "with --monitor: first write each action's UNCHANGED list into the module")
     .option(
       '--library <dir>',
       'with --monitor: a directory with other modules (repeatable)',

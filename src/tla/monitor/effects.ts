@@ -27,12 +27,13 @@ export interface Effects {
 type Roles = ReadonlyMap<string, Role>;
 
 /** A guard stays one conjunct even if it is a definition, so that a refusal quotes the action's own text. */
-const conjunctsOf = (written: Term): readonly Term[] => {
+export const conjunctsOf = (written: Term): readonly Term[] => {
   const term = primeIn(written) === undefined ? bare(written) : opened(written);
   return term.kind === 'and' ? term.args.flatMap(conjunctsOf) : [term];
 };
 
-const assignedBy = (term: Term): string | undefined => {
+/** The variable `v`, if the term is `v' = e`. */
+export const assignedBy = (term: Term): string | undefined => {
   const left = nativeOf(term) === '=' ? opened(argOf(term, 0)) : undefined;
   return left?.kind === 'prime' ? variableOf(argOf(left, 0)) : undefined;
 };
@@ -123,6 +124,6 @@ export const effectsOf = (action: Action, roles: Roles): Effects => {
   }
   for (const variable of roles.keys())
     if (!assigned.has(variable))
-      misshapen(action.call, `${action.name} does not assign ${variable}; add it to UNCHANGED`);
+      misshapen(action.call, `${action.name} does not assign ${variable}; add it to UNCHANGED, or pass --unchanged`);
   return { guards, writes, sends, receives };
 };

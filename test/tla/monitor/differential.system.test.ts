@@ -1,14 +1,11 @@
 /** The monitor's compiler is trusted, so it is compared with the model checker's evaluator. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import * as tables from '../../../src/refinement/monitor/table.js';
 import { compileMonitor } from '../../../src/tla/monitor/compile.js';
 import { sized } from '../../campaign-size.js';
 import { firstSeed } from '../generated/choices.js';
-import { directoryWith } from '../specs.js';
 import { type Compiler, compareOn, type Outcomes } from './comparison.js';
+import { mutant } from './mutant.js';
 
 const stepsPerModule = 150;
 
@@ -31,23 +28,6 @@ it.each([
   expect(outcomes.disabled).toBeGreaterThan(0.2 * count * stepsPerModule);
   expect(outcomes.undefined).toBeGreaterThan(0.02 * count * stepsPerModule);
 });
-
-/** A copy of the built compiler and its tables, with one edit. */
-const mutant = async (file: string, find: string, replacement: string): Promise<Compiler> => {
-  // Vitest leaves files under dist to Node.
-  const directory = join(directoryWith({ 'package.json': '{ "type": "module" }' }), 'dist');
-  const built = new URL('../../../dist/src/tla/monitor/', import.meta.url);
-  const scripts = readdirSync(built).filter((name) => name.endsWith('.js'));
-  mkdirSync(directory);
-  for (const script of [...scripts, '../../refinement/monitor/table.js', '../../refinement/monitor/sequence.js']) {
-    const text = readFileSync(new URL(script, built), 'utf8').replaceAll("from '../", `from '${built}../`);
-    const isTarget = basename(script, '.js') === file;
-    if (isTarget) expect(text).toContain(find);
-    writeFileSync(join(directory, basename(script)), isTarget ? text.replace(find, () => replacement) : text);
-  }
-  const load = (name: string) => import(pathToFileURL(join(directory, name)).href);
-  return { ...(await load('table.js')), ...(await load('compile.js')) };
-};
 
 /** `#{` stands for the start of a placeholder in a template literal. */
 const mutations: readonly (readonly [what: string, file: string, find: string, replacement: string])[] = [

@@ -1,6 +1,5 @@
 /** A monitor computes random expressions over sequences as the model checker's evaluator does. */
 import { expect, it } from 'vitest';
-import { Sequence } from '../../../src/refinement/monitor/sequence.js';
 import * as tables from '../../../src/refinement/monitor/table.js';
 import type { State } from '../../../src/tla/compiler/emitter.js';
 import { compileMonitor } from '../../../src/tla/monitor/compile.js';
@@ -12,7 +11,8 @@ import { show } from '../../../src/tla/values/show.js';
 import { sized } from '../../campaign-size.js';
 import { Choices, firstSeed } from '../generated/choices.js';
 import { moduleText } from '../specs.js';
-import { monitorsOf } from './comparison.js';
+import { type Compiler, monitorsOf } from './comparison.js';
+import { mutant } from './mutant.js';
 
 const r = String.raw;
 
@@ -107,20 +107,22 @@ Spec == Init /\ [][Next]_<<${all.join(', ')}>>`;
 };
 
 /** A monitor's value in the form that `fromJavaScript` takes. */
-const plainOf = (value: unknown): unknown => {
-  if (value instanceof Sequence) return value.toArray().map(plainOf);
-  if (value instanceof tables.Table) return new Set(value.toJSON().map(plainOf));
+const plainOf = (compiler: Compiler, value: unknown): unknown => {
+  const { Table } = compiler;
+  const plain = (part: unknown): unknown => plainOf(compiler, part);
+  if (value instanceof Table.Sequence) return value.toArray().map(plain);
+  if (value instanceof Table) return new Set(value.toJSON().map(plain));
   if (typeof value !== 'object') return value;
-  const entries = Object.entries(value as object);
-  return new Map(entries.map(([field, part]) => [plainOf(tables.Table.argumentOf(field)), plainOf(part)]));
+  return new Map(Object.entries(value as object).map(([field, part]) => [plain(Table.argumentOf(field)), plain(part)]));
 };
 
-const compareOn = (seed: number, outcomes: Record<string, number>): void => {
+const compareOn = (compiler: Compiler, seed: number, outcomes: Record<string, number>): void => {
+  const { Sequence } = compiler.Table;
   const random = new Choices(seed);
   const source = new Source('M.tla', moduleText('M', randomModule(random)));
   const Order = [2, 0, 2];
   const reference = new LoadedModule(source as never, { constants: { Nodes: new Set(['a']), Order } });
-  const { keys, start } = monitorsOf({ ...tables, compileMonitor }, source);
+  const { keys, start } = monitorsOf(compiler, source);
   const monitor = start('a', { Order: Sequence.of(Order) });
   const { atoms, variables: slots } = reference.spec.modules;
   let state: State = [];
@@ -146,20 +148,35 @@ const compareOn = (seed: number, outcomes: Record<string, number>): void => {
     const context = `seed ${seed}: ${action}(<<${m}>>) is ${outcome}, and the monitor returned ${refusal}`;
     if ((refusal === undefined) !== (outcome === 'taken')) throw new Error(`${context}\n${source.text}`);
     for (const name of Object.keys(variables)) {
-      const found = fromJavaScript(new Map([['a', plainOf(monitor.variables[name])]]), atoms, name);
+      const found = fromJavaScript(new Map([['a', plainOf(compiler, monitor.variables[name])]]), atoms, name);
       const expected = state[slots.findIndex((slot) => slot.name === name)];
       if (!isSame(found, expected))
         throw new Error(`${context}; ${name} is ${show(found)} instead of ${show(expected)}\n${source.text}`);
     }
     // A node restarts from a checkpoint.
     if (random.chance(0.05))
-      Object.assign(monitor.variables, tables.withTables(JSON.parse(JSON.stringify(monitor.variables)), keys));
+      Object.assign(monitor.variables, compiler.withTables(JSON.parse(JSON.stringify(monitor.variables)), keys));
   }
 };
 
 it('a monitor with sequences takes exactly the steps that the evaluator takes, to the same states', () => {
   const outcomes: Record<string, number> = {};
   const count = sized(60, 1500);
-  for (let seed = firstSeed; seed < firstSeed + count; seed++) compareOn(seed, outcomes);
+  for (let seed = firstSeed; seed < firstSeed + count; seed++) compareOn({ ...tables, compileMonitor }, seed, outcomes);
   for (const outcome of ['taken', 'disabled', 'undefined']) expect(outcomes[outcome]).toBeGreaterThan(10 * count);
+});
+
+it.each([
+  ['an empty sequence has a tail', 'prelude', 's.length > 0 ?', 'true ?'],
+  ['SubSeq may start before the sequence', 'prelude', 's.has(a) && s.has(b)', 's.has(b)'],
+  ['EXCEPT does not change a sequence', 'prelude', 'f.with(x, change(f.get(x)))', 'f'],
+  ['@@ takes a sequence for an empty function', 'prelude', 'x.toRow() : asRecord(x)', 'x : asRecord(x)'],
+  ['a sequence differs from its function', 'table', 'Sequence.from(b))', 'b instanceof Sequence ? b : undefined)'],
+  ['a checkpoint turns a sequence into a record', 'table', 'Array.isArray(items)', 'false'],
+  ['every sequence is the same argument', 'table', 'textOf(value.toRow())', "'{}'"],
+])('the comparison fails if %s', async (_, file, find, replacement) => {
+  const compiler = await mutant(file, find, replacement);
+  expect(() => {
+    for (let seed = 1; seed <= 60; seed++) compareOn(compiler, seed, {});
+  }).toThrow(/^seed \d+: .*the monitor returned/);
 });
