@@ -172,7 +172,7 @@ it.each([
   ['EXCEPT does not change a sequence', 'prelude', 'f.with(x, change(f.get(x)))', 'f'],
   ['@@ takes a sequence for an empty function', 'prelude', 'x.toRow() : asRecord(x)', 'x : asRecord(x)'],
   ['a sequence differs from its function', 'table', 'Sequence.from(b))', 'b instanceof Sequence ? b : undefined)'],
-  ['a checkpoint turns a sequence into a record', 'table', 'Array.isArray(items)', 'false'],
+  ['a checkpoint reverses a sequence', 'table', 'of(items.map(convert))', 'of(items.map(convert).reverse())'],
   ['every sequence is the same argument', 'table', 'textOf(value.toRow())', "'{}'"],
 ])('the comparison fails if %s', async (_, file, find, replacement) => {
   const compiler = await mutant(file, find, replacement);

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { proveTla } from '../../../src/tla/index.js';
 import { Solver } from '../../../src/tla/prove/solver/solver.js';
+import { Queries } from '../../../src/tla/prove/strategy/queries.js';
 import { campaignOnly } from '../../campaign-size.js';
 import { moduleText } from '../specs.js';
 
@@ -61,6 +62,24 @@ it('a search finds the hypotheses that a goal needs, and its By makes the search
   expect(written.result).toBe('proved');
   expect(written.text).not.toContain('search');
   expect(labels.filter((label) => label === 'Copy Target')).toHaveLength(1);
+});
+
+it('a written By yields the queries with which the search succeeded', async () => {
+  const { ask } = Queries.prototype;
+  const proofs: string[] = [];
+  onTestFinished(() => void vi.restoreAllMocks());
+  // This solver proves the lemma only by cases, and only with named hypotheses.
+  vi.spyOn(Queries.prototype, 'ask').mockImplementation(async function (this: Queries, attempt, seed, violation) {
+    if (violation === undefined || attempt.hypotheses !== 'named') return { answer: 'unknown', script: '' };
+    const result = await ask.call(this, attempt, seed, violation);
+    if (result.answer === 'unsat') proofs.push(result.script);
+    return result;
+  });
+  const quantified = text.replace('Target == x >= 0', r`Target == \A k \in Nat : x + k >= 0`);
+  const options = { text: quantified, actions: ['Copy'], conjuncts: ['Target'] };
+  await proveTla('M.tla', { ...options, invariant: r`TypeOK /\ Target /\ Lemmas` });
+  await proveTla('M.tla', { ...options, invariant: r`TypeOK /\ By(Target, Source) /\ Lemmas` });
+  expect(proofs).toEqual([expect.stringContaining('witness0'), proofs[0]]);
 });
 
 it('an unknown result names the lemmas that feed each other', async () => {

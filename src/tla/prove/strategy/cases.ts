@@ -32,6 +32,9 @@ const longSteps: readonly Step[] = [
   { budget: 1.2, matches: true, hasAllAxioms: true },
 ];
 
+/** With few hypotheses, a longer query is more likely to end. */
+const namedSteps: readonly Step[] = [...longSteps, { budget: 3, matches: true }];
+
 const depthMax = 8;
 const casesMax = 64;
 
@@ -64,12 +67,14 @@ export interface Outcome {
 
 /** Refutes each way in which the goal can be false. It splits only the cases that resist, and stops at a hard one. */
 export const byCases = async (queries: Queries, hypotheses: 'named' | 'all'): Promise<Outcome> => {
-  const { encoder } = queries.context.problem;
   const scripts: string[] = [];
+  const lastSteps = hypotheses === 'named' ? namedSteps : longSteps;
   let count = 0;
+  // Names steer the solver. If they depended on earlier queries, a `By` that a search has found might fail when written.
+  let names = 0;
   const witnessed = (f: Expr): Expr => {
     if (f.op !== 'exists') return f;
-    const witnesses = f.bound.map(({ sort }) => symbol(`$${encoder.freshName('witness')}`, sort));
+    const witnesses = f.bound.map(({ sort }) => symbol(`witness${names++}`, sort));
     return skolemized(substitute(operand(f, 0), f.bound, witnesses));
   };
   const skolemized = (f: Expr): Expr => and(...conjuncts(f).map(witnessed));
@@ -77,7 +82,7 @@ export const byCases = async (queries: Queries, hypotheses: 'named' | 'all'): Pr
     const violation = skolemized(simplify(skolemized(unsimplified), queries.given));
     if (violation === FALSE) return undefined;
     const cases = depth < depthMax && count++ < casesMax ? casesOf(violation) : undefined;
-    for (const [seed, step] of [...shortSteps, ...(cases ? [] : longSteps)].entries()) {
+    for (const [seed, step] of [...shortSteps, ...(cases ? [] : lastSteps)].entries()) {
       const { answer, script } = await queries.ask({ ...step, hypotheses }, seed, violation);
       if (answer === 'sat' && step.hasAllAxioms) return violation;
       if (answer !== 'unsat') continue;
