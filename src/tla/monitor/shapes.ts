@@ -48,7 +48,7 @@ export const constantOf = (written: Term): string | undefined => {
   return term.kind === 'call' && term.operator.declares === 'constant' ? term.operator.name : undefined;
 };
 
-/** Whether `written` is `Nat`, `Int`, `STRING`, `Seq(S)` or a product of one, perhaps with elements added or removed. */
+/** Whether `written` is `Nat`, `Int`, `STRING`, `Seq(S)` or their product, perhaps with elements added or removed. */
 export const isInfinite = (written: Term): boolean => {
   const term = opened(written);
   const native = nativeOf(term) ?? '';

@@ -34,7 +34,7 @@ export interface TlaProofOptions {
   readonly actions?: readonly string[] | undefined;
   /** The same for conjuncts. The name of a definition selects all of its conjuncts. */
   readonly conjuncts?: readonly string[] | undefined;
-  /** A directory that keeps proved goals, so that a later call need not repeat their queries. By default there is none. */
+  /** A directory that keeps proved goals, so that a later call need not repeat them. By default there is none. */
   readonly cache?: string | undefined;
   /** The name or path of an installed z3 or cvc5. By default the package `z3-solver` is used. */
   readonly solver?: string | undefined;

@@ -1,7 +1,8 @@
 /**
  * Keeps proved goals between runs. An entry says how a goal was proved, and has the digests of the scripts that were
  * `unsat`. A later run builds those scripts again, from its own module, and accepts only the same text for the same
- * solver. Everything else in an entry is a hint, so no change of the module, a flag or the prover can reuse a proof wrongly.
+ * solver. Everything else in an entry is a hint, so a change of the module, a flag or the prover cannot make it prove
+ * a false goal.
  */
 import { createHash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -32,7 +33,7 @@ const fileBytesMax = 32 << 20;
 /** An edit that is taken back finds its earlier proofs among these. */
 const entriesPerGoalMax = 4;
 
-/** Numbers the generated names by their first use. That is one-to-one, and unaffected by edits elsewhere in the module. */
+/** Numbers the generated names by their first use. That is one-to-one, and unaffected by edits elsewhere. */
 const renumbered = (text: string): string => {
   const numbers = new Map<string, number>();
   return text.replace(/(~|[( ]v|[( ]set)(\d+)/g, (_, prefix: string, digits: string) => {

@@ -70,7 +70,7 @@ export const byCases = async (queries: Queries, hypotheses: 'named' | 'all'): Pr
   const scripts: string[] = [];
   const lastSteps = hypotheses === 'named' ? namedSteps : longSteps;
   let count = 0;
-  // Names steer the solver. If they depended on earlier queries, a `By` that a search has found might fail when written.
+  // Names steer the solver. If they depended on earlier queries, a `By` from a search might fail once it is written.
   let names = 0;
   const witnessed = (f: Expr): Expr => {
     if (f.op !== 'exists') return f;

@@ -1,7 +1,6 @@
 /**
- * Finds the hypotheses that a solver can instantiate forever: an instance of each makes a new value, with which the next
- * can be instantiated. The graph follows Ge and de Moura, "Complete instantiation for quantified formulas in SMT".
- * It only explains an `unknown`.
+ * Finds the hypotheses that a solver can instantiate forever: an instance of each makes a new value, with which the
+ * next can be instantiated. The graph is like that of Ivy's fragment checker. It only explains an `unknown`.
  */
 import { type Expr, isArithmetic, not, operand } from '../logic/expr.js';
 import { miniscoped } from '../logic/miniscope.js';
