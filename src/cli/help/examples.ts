@@ -137,6 +137,8 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
   'ironkeel prove': [
     'ironkeel prove lock',
+    '# Find the lemmas that make Safety inductive',
+    'ironkeel prove systems/lockserv/proof/LockServ.tla --infer',
     'ironkeel prove systems/lock/proof/LockNode.tla --invariant Inv --safety Safety',
   ],
   'ironkeel compile': [

@@ -59,8 +59,13 @@ export class Steps {
 
   /** The name of the action with its arguments, which are found by taking the step again. */
   describe(state: State, action: number): string {
+    return this.describeAll(state, (taken) => taken === action).get(action) ?? this.definitionOf(action).name;
+  }
+
+  /** The same for every wanted action from the state. */
+  describeAll(state: State, isWanted: (action: number) => boolean): Map<number, string> {
     const { probe, runtime } = this.#spec.compiler.shared;
-    let args: string[] = [];
+    const names = new Map<number, string>();
     const argumentOf = (arg: (typeof probe.args)[number]): string => {
       try {
         return show(typeof arg === 'function' ? arg() : arg);
@@ -73,10 +78,12 @@ export class Steps {
     runtime.print = () => undefined;
     probe.isTracing = true;
     this.successors(state, (taken) => {
-      if (taken === action) args = probe.args.map(argumentOf);
+      if (!isWanted(taken)) return;
+      const args = probe.args.map(argumentOf);
+      names.set(taken, this.definitionOf(taken).name + (args.length === 0 ? '' : `(${args.join(', ')})`));
     });
     probe.isTracing = false;
     runtime.print = print;
-    return this.definitionOf(action).name + (args.length === 0 ? '' : `(${args.join(', ')})`);
+    return names;
   }
 }

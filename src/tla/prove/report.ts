@@ -147,7 +147,8 @@ export const counterexampleOf = (claim: Claim, subject: Subject, confirmed: Conf
   };
 };
 
-const section = (title: string, lines: readonly string[]): string[] =>
+/** The indented lines under their title, or nothing if there are none. */
+export const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
 
 const factLines = ({ facts = [] }: Subject): string[] => section('Facts in force, besides the invariant', facts);

@@ -5,12 +5,15 @@ import { placeOf } from '../../syntax/source.js';
 import { show } from '../../values/show.js';
 import type { TlaProofResult } from '../api.js';
 import { verdictFor } from '../prove.js';
-import { Inference, OutOfTime } from './inference.js';
+import { section } from '../report.js';
+import { Inference } from './inference.js';
+import { OutOfTime } from './model/deadline.js';
 import { fingerprintOf } from './model/sample.js';
 import { valuesIn, violationOf } from './model/trace.js';
 import { faultOf, Violated } from './model/walks.js';
 import type { World } from './model/world.js';
 import { editFile } from './module-text.js';
+import type { Verdict } from './prover.js';
 import { Stuck, type Transition } from './search/learner.js';
 import type { Lemma } from './search/lemma.js';
 import { type ProofOptions, Subject } from './subject.js';
@@ -39,14 +42,11 @@ export interface InferResult
 
 const noProof = { assumptions: [], warnings: [], obligations: [], lemmas: [] } as const;
 
-const section = (title: string, lines: readonly string[]): string[] =>
-  lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
-
 const constantsOf = ({ constants }: World): string[] =>
   Array.from(constants, ([name, value]) => `${name} = ${show(value)}`);
 
-const violatedResult = (violated: Violated, { claim }: Subject): InferResult => {
-  const violation = violationOf(violated);
+const violatedResult = (violated: Violated, { claim }: Subject, endMs: number): InferResult => {
+  const violation = violationOf(violated, endMs);
   const [reason = '', ...excerpt] = headlineOf(violation);
   const lines = [
     ...section('Constants', constantsOf(violated.world)),
@@ -119,7 +119,7 @@ const stoppedResult = (subject: Subject, inference: Inference, error: Stuck | Ou
   return unfinishedResult(subject, lemmas, reason, details);
 };
 
-const resultOf = (subject: Subject, lemmas: readonly Lemma[], proof: TlaProofResult): InferResult => {
+const resultOf = (subject: Subject, { lemmas, proof }: Verdict): InferResult => {
   const { result, reason = '', assumptions, warnings, obligations, text } = proof;
   if (result === 'refused') return { ...noProof, result, reason, warnings, text };
   // The prover's counterexample may start in an unreachable state, so it does not show that the claim is false.
@@ -152,10 +152,9 @@ const infer = async (
   const subject = new Subject(path, options);
   const inference = new Inference(subject, { seed, endMs, onProgress });
   try {
-    const proof = await inference.run();
-    return resultOf(subject, inference.lemmas, proof);
+    return resultOf(subject, await inference.run());
   } catch (error) {
-    if (error instanceof Violated) return violatedResult(error, subject);
+    if (error instanceof Violated) return violatedResult(error, subject, endMs);
     if (error instanceof Stuck || error instanceof OutOfTime) return stoppedResult(subject, inference, error);
     throw error;
   }

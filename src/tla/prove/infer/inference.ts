@@ -1,21 +1,20 @@
 /** Alternates between the evaluator, which finds most counterexamples to induction, and the prover, which decides. */
 import { Random } from '../../../platform/random.js';
-import type { TlaProofCounterexample, TlaProofResult } from '../api.js';
-import { proveTla } from '../prove.js';
+import { TlaError } from '../../syntax/source.js';
+import type { TlaProofCounterexample, TlaProofOptions } from '../api.js';
+import { partsOf } from './language/formula.js';
 import { Language } from './language/language.js';
 import { keyOf } from './language/print.js';
+import { checkDeadline } from './model/deadline.js';
 import { ifDefined } from './model/expressions.js';
 import { Sample } from './model/sample.js';
 import { searchBreadthFirst, walk } from './model/walks.js';
 import type { World } from './model/world.js';
-import { edited, insertionIn } from './module-text.js';
+import { proveLemmas, sceneOf, type Verdict } from './prover.js';
 import { Learner, Stuck, type Transition } from './search/learner.js';
 import type { Lemma } from './search/lemma.js';
 import type { Limits } from './search/separator.js';
 import type { Subject } from './subject.js';
-
-/** The time limit has passed. */
-export class OutOfTime extends Error {}
 
 export interface InferenceOptions {
   readonly seed: number;
@@ -34,30 +33,57 @@ const levels: readonly Limits[] = [
 /** Most attempts fail on a lemma that is false or useless, and the prover spends its whole effort on such a lemma. */
 const trialEffort = 0.25;
 
+/** These end a search that does not converge, even without a time limit. */
+const roundsMax = 60;
+const undecidedMax = 4;
+
+const hasQuantifier = ({ literals }: Lemma): boolean =>
+  literals.some(({ atom }) =>
+    partsOf(atom.formula).some((part) => part.kind !== 'bound' && (part.bound ?? part.expand)),
+  );
+
+/**
+ * The small models. A lemma may hold only because the first is small, as with one seat or three nodes. In a still smaller
+ * one, random steps collide more often, which finds violations.
+ */
+const worldsFor = (subject: Subject): [World, ...World[]] => {
+  const first = subject.worldOf({ config: subject.config });
+  const growths = first.bounds.isTight || first.initial.length === 0 ? [0, -1, 1] : [-1, 1];
+  const others = growths.flatMap((growth) => ifDefined(() => subject.worldOf({ growth })) ?? []);
+  const [main, ...rest] = [first, ...others].filter(({ initial }) => initial.length > 0);
+  if (main !== undefined) return [main, ...rest];
+  throw new TlaError(
+    subject.claim.spec.init[0]?.term.span,
+    'the initial states hold numbers that the small model lacks; give Nat more values in the .cfg file',
+  );
+};
+
 export class Inference {
-  /** The small model of the configuration, or the chosen one. */
-  readonly world: World;
   readonly #subject: Subject;
   readonly #options: InferenceOptions;
   readonly #language: Language;
   readonly #random: Random;
-  /** The worlds in which mutation looks for counterexamples. */
-  readonly #worlds: World[];
+  readonly #worlds: readonly [World, ...World[]];
+  /** The world of the prover's last counterexample. */
+  #recent: World | undefined;
   readonly #reachable: Sample[] = [];
   readonly #history: Transition[] = [];
+  /** The first states of the prover's latest counterexamples, by action and conjunct. */
+  readonly #failures = new Map<string, readonly Sample[]>();
   #learner: Learner | undefined;
+  #rounds = 0;
+  /** The verdicts in which the prover could not decide a given claim. */
+  readonly #undecided: Verdict[] = [];
   #activity = 'exploring a small model';
   #ticks = 0;
 
   /** Throws a `TlaError` or a `Refusal`. */
   constructor(subject: Subject, options: InferenceOptions) {
-    const world = subject.worldOf({ config: subject.config });
-    this.world = world;
     this.#subject = subject;
     this.#options = options;
     this.#random = new Random(options.seed);
-    this.#language = new Language(subject.claim, (formula) => world.constant(keyOf(formula)));
-    this.#worlds = [world];
+    this.#worlds = worldsFor(subject);
+    this.#language = new Language(subject.claim, (formula) => this.#worlds[0].constant(keyOf(formula)));
   }
 
   get lemmas(): readonly Lemma[] {
@@ -69,47 +95,42 @@ export class Inference {
     return this.#learner?.latest;
   }
 
-  /** Resolves to the prover's last result. Rejects with `Violated`, `Stuck` or `OutOfTime`. */
-  async run(): Promise<TlaProofResult> {
-    const tick = this.#tick;
-    this.#reachable.push(
-      ...searchBreadthFirst(this.world, { effort: 3_000, tick }).map((state) => new Sample(this.world, state)),
-    );
-    this.#explore(this.world, 80_000);
-    // A lemma may hold only because the model is small, as with one seat or three nodes.
-    const larger = ifDefined(() => this.#subject.worldOf({ growth: 1 }));
-    if (larger !== undefined && this.#explore(larger, 60_000).length > 0) this.#worlds.push(larger);
-    for (const limits of levels)
+  /** Resolves to the prover's decisive verdict. Rejects with `Violated`, `Stuck` or `OutOfTime`. */
+  async run(): Promise<Verdict> {
+    const [main] = this.#worlds;
+    for (const state of searchBreadthFirst(main, { effort: 3_000, tick: this.#tick }))
+      this.#reachable.push(new Sample(main, state));
+    for (const world of this.#worlds) this.#explore(world, world === main ? 60_000 : 30_000);
+    for (let level = 0; ; level++)
       try {
-        return await this.#runWithin(limits);
+        return await this.#runWithin(levels[level] as Limits);
       } catch (error) {
         if (!(error instanceof Stuck)) throw error;
         // No invariant may exist because the claim is false in a state that the first walks missed.
         this.#activity = 'looking for a violation';
-        for (const world of new Set([...this.#worlds, error.transition.before.world])) this.#explore(world, 300_000);
-        searchBreadthFirst(this.world, { effort: 500_000, tick });
-        if (limits === levels.at(-1)) throw error;
+        for (const world of new Set([...this.#worlds, error.transition.before.world])) this.#explore(world, 200_000);
+        searchBreadthFirst(main, { effort: 300_000, tick: this.#tick });
+        if (this.#undecided[0] !== undefined) return this.#undecided[0];
+        if (level === levels.length - 1) throw error;
       }
-    throw new Error('there is no level');
   }
 
   readonly #tick = (): void => {
-    if (this.#ticks++ % 16 !== 0) return;
-    if (performance.now() > this.#options.endMs) throw new OutOfTime();
+    if (this.#ticks++ % 4 !== 0) return;
+    checkDeadline(this.#options.endMs);
     this.#options.onProgress(
       () => `${this.#activity}: ${this.lemmas.length} lemmas, ${this.#history.length} counterexamples to induction`,
     );
   };
 
   #explore(world: World, effort: number): Sample[] {
-    const samples = walk(world, { random: this.#random, effort, tick: this.#tick }).map(
-      (state) => new Sample(world, state),
-    );
+    const states = walk(world, { random: this.#random, effort, tick: this.#tick });
+    const samples = states.map((state) => new Sample(world, state));
     for (const sample of samples) this.#reachable.push(sample);
     return samples;
   }
 
-  async #runWithin(limits: Limits): Promise<TlaProofResult> {
+  async #runWithin(limits: Limits): Promise<Verdict> {
     const learner = new Learner({
       language: this.#language,
       limits,
@@ -119,80 +140,89 @@ export class Inference {
       tick: this.#tick,
     });
     this.#learner = learner;
-    for (;;) {
-      this.#wander(learner, 500);
-      let proof = await this.#prove(trialEffort);
-      if (proof.result === 'unknown' && this.#wander(learner, 3_000)) continue;
-      if (proof.result === 'unknown') proof = await this.#prove(1);
-      if (proof.result === 'proved') return proof;
-      const suspects = this.#suspectsIn(proof);
-      const before = learner.lemmas;
-      if (proof.counterexample !== undefined) this.#learnFrom(learner, proof.counterexample, suspects.length === 0);
-      if (learner.lemmas.length !== before.length || learner.lemmas.some((lemma, i) => lemma !== before[i])) continue;
-      const suspect = suspects.toSorted((a, b) => a.cost - b.cost).at(-1);
-      if (suspect === undefined) return proof;
-      learner.ban(suspect);
+    let last: Verdict | undefined;
+    for (let round = 1; ; round++) {
+      // Each failed proof shows that mutation gave up too early, and it costs far less than the prover.
+      this.#wander(learner, 8_000 * Math.min(round, 6));
+      last = (await this.#retry(last)) ?? (await this.#prove(trialEffort));
+      if (last.proof.result === 'unknown' && round < roundsMax && this.#wander(learner, 60_000)) continue;
+      if (last.proof.result === 'unknown') last = await this.#prove(1);
+      if (last.proof.result === 'proved' || round >= roundsMax) return last;
+      if (!this.#learnFrom(learner, last) && !this.#ban(learner, last)) return this.#undecided[0] ?? last;
     }
   }
 
-  /** Returns whether the lemmas have changed. Pruning may drop too much, so it is followed by another search. */
+  /**
+   * Returns whether it found a counterexample. A new lemma becomes a target only in the next round, because a better
+   * one often replaces it, and its own counterexamples would have led far from the claim.
+   */
   #wander(learner: Learner, patience: number): boolean {
     const known = this.#history.length;
+    const worlds = [...this.#worlds, ...(this.#recent ? [this.#recent] : [])];
     this.#activity = 'searching';
-    learner.settle();
     for (let isCalm = false; !isCalm; ) {
+      // A long search suggests a false lemma, or a false claim.
+      if (++this.#rounds % 8 === 0) for (const world of worlds) learner.accept(this.#explore(world, 20_000));
+      learner.settle();
       learner.prune();
-      isCalm = !this.#worlds.map((world, i) => learner.wander(world, i === 0 ? patience : patience / 3)).includes(true);
+      const targets = learner.lemmas;
+      isCalm = !worlds.some((world, i) => learner.wander(world, targets, i === 0 ? patience : patience / 2));
     }
     return this.#history.length > known;
   }
 
-  async #prove(share: number): Promise<TlaProofResult> {
-    const { source, options, wording } = this.#subject;
+  async #prove(share: number, selection: Pick<TlaProofOptions, 'actions' | 'conjuncts'> = {}): Promise<Verdict> {
     const { endMs, onProgress } = this.#options;
-    const lines = this.#subject.linesOf(wording.definitionsOf(this.lemmas));
-    const proof = await proveTla(source.path, {
-      ...options,
-      text: edited(source.text, insertionIn(source, lines)),
-      invariant: wording.invariantName,
-      effort: share * (options.effort ?? 1),
+    const verdict = await proveLemmas(this.#subject, this.lemmas, {
+      ...selection,
+      effort: share * (this.#subject.options.effort ?? 1),
       timeLimitMs: endMs - performance.now(),
       onProgress: (_obligation, done, total) =>
         onProgress(() => `proving ${this.lemmas.length} lemmas: ${done} of ${total} obligations`),
     });
-    if (proof.result !== 'proved' && performance.now() >= endMs) throw new OutOfTime();
-    return proof;
+    if (verdict.proof.result !== 'proved') checkDeadline(endMs);
+    return verdict;
   }
 
-  /** The lemmas on which a proof has failed. There are none if it has failed on a given claim. */
-  #suspectsIn({ counterexample, obligations, result, reason = '' }: TlaProofResult): readonly Lemma[] {
-    const definitions = this.#subject.wording.definitionsOf(this.lemmas);
-    const failed = counterexample ? [counterexample] : obligations.filter((one) => one.result === 'unknown');
-    const names = failed.map(({ conjunct }) => conjunct.split('!')[0]);
-    // A refusal quotes the line that it is about.
-    const isFailed = (name: string): boolean =>
-      (result === 'refused' && reason.includes(`${name} == `)) || names.includes(name);
-    return definitions.find(({ name }) => isFailed(name))?.lemmas ?? [];
+  /** The action that failed last tends to fail again, and asking only about it spares the other obligations. */
+  async #retry(last: Verdict | undefined): Promise<Verdict | undefined> {
+    const example = last?.proof.counterexample;
+    if (example?.before === undefined) return undefined;
+    const verdict = await this.#prove(trialEffort, { actions: [example.action] });
+    const hasFailed = verdict.proof.obligations.some(({ result }) => result !== 'proved' && result !== 'skipped');
+    return hasFailed ? verdict : undefined;
   }
 
-  #learnFrom(learner: Learner, example: TlaProofCounterexample, isUnsafe: boolean): void {
-    const { constants, before, after } = example;
-    const numbers = [constants, before ?? {}, after].flatMap(
-      (values) =>
-        Object.values(values)
-          .join()
-          .match(/\b\d+\b/g) ?? [],
-    );
-    const integersMax = example.integersMax ?? Math.max(3, ...numbers.map(Number));
-    const world = ifDefined(() => this.#subject.worldOf({ constants, integersMax }));
-    if (world === undefined) return;
-    const [first, second] = [before, after].map(
-      (values) => values && ifDefined(() => new Sample(world, world.stateOf(values))),
-    );
+  /** Returns whether the prover's counterexample has changed the lemmas. */
+  #learnFrom(learner: Learner, { proof, lemmas, suspects }: Verdict): boolean {
+    const example: TlaProofCounterexample | undefined = proof.counterexample;
+    const scene = example && sceneOf(this.#subject, example);
+    if (example === undefined || scene === undefined) return false;
+    const { world, before, after } = scene;
     // A lemma may hold only for the constants so far, so it is also tried on walks with the counterexample's constants.
-    learner.accept(this.#explore(world, 20_000));
-    if (first !== undefined && second !== undefined) this.#history.push({ before: first, after: second, isUnsafe });
-    else if (before === undefined && second !== undefined && !isUnsafe) learner.accept([second]);
+    learner.accept(this.#explore(world, 15_000));
+    this.#recent = world;
+    if (before && after) {
+      this.#history.push({ before, after, isUnsafe: suspects.length === 0 });
+      const failure = `${example.action} ${suspects[0]?.key ?? example.conjunct}`;
+      const alike = [before, ...(this.#failures.get(failure) ?? [])].slice(0, 4);
+      this.#failures.set(failure, alike);
+      learner.generalize(alike);
+    } else if (after && example.before === undefined && suspects.length > 0) learner.accept([after]);
     learner.settle();
+    return learner.lemmas.length !== lemmas.length || learner.lemmas.some((lemma, i) => lemma !== lemmas[i]);
+  }
+
+  /**
+   * Gives up a lemma that the prover cannot use, and returns whether there is one. If a given claim is undecided, it may
+   * follow from a lemma with inner quantifiers only by induction, which the solver does not attempt.
+   */
+  #ban(learner: Learner, verdict: Verdict): boolean {
+    const isOpen = verdict.suspects.length === 0 && verdict.proof.result === 'unknown';
+    if (isOpen && this.#undecided.push(verdict) >= undecidedMax) return false;
+    const suspects = isOpen ? verdict.lemmas.filter(hasQuantifier) : verdict.suspects;
+    const [suspect] = suspects.toSorted((a, b) => b.cost - a.cost);
+    if (suspect !== undefined) learner.ban(suspect);
+    return suspect !== undefined;
   }
 }

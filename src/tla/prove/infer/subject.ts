@@ -9,7 +9,8 @@ import { generalProblemOf } from '../kinds/open.js';
 import { resetExpressions } from '../logic/expr.js';
 import type { Shapes } from './model/constants.js';
 import { ifDefined } from './model/expressions.js';
-import { type Setting, World } from './model/world.js';
+import type { Setting } from './model/setting.js';
+import { World } from './model/world.js';
 import { type Edit, edited, insertionIn, removalIn } from './module-text.js';
 import { type Definition, Wording } from './wording.js';
 

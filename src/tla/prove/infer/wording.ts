@@ -1,18 +1,8 @@
-/** Writes lemmas as an author would: as named implications, with short names for their variables. */
+/** Names lemmas after the variables that they relate, and their bound variables after their sets. */
 import type { Scope } from '../../modules/scope.js';
 import { keywords } from '../../syntax/operators.js';
-import {
-  allOf,
-  anyOf,
-  applies,
-  binder,
-  conjunctsOf,
-  type Formula,
-  negated,
-  partOf,
-  partsOf,
-  readBy,
-} from './language/formula.js';
+import { formulaOf, type Implication, implicationsOf } from './implications.js';
+import { applies, conjunctsOf, type Formula, partOf, partsOf, readBy } from './language/formula.js';
 import { keyOf, type Naming, print } from './language/print.js';
 import type { Lemma } from './search/lemma.js';
 
@@ -22,63 +12,6 @@ export interface Definition {
   readonly body: string;
   readonly lemmas: readonly Lemma[];
 }
-
-interface Implication {
-  readonly lemmas: Lemma[];
-  readonly premises: readonly Formula[];
-  readonly conclusions: Formula[];
-}
-
-const isComparison = (formula: Formula): boolean => applies(formula, '=', '#', '<', '<=', '>', '>=');
-
-/** Whether it says that something is empty or unset. */
-const isBlank = (formula: Formula): boolean =>
-  applies(formula, '=') && (partOf(formula, 1).kind === 'constant' || keyOf(partOf(formula, 1)) === '{}');
-
-/** What says most about the state reads best as the conclusion. */
-const rankOf = (formula: Formula): number => {
-  if (applies(formula, '/\\')) return Math.max(3, rankOf(partOf(formula, -1)));
-  if (formula.kind === 'defined' || formula.bound !== undefined) return 4;
-  if (applies(formula, '~')) return rankOf(partOf(formula, 0)) === 4 ? 2.5 : 0.5;
-  if (applies(formula, '#', '\\notin')) return readBy(formula).length > 0 ? 0.5 : -1;
-  if (applies(formula, '>')) return 0.7;
-  if (readBy(formula).length === 0) return applies(formula, '=') ? 1 : 2;
-  return isBlank(formula) ? 2.8 : 3;
-};
-
-const implicationOf = (lemma: Lemma): Implication => {
-  const { quantifiers } = lemma.shape;
-  const bounds = quantifiers.flatMap(({ ranges }) => ranges.map(({ bound }) => bound));
-  const disjuncts = lemma.literals
-    .map(({ atom, isPositive }) => (isPositive ? atom.formula : negated(atom.formula)))
-    .sort((a, b) => rankOf(a) - rankOf(b) || (keyOf(a, bounds) < keyOf(b, bounds) ? -1 : 1));
-  const last = disjuncts.pop();
-  const isAlternative = (formula: Formula): boolean => rankOf(formula) >= 3 && !isComparison(formula);
-  const premises = [
-    ...quantifiers.flatMap(({ tests }) => tests),
-    ...disjuncts.filter((one) => !isAlternative(one)).map(negated),
-  ];
-  // The tests that give the last atom a value belong among the premises.
-  const denied = last !== undefined && applies(last, '~') ? conjunctsOf(partOf(last, 0)) : [];
-  premises.push(...denied.slice(0, -1));
-  const final = denied.length > 0 ? [negated(denied.at(-1) as Formula)] : last === undefined ? [] : [last];
-  const distinct = new Map(premises.flatMap(conjunctsOf).map((one) => [keyOf(one, bounds), one]));
-  const alternatives = [...disjuncts.filter(isAlternative), ...final].map((alternative) => {
-    const news = conjunctsOf(alternative).filter((one) => !distinct.has(keyOf(one, bounds)));
-    return news.length > 0 ? allOf(news) : alternative;
-  });
-  const conclusion: Formula =
-    alternatives.length > 0 ? anyOf(alternatives) : { kind: 'literal', name: 'FALSE', args: [] };
-  return { lemmas: [lemma], premises: [...distinct.values()], conclusions: [conclusion] };
-};
-
-const formulaOf = ({ lemmas: [lemma], premises, conclusions }: Implication): Formula => {
-  const conclusion = allOf(conclusions);
-  const body: Formula =
-    premises.length === 0 ? conclusion : { kind: 'builtin', name: '=>', args: [allOf(premises), conclusion] };
-  const ranges = (lemma as Lemma).shape.quantifiers.flatMap((quantifier) => quantifier.ranges);
-  return ranges.reduceRight((inner, { bound, set }) => binder('\\A', bound, set, inner), body);
-};
 
 const capitalized = (name: string): string =>
   name.replace(/(?:^|_+)([A-Za-z\d])/g, (_, letter: string) => letter.toUpperCase()).replaceAll('_', '');
@@ -106,7 +39,8 @@ const titleOf = ({ lemmas: [lemma], premises, conclusions }: Implication): strin
     return `Unique${subject}`;
   const isBound = applies(first, '<', '<=', '>', '>=');
   const isDenial = applies(first, '~', '#', '\\notin');
-  if (object === undefined) return isDenial ? `Unique${subject}` : `${subject}${isBound ? 'Bound' : 'Shape'}`;
+  const isPair = new Set((lemma as Lemma).shape.domains).size < quantifiers.length;
+  if (object === undefined) return isDenial && isPair ? `Unique${subject}` : `${subject}${isBound ? 'Bound' : 'Shape'}`;
   return `${subject}${isDenial ? 'Excludes' : isBound ? 'Bounds' : 'Implies'}${object}`;
 };
 
@@ -142,25 +76,9 @@ export class Wording {
     return this.#isFree('Inv') ? 'Inv' : numbered('InferredInv', this.#isFree);
   }
 
-  /** Lemmas with the same quantifiers and premises share a definition. */
   definitionsOf(lemmas: readonly Lemma[]): Definition[] {
-    const merged = new Map<string, Implication>();
-    for (const lemma of lemmas) {
-      const implication = implicationOf(lemma);
-      const { domains, quantifiers } = lemma.shape;
-      const bounds = quantifiers.flatMap(({ ranges }) => ranges.map(({ bound }) => bound));
-      const isShared =
-        domains.length + implication.premises.length > 0 &&
-        implication.conclusions.every((one) => keyOf(one, bounds).length < 60);
-      const key = isShared
-        ? `${domains.map(({ id }) => id)} ${implication.premises.map((one) => keyOf(one, bounds)).sort()}`
-        : lemma.key;
-      merged.get(key)?.lemmas.push(lemma);
-      merged.get(key)?.conclusions.push(...implication.conclusions);
-      if (!merged.has(key)) merged.set(key, implication);
-    }
     const taken = new Set<string>();
-    return Array.from(merged.values(), (implication) => {
+    return implicationsOf(lemmas).map((implication) => {
       const name = numbered(titleOf(implication), (one) => this.#isFree(one) && !taken.has(one));
       taken.add(name);
       return {

@@ -4,10 +4,13 @@ import {
   allOf,
   applies,
   type Bound,
+  binder,
+  boundTo,
   builtin,
   choicesOf,
   type Formula,
   freeIn,
+  indexed,
   literal,
   readBy,
   substituted,
@@ -39,6 +42,15 @@ const isStrictIn = (formula: Formula, hole: Bound): boolean => {
   if (formula.kind === 'bound') return false;
   const isTotal = applies(formula, '=', '#', '\\in', '|->', '<<>>', '{}', '/\\', '\\/', '\\A', '\\E');
   return isTotal ? formula.args.some((arg) => isStrictIn(arg, hole)) : freeIn(formula).includes(hole);
+};
+
+const isPrefix = ({ formula: short, type }: Operand, { formula: long }: Operand): Formula => {
+  const position: Bound = { type: 'key' in type ? type.key : type };
+  const [mine, theirs] = [short, long].map((sequence) => indexed(sequence, boundTo(position))) as [Formula, Formula];
+  return allOf([
+    builtin('<=', builtin('Len', short), builtin('Len', long)),
+    binder('\\A', position, builtin('DOMAIN', short), builtin('=', mine, theirs)),
+  ]);
 };
 
 export class AtomMaker {
@@ -89,7 +101,7 @@ export class AtomMaker {
     const fillers = [...given, ...ofState.filter(isOfOneNode).map((term) => ({ ...term, weight: term.weight + 0.4 }))];
     for (const pattern of this.#patterns) {
       const isPlain = (pattern.weight as number) < 1 && !applies(pattern.formula, '=', '<', '<=');
-      for (const { fill, needs, weight } of this.#fillings(pattern, isPlain ? fillers : given))
+      for (const { fill, needs, weight } of this.#fillings(pattern, isPlain ? fillers : keys))
         atoms.push({
           formula: allOf([...needs, fill(pattern.formula)]),
           weight: (pattern.weight as number) + weight,
@@ -211,6 +223,12 @@ export class AtomMaker {
       if (members !== undefined && overlaps(element.type, members)) atoms.push(atom('\\in', element, set));
     }
     if (!overlaps(a.type, b.type) || a.type.kind === 'function') return atoms;
+    if (a.type.kind === 'sequence' && b.type.kind === 'sequence')
+      for (const [short, long] of [
+        [a, b],
+        [b, a],
+      ] as const)
+        atoms.push({ ...atom('=', a, b, 0.3), formula: allOf([...a.needs, ...b.needs, isPrefix(short, long)]) });
     if (a.type.kind === 'set' || b.type.kind === 'set')
       return [...atoms, atom('\\subseteq', a, b, 0.7), atom('\\subseteq', b, a, 0.7)];
     atoms.push(atom('=', b, a, a.type.kind === 'scalar' ? (isBoolean(a.type) ? 1.5 : 0) : 0.1));

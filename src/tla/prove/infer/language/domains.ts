@@ -49,7 +49,7 @@ const rangesTo = ({ holes, needs }: Place): Range[] | undefined => {
 /** A short tuple of model values is better served by one quantifier for each position. */
 const isMessage = (type: Type): boolean =>
   type.kind === 'structure' &&
-  (!isTuple(type) || type.fields.size > 3 || sortsIn(type).some(({ set }) => applies(set, 'Nat', 'Int')));
+  (!isTuple(type) || type.fields.size > 4 || sortsIn(type).some(({ set }) => applies(set, 'Nat', 'Int')));
 
 const quantifiersIn = (place: Place): Quantifier[] => {
   const { formula, type } = place;
@@ -65,6 +65,16 @@ const quantifiersIn = (place: Place): Quantifier[] => {
     return [{ ranges: [...outer, { bound, set: builtin('DOMAIN', formula) }], tests: [], terms: [...keys, ...terms] }];
   }
   if (type.kind !== 'set' || type.within !== undefined) return [];
+  if (
+    type.element.kind === 'scalar' &&
+    type.element.sort !== undefined &&
+    applies(type.element.sort.set, 'Nat', 'Int')
+  ) {
+    const bound: Bound = { type: type.element };
+    return [
+      { ranges: [...outer, { bound, set: formula }], tests: [], terms: [...keys, termOf(boundTo(bound), bound.type)] },
+    ];
+  }
   return membersOf(type.element).flatMap((variant) => {
     if (variant.kind !== 'structure' || !isMessage(variant)) return [];
     const bound: Bound = { type: variant };

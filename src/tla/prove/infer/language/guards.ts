@@ -29,6 +29,17 @@ const rootOf = (formula: Formula): Formula => (applies(formula, '[]') ? rootOf(p
 
 const hasRecords = (type: Type): boolean => membersOf(elementOf(type)).some(({ kind }) => kind === 'structure');
 
+const unprimed = (formula: Formula): Formula =>
+  rewritten(formula, (part) => (applies(part, "'") ? partOf(part, 0) : undefined));
+
+/** A guard that counts the new vote, as in `IsQuorum(votes \cup {m})`, holds of the variable after the step. */
+const afterAdding = (formula: Formula): Formula =>
+  rewritten(formula, (part) =>
+    applies(part, '\\cup') && applies(partOf(part, 1), '{}') && rootOf(partOf(part, 0)).kind === 'variable'
+      ? partOf(part, 0)
+      : undefined,
+  );
+
 const sizeOf = (formula: Formula): number =>
   formula.expand !== undefined && readBy(formula).length > 0
     ? sizeOf(formula.expand(formula.args))
@@ -52,6 +63,9 @@ export class GuardReader {
     } else if (isQuantifier(formula)) {
       (formula.bound as Bound).type = elementOf(this.#typing.typeOf(partOf(formula, 0)));
       if (isPredicate && !isWhole) this.#add(formula, 1.2);
+      // A domain such as `Nodes \ Faulty` is a guard too.
+      if ((formula.bound as Bound).type.kind === 'scalar' && !applies(partOf(formula, 0), 'Nat', 'Int', '{}'))
+        this.#add(builtin('\\in', boundTo(formula.bound as Bound), partOf(formula, 0)), 0.7);
       this.read(partOf(formula, 1), isPredicate && isQuantifier(partOf(formula, 1)));
     } else if (applies(formula, '/\\', '\\/', '~', '=>', '<=>', 'IF')) {
       for (const part of formula.args) this.read(part, false);
@@ -61,7 +75,12 @@ export class GuardReader {
       const isNegative = applies(formula, '#', '\\notin', '>', '>=');
       this.#add(isNegative ? negated(formula) : formula, 0.2);
     } else if (applies(formula, '=') && applies(partOf(formula, 0), "'"))
-      this.#readUpdate(partOf(partOf(formula, 0), 0), partOf(formula, 1));
+      this.#readUpdate(partOf(partOf(formula, 0), 0), unprimed(partOf(formula, 1)));
+    else if (
+      applies(formula, '=', '#', '<', '<=', '>', '>=', '\\in', '\\subseteq') &&
+      !applies(partOf(formula, 0), "'")
+    )
+      if (!isAction(unprimed(formula))) this.read(unprimed(formula), false);
   }
 
   /** Adds a definition of the module that no action uses, with the types that its body suggests for its parameters. */
@@ -90,8 +109,12 @@ export class GuardReader {
     } else if (applies(value, '\\cup')) {
       for (const added of value.args.filter((arg) => applies(arg, '{}')).flatMap(({ args }) => args))
         if (!isAction(added)) this.#add(builtin('\\in', added, place), 0.6);
-    } else if (!isAction(value) && value.bound === undefined && !readBy(value).includes(rootOf(place).name))
-      if (!isBoolean(this.#typing.typeOf(value))) this.#add(builtin('=', place, value), 0.3);
+    } else if (applies(value, '[x |-> e]')) {
+      this.#typing.typeOf(value);
+      this.#readUpdate(indexed(place, boundTo(value.bound as Bound)), partOf(value, 1));
+    } else if (isBoolean(this.#typing.typeOf(value))) this.read(value, false);
+    else if (!isAction(value) && value.bound === undefined && !readBy(value).includes(rootOf(place).name))
+      this.#add(builtin('=', place, value), 0.3);
   }
 
   #addCounter(variable: string, amount: string): void {
@@ -100,10 +123,11 @@ export class GuardReader {
   }
 
   /** A guard on a node's copy of a channel is also tried on the channel itself. */
-  #add(formula: Formula, weight: number | undefined): void {
+  #add(guard: Formula, weight: number | undefined): void {
     const typing = this.#typing;
+    const formula = afterAdding(guard);
     this.#addWithHoles(formula, weight);
-    if (formula.kind !== 'defined' && !isQuantifier(formula)) return;
+    if (!partsOf(formula).some((part) => part.kind === 'defined' || (part.kind === 'builtin' && part.bound))) return;
     for (const [name, channel] of typing.variables) {
       if (!hasRecords(channel)) continue;
       const isCopy = (part: Formula): boolean =>
@@ -121,7 +145,7 @@ export class GuardReader {
 
   /** Each field of a parameter is a hole of its own, so `m.voter = n` and `voted[n]` also give `voted[m.voter]`. */
   #addWithHoles(formula: Formula, weight: number | undefined): void {
-    if (partsOf(formula).some(({ kind }) => kind === 'opaque')) return;
+    if (formula.kind === 'literal' || partsOf(formula).some(({ kind }) => kind === 'opaque')) return;
     const free = freeIn(formula);
     const holes = new Map<string, Formula>();
     const withHoles = rewritten(formula, (part) => {

@@ -1,17 +1,12 @@
 /** The lemmas that inference can find for a module: clauses of atoms under universal quantifiers. */
-import { Analysis, levels } from '../../../modules/facts.js';
-import { callOf, localTerm } from '../../../modules/terms.js';
-import { TlaError } from '../../../syntax/source.js';
-import { type Claim, type Conjunct, termsBehind, termsOf } from '../../claim.js';
+import type { Claim } from '../../claim.js';
 import { type Atom, AtomMaker } from './atoms.js';
 import { type Domain, domainsOf, type Quantifier, quantifierOver } from './domains.js';
-import { applies, type Bound, conjunctsOf, type Formula, freeIn, partOf, readBy } from './formula.js';
-import { GuardReader } from './guards.js';
-import { Patterns } from './patterns.js';
+import { applies, type Bound, conjunctsOf, type Formula, freeIn, readBy } from './formula.js';
 import { keyOf } from './print.js';
-import { Reader } from './reader.js';
 import type { Type } from './types.js';
-import { type ConstantValue, Typing } from './typing.js';
+import type { ConstantValue } from './typing.js';
+import { vocabularyOf } from './vocabulary.js';
 
 /** An atom apart from its shape. All shapes share its compiled code, and its truth table in a state. */
 export interface Template {
@@ -63,41 +58,9 @@ export class Language {
 
   /** Throws a `TlaError` if the invariant gives a variable no type. */
   constructor(claim: Claim, constantOf: ConstantValue) {
-    const reader = new Reader(claim.modules.scope);
-    const read = (conjuncts: readonly Conjunct[]): Formula[] => conjuncts.map(({ term }) => reader.read(term));
-    const typing = new Typing(constantOf);
-    const [assumptions, invariant] = [read(claim.assumptions), read(claim.invariant)];
-    const [safety, next] = [read(claim.safety), read(claim.spec.next)];
-    for (const constant of claim.constants.filter(({ name }) => !assumptions.some((one) => one.args[0]?.name === name)))
-      typing.typeOf(reader.applied(constant, []));
-    for (const conjunct of [...assumptions, ...invariant, ...safety]) typing.declare(conjunct);
+    const { typing, patterns } = vocabularyOf(claim, constantOf);
     this.#variables = claim.modules.variables.map(({ name }) => name);
-    this.types = this.#variables.map((name) => typeOfVariable(claim, typing, name));
-    for (const formula of [...assumptions, ...invariant, ...safety, ...read(claim.spec.init), ...next])
-      typing.typeOf(formula);
-    const patterns = new Patterns();
-    for (const [name, type] of typing.variables)
-      patterns.addTerm({ formula: { kind: 'variable', name, args: [] }, type, holes: [], needs: [] });
-    const guards = new GuardReader(typing, patterns);
-    const claims = invariant.filter((one) => !applies(one, '\\in', '\\subseteq') || partOf(one, 0).kind !== 'variable');
-    for (const formula of [...next, ...safety, ...claims]) guards.read(formula);
-    readDefinitions(claim, reader, guards);
-    for (const term of termsBehind(termsOf([...claim.spec.init, ...claim.safety])))
-      if (term.kind === 'value' && typeof term.value === 'number' && term.value > 0)
-        patterns.totals.add(String(term.value));
-    const quorums = [
-      ...claim.terms.flatMap((term) =>
-        term.kind === 'binder' && term.form === 'exists' ? term.args.slice(0, -1) : [],
-      ),
-    ]
-      .filter(claim.isConstant)
-      .flatMap((term) => {
-        const type = typing.typeOf(reader.read(term));
-        return type.kind === 'set' && type.element.kind === 'scalar' && type.element.sort?.members
-          ? [type.element.sort]
-          : [];
-      });
-    patterns.addQuantified([...new Set(quorums)]);
+    this.types = this.#variables.map((name) => typing.variables.get(name) as Type);
     this.domains = domainsOf(patterns);
     this.#maker = new AtomMaker(typing, patterns);
     this.shapes = this.#shapesFrom([], 0).sort((a, b) => a.weight - b.weight);
@@ -160,36 +123,3 @@ export class Language {
     });
   }
 }
-
-const typeOfVariable = ({ modules }: Claim, typing: Typing, name: string): Type => {
-  const type = typing.variables.get(name);
-  if (type !== undefined && type.kind !== 'unknown') return type;
-  const meaning = modules.scope.lookUp(name);
-  throw new TlaError(
-    meaning?.kind === 'operator' ? meaning.operator.span : undefined,
-    type === undefined
-      ? `the invariant gives the variable ${name} no type; add "${name} \\in ..." or "${name} \\subseteq ..." to the type invariant, and name that with --invariant`
-      : `inference cannot read the type of the variable ${name}; build its set from constants, Nat, BOOLEAN, SUBSET, Seq, records, tuples and functions`,
-  );
-};
-
-/** The author's definitions with parameters often name what a lemma needs, even if no action uses them. */
-const readDefinitions = (claim: Claim, reader: Reader, guards: GuardReader): void => {
-  const analysis = new Analysis();
-  for (const meaning of claim.modules.scope.names.values()) {
-    if (meaning.kind !== 'operator') continue;
-    const { operator } = meaning;
-    const { body, parameters, span } = operator;
-    if (body === undefined || span.source.isBuiltIn || analysis.ofBody(operator).level !== levels.state) continue;
-    if (parameters.length === 0 || parameters.some(({ arity }) => arity > 0)) continue;
-    const call = callOf(
-      operator,
-      parameters.map((local) => localTerm(local, span)),
-      span,
-    );
-    const isUsable = [...termsBehind([call])].every(
-      (term) => term.kind !== 'enabled' && (term.kind !== 'call' || !analysis.isRecursive(term.operator)),
-    );
-    if (isUsable) guards.readDefinition((args) => reader.applied(operator, args), parameters.length);
-  }
-};

@@ -162,7 +162,7 @@ export class Patterns {
         if (sortOf(hole)?.members !== undefined) this.add(exists(hole, formula), 1.2, 4);
         else if (weight !== undefined)
           for (const quorums of quorumsOf(hole)) this.add(quorumOf(quorums, hole, formula), 1.4, 4);
-        if (isSimple && holes.length === 1) this.add(exists(hole, negated(formula)), 2.2);
+        if (isSimple && holes.length === 1) this.#addWitnessForms(hole, formula);
       }
       if (weight !== undefined && !isSimple) continue;
       for (const choice of choicesOf(hidden.map((hole) => [[], [hole]]))) {
@@ -179,6 +179,16 @@ export class Patterns {
       }
     }
     for (const pattern of [...this.#all.values()]) this.#addPossibleQuorums(pattern);
+  }
+
+  /** Some element lacks the property, or some element of a range has it on one side of a given number. */
+  #addWitnessForms(hole: Bound, formula: Formula): void {
+    const sort = sortOf(hole) as Sort;
+    if (applies(sort.set, 'Nat', 'Int')) return;
+    this.add(exists(hole, negated(formula)), 2.2);
+    if (!sort.isInteger) return;
+    const limit = holeFor(hole.type);
+    for (const name of ['<=', '>']) this.add(exists(hole, allOf([builtin(name, boundTo(hole), limit), formula])), 2.1);
   }
 
   #familyOf(hole: Bound): number {

@@ -4,6 +4,7 @@ import { applies, type Bound, type Formula, fieldOfKey, isAction, literal, partO
 import { keyOf } from './print.js';
 import {
   elementOf,
+  isNumeral,
   membersOf,
   relate,
   type Scalar,
@@ -35,6 +36,17 @@ export class Typing {
 
   constructor(constantOf: ConstantValue) {
     this.#constantOf = constantOf;
+  }
+
+  /** The sorts whose elements are sets. */
+  get quorumSorts(): Sort[] {
+    return [...this.#sorts.values()].filter(({ members }) => members !== undefined);
+  }
+
+  /** Makes a constant set of plain values a sort. That must precede the sets of its subsets. */
+  declareSort(constant: Formula): void {
+    const [item] = finiteItems(this.#constantOf(constant));
+    if (item !== undefined && !(item instanceof SetValue)) this.typeOf(constant);
   }
 
   /** Takes types from conjuncts such as `x \in S`, `x \subseteq S` and `x = e`. The first for a name counts. */
@@ -156,7 +168,11 @@ export class Typing {
     if (name === 'SUBSET') return setOfType(this.#typeOfSet(partOf(formula, 0)));
     if (name === 'BOOLEAN') return setOfType(booleanType);
     if (name === 'Nat' || name === 'Int') return setOfType(scalarOf(this.#sortOf(formula.origin, formula, true)));
-    if (name === '{}') return setOfType(this.#common(types));
+    if (name === '{}') {
+      // Processes are often numbered, as in {0, 1}, and a lemma should hold for all of them.
+      const isNumbering = args.length > 1 && args.every(isNumeral);
+      return setOfType(isNumbering ? scalarOf(this.#sortOf(keyOf(formula), formula, true), args) : this.#common(types));
+    }
     if (name === '-.' && args[0]?.kind === 'literal') return scalarOf(undefined, [formula]);
     if (name !== '..') return undefined;
     if (this.#constantOf(formula) === undefined) return setOfType(this.#common(types.toReversed()));

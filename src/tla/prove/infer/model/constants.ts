@@ -9,7 +9,7 @@ import { Atom, emptySet, functionFrom, itemsOf, SetValue, type Value } from '../
 import { type Claim, termsBehind, termsOf } from '../../claim.js';
 import { builtinOf } from '../../encoding/closure.js';
 import type { Shape } from '../../encoding/constants.js';
-import { compilerFor, ifDefined } from './expressions.js';
+import { compilerFor, ifDefined, unfolded } from './expressions.js';
 
 /** How the prover sees each constant, by name. */
 export type Shapes = ReadonlyMap<string, Shape>;
@@ -26,10 +26,6 @@ const quorumsOf = (nodes: SetValue): Value[] => {
   const sizes = Array.from({ length: Math.ceil(length / 2) }, (_, i) => Math.floor(length / 2) + 1 + i);
   return sizes.map((size) => setOf([...itemsOf(subsetsOfSize(nodes, size))]));
 };
-
-/** The body of a definition without parameters, and otherwise the term itself. */
-const unfolded = (term: Term): Term =>
-  term.kind === 'call' && term.args.length === 0 && term.operator.body ? unfolded(term.operator.body) : term;
 
 export class ConstantChooser {
   readonly #claim: Claim;
@@ -124,7 +120,7 @@ export class ConstantChooser {
     const hasQuorums = this.#claim.terms.some(
       (term) => builtinOf(term) === 'SUBSET' && isUseOf(argOf(term, 0), constant) && this.#isAssumed(term),
     );
-    return [(isFirst || hasQuorums ? 3 : 2) + this.#growth, 4, 3, 5, 1];
+    return [Math.max(2, (isFirst || hasQuorums ? 3 : 2) + this.#growth), 4, 3, 5, 1];
   }
 
   #isAssumed(term: Term): boolean {
@@ -142,7 +138,8 @@ export class ConstantChooser {
           domain,
           itemsOf(domain).map((_, i) => values[(i + shift) % values.length] as Value),
         );
-      return [inTurn(0), inTurn(1), ...(isSmall(set) ? itemsOf(set) : [])];
+      // The identity would make each node its own successor.
+      return [inTurn(1), inTurn(0), ...(isSmall(set) ? itemsOf(set) : [])];
     }
     if (builtinOf(inner) === 'SUBSET') return this.#subsetsOf(argOf(inner, 0));
     if (!(set instanceof SetValue)) return undefined;
@@ -176,7 +173,9 @@ export class ConstantChooser {
           : relation === '\\in'
             ? this.#membersOf(right)
             : this.#subsetsOf(right);
-      if (values !== undefined && values.length > 0) return values;
+      // Two roles, such as a head and a tail, should fall on different nodes.
+      const isTaken = values?.[0] instanceof Atom && [...this.#values.values()].includes(values[0]);
+      if (values !== undefined && values.length > 0) return isTaken ? values.toReversed() : values;
     }
     const { depth = 0, sort = 'Any' } = this.#shapes.get(constant.name) ?? {};
     const sets = [...this.#values.values()].filter(isSmall).filter((set) => itemsOf(set)[0] instanceof Atom);

@@ -26,6 +26,10 @@ const parse = (text: string): Expression => {
 export const termOfText = ({ modules }: Claim, text: string, locals: readonly Local[] = []): Term =>
   resolveExpression(parse(text), modules.scope.with(locals));
 
+/** The body of a definition without parameters, and otherwise the term itself. */
+export const unfolded = (term: Term): Term =>
+  term.kind === 'call' && term.args.length === 0 && term.operator.body ? unfolded(term.operator.body) : term;
+
 /** It compares values of different kinds without an error, as the prover does. */
 export const compilerFor = ({ modules }: Claim): Compiler => {
   const { atoms, variables, substitutedVariables } = modules;

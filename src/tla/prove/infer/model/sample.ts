@@ -9,8 +9,9 @@ import type { Domain } from '../language/domains.js';
 import { choicesOf } from '../language/formula.js';
 import type { Template } from '../language/language.js';
 import { keyOf } from '../language/print.js';
+import { integersIn } from './bounds.js';
 import { ifDefined } from './expressions.js';
-import { integersIn, type World } from './world.js';
+import type { World } from './world.js';
 
 /** The values of a quantifier's variables. */
 export type Binding = readonly Value[];

@@ -4,8 +4,10 @@ import type { State } from '../../../compiler/emitter.js';
 import { violationFrom } from '../../../model/failures.js';
 import type { SpecViolation, TraceAction, TraceState } from '../../../model/traces.js';
 import { placeOf } from '../../../syntax/source.js';
+import { isSame } from '../../../values/compare.js';
 import type { Value } from '../../../values/value.js';
 import type { Conjunct } from '../../claim.js';
+import { checkDeadline, OutOfTime } from './deadline.js';
 import { type Behavior, faultOf, searchBreadthFirst, Violated } from './walks.js';
 import type { Step, World } from './world.js';
 
@@ -19,45 +21,51 @@ const labelsOf = (world: World, behavior: Behavior): string[] => {
   return behavior.steps.map(({ action }, i) => world.steps.describe(states[i] as State, action));
 };
 
-/** Takes those of the labeled steps that are enabled, and returns the behavior if it still ends in a fault. */
-const replayed = (world: World, first: State, labels: readonly string[]): Behavior | undefined => {
-  const steps: Step[] = [];
-  let state = first;
-  for (const label of labels) {
-    const before = state;
-    const step = world
+/** Takes the steps of `model` that are enabled without the one at `skipped`. Returns them if they still end in a fault. */
+const without = (world: World, model: Behavior, labels: readonly string[], skipped: number): Behavior | undefined => {
+  const steps = model.steps.slice(0, skipped);
+  for (let i = skipped + 1; i < model.steps.length; i++) {
+    const before = steps.at(-1)?.next ?? model.first;
+    const { name, next } = model.steps[i] as Step;
+    const names = world.steps.describeAll(before, (action) => world.steps.definitionOf(action).name === name);
+    // An action may have choices that its arguments do not show.
+    const likeness = (step: Step): number =>
+      step.next.filter((value, slot) => isSame(value, next[slot] as Value)).length;
+    const [step] = world
       .stepsFrom(before)
-      .find(({ name, action }) => label.startsWith(name) && world.steps.describe(before, action) === label);
+      .filter(({ action }) => names.get(action) === labels[i])
+      .sort((a, b) => likeness(b) - likeness(a));
     const fault = step && faultOf(world, before, step);
     if (step === undefined || fault === 'outside') continue;
     steps.push(step);
-    if (fault !== undefined) return { first, steps };
-    state = step.next;
+    if (fault !== undefined) return { first: model.first, steps };
   }
   return undefined;
 };
 
-const shortened = ({ world, behavior }: Violated): Behavior => {
+const shortened = ({ world, behavior }: Violated, endMs: number): Behavior => {
+  let best = behavior;
   try {
-    searchBreadthFirst(world, { effort: 100_000, tick: () => undefined });
+    searchBreadthFirst(world, { effort: 100_000, tick: () => checkDeadline(endMs) });
+    let labels = labelsOf(world, best);
+    for (let i = labels.length - 2; i >= 0; i = Math.min(i, labels.length - 1) - 1) {
+      checkDeadline(endMs);
+      const shorter = without(world, best, labels, i);
+      if (shorter === undefined) continue;
+      best = shorter;
+      labels = labelsOf(world, best);
+    }
   } catch (error) {
     if (error instanceof Violated) return error.behavior;
-    throw error;
-  }
-  let best = behavior;
-  let labels = labelsOf(world, best);
-  for (let i = labels.length - 1; i >= 0; i = Math.min(i, labels.length) - 1) {
-    const shorter = replayed(world, best.first, labels.toSpliced(i, 1));
-    if (shorter === undefined) continue;
-    best = shorter;
-    labels = labelsOf(world, best);
+    if (!(error instanceof OutOfTime)) throw error;
   }
   return best;
 };
 
-export const violationOf = (violated: Violated): SpecViolation => {
+/** At `endMs`, it stops shortening the behavior. */
+export const violationOf = (violated: Violated, endMs: number): SpecViolation => {
   const { world } = violated;
-  const behavior = shortened(violated);
+  const behavior = shortened(violated, endMs);
   const states = statesOf(behavior);
   const actions = labelsOf(world, behavior).map(
     (name, i): TraceAction => ({

@@ -30,9 +30,9 @@ export const faultOf = (
   before: State,
   { next, error }: Step,
 ): Conjunct | TlaError | 'outside' | undefined => {
-  if (error !== undefined) return world.touchesBounds(before) ? 'outside' : error;
-  const goal = world.violatedIn(next);
-  return goal !== undefined && world.leavesBounds(before, next) ? 'outside' : goal;
+  if (error !== undefined) return world.bounds.isReachedBy(before) ? 'outside' : error;
+  const goal = world.violatedIn(next, before);
+  return goal !== undefined && world.bounds.excuses(goal.term, next) ? 'outside' : goal;
 };
 
 /** Chooses steps. It favors its own random actions, which reaches deeper states than a uniform choice. */
@@ -90,7 +90,7 @@ export const walk = (world: World, { random, effort, tick }: WalkOptions): State
       if (!found.has(key)) lastNews = spent;
       found.set(key, state);
       let options: Step[] = world.satisfiesConstraints(state) ? world.stepsFrom(state) : [];
-      spent += options.length + 5;
+      spent += 5 + Math.min(options.length, 20) + options.length / 8;
       const before: State = state;
       state = undefined;
       for (let step = bias.choose(options); step !== undefined; step = bias.choose(options)) {

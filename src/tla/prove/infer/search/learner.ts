@@ -30,6 +30,29 @@ export class Stuck extends Error {
   }
 }
 
+const counterexampleAmong = (
+  before: Sample,
+  steps: readonly Step[],
+  lemmas: readonly Lemma[],
+): Transition | undefined => {
+  const { world, state } = before;
+  const isKept = (lemma: Lemma, next: State): boolean => lemma.slots.every((slot) => next[slot] === state[slot]);
+  for (const step of steps) {
+    const fault = faultOf(world, state, step);
+    const after = new Sample(world, step.next);
+    if (fault === 'outside') continue;
+    if (fault !== undefined) return { before, after, isUnsafe: true };
+    if (!lemmas.every((lemma) => isKept(lemma, step.next) || lemma.holdsIn(after)))
+      return { before, after, isUnsafe: false };
+  }
+  return undefined;
+};
+
+/** A search with more lemmas than this has lost its way. */
+const lemmasMax = 100;
+
+const commonLimits: Limits = { costMax: 7, literalsMax: 4 };
+
 export interface LearnerOptions {
   readonly language: Language;
   readonly limits: Limits;
@@ -69,6 +92,17 @@ export class Learner {
     this.#keep((other) => other !== lemma);
   }
 
+  /**
+   * A state may be unreachable for many reasons, and the simplest is often beside the point. A lemma that excludes
+   * several counterexamples to one claim probably names their common cause.
+   */
+  generalize([first, ...others]: readonly Sample[]): void {
+    const lemma = first && others.length > 0 ? this.#separator.separate(first, commonLimits, others) : undefined;
+    if (lemma === undefined || this.#known.some(({ key }) => key === lemma.key)) return;
+    this.#known = [...this.#known, lemma];
+    this.lemmas = [...this.lemmas, lemma];
+  }
+
   /** Adds lemmas until no counterexample so far applies. Throws `Stuck`. */
   settle(): void {
     for (;;) {
@@ -83,13 +117,12 @@ export class Learner {
   /** Keeps only the lemmas that the given claims need, as far as the counterexamples so far show. */
   prune(): void {
     const { history } = this.#options;
-    const cheapest = this.#known.toSorted((a, b) => a.cost - b.cost);
+
     const openIn = (lemmas: readonly Lemma[]): Transition | undefined =>
       history.find((one) => this.#applies(one, lemmas));
     let kept: Lemma[] = [];
     for (let open = openIn(kept); open !== undefined; open = openIn(kept)) {
-      const { before } = open;
-      const lemma = cheapest.find((one) => this.lemmas.includes(one) && !this.#holds(one, before));
+      const lemma = this.#bestAgainst(open, kept, this.lemmas);
       if (lemma === undefined) return;
       kept.push(lemma);
     }
@@ -106,10 +139,10 @@ export class Learner {
   }
 
   /**
-   * Moves among the states that satisfy the invariant so far, until `patience` of them in a row have no step that
-   * violates it. Returns whether it found a counterexample. Throws `Stuck`.
+   * Moves among the states that satisfy the invariant so far, until `patience` steps in a row violate neither a given
+   * claim nor one of the `targets`. Returns whether it found a counterexample. Throws `Stuck`.
    */
-  wander(world: World, patience: number): boolean {
+  wander(world: World, targets: readonly Lemma[], patience: number): boolean {
     const { random, history, language, reachable, tick } = this.#options;
     const mutator = new Mutator(world, language.types, random);
     const donors = reachable.filter((sample) => sample.world === world);
@@ -117,27 +150,35 @@ export class Learner {
     let state = random.pick(donors).state;
     let bias = new Bias(random);
     let isFresh = false;
+    let stepChance = 0;
     this.settle();
-    for (let calm = 0, tries = 0; calm < patience; calm += 0.1) {
+    for (let calm = 0, tries = 0; calm < patience; calm++) {
       tick();
-      if (tries++ % 30 === 0) {
+      if (tries++ % 40 === 0) {
         const near = history.filter(
           ({ before }) => before.world === world && this.lemmas.every((l) => this.#holds(l, before)),
         );
         const last = history.at(-1)?.before;
         const start = near.length > 0 && random.chance(0.4) ? random.pick(near).before : random.pick(donors);
         state = (tries === 1 && last?.world === world ? last : start).state;
+        stepChance = random.pick([0.3, 0.7, 0.9]);
+        // A small model soon runs out of ballots, so a fault needs an early state to do harm.
+        if (tries > 1 && stepChance === 0.9 && random.chance(0.5)) state = random.pick(world.initial);
         bias = new Bias(random);
       }
       const before = new Sample(world, isFresh ? state : mutator.mutated(state, random.pick(donors).state));
       isFresh = false;
       if (!this.#allows(before)) continue;
       state = before.state;
-      calm++;
       const steps = world.stepsFrom(state);
-      const transition = this.#counterexampleAmong(before, steps);
+      calm += 2 + Math.min(steps.length, 40) / 2;
+      const transition = counterexampleAmong(
+        before,
+        steps,
+        targets.filter((lemma) => this.lemmas.includes(lemma)),
+      );
       // Real steps from a mutated state enable the actions that mutation alone seldom enables.
-      const step = transition === undefined && random.chance(0.7) ? bias.choose(steps) : undefined;
+      const step = transition === undefined && random.chance(stepChance) ? bias.choose(steps) : undefined;
       isFresh = step !== undefined;
       state = step?.next ?? state;
       if (transition === undefined) continue;
@@ -158,20 +199,6 @@ export class Learner {
     );
   }
 
-  #counterexampleAmong(before: Sample, steps: readonly Step[]): Transition | undefined {
-    const { world, state } = before;
-    const isKept = (lemma: Lemma, next: State): boolean => lemma.slots.every((slot) => next[slot] === state[slot]);
-    for (const step of steps) {
-      const fault = faultOf(world, state, step);
-      const after = new Sample(world, step.next);
-      if (fault === 'outside') continue;
-      if (fault !== undefined) return { before, after, isUnsafe: true };
-      if (!this.lemmas.every((lemma) => isKept(lemma, step.next) || lemma.holdsIn(after)))
-        return { before, after, isUnsafe: false };
-    }
-    return undefined;
-  }
-
   #keep(isKept: (lemma: Lemma) => boolean): void {
     this.#known = this.#known.filter(isKept);
     this.lemmas = this.lemmas.filter((lemma) => this.#known.includes(lemma));
@@ -190,10 +217,18 @@ export class Learner {
     return allowed(before) && (isUnsafe || !allowed(after));
   }
 
+  /** Of the candidates that exclude a counterexample, the one that also excludes most of the others for its cost. */
+  #bestAgainst({ before }: Transition, lemmas: readonly Lemma[], candidates: readonly Lemma[]): Lemma | undefined {
+    const open = this.#options.history.filter((one) => this.#applies(one, lemmas));
+    const worth = (lemma: Lemma): number => open.filter((one) => !this.#holds(lemma, one.before)).length / lemma.cost;
+    return candidates.filter((lemma) => !this.#holds(lemma, before)).sort((a, b) => worth(b) - worth(a))[0];
+  }
+
   #learn(transition: Transition): void {
     const { before, after, isUnsafe } = transition;
     this.latest = transition;
-    const [old] = this.#known.filter((lemma) => !this.#holds(lemma, before)).sort((a, b) => a.cost - b.cost);
+    if (this.lemmas.length >= lemmasMax) throw new Stuck(transition);
+    const old = this.#bestAgainst(transition, this.lemmas, this.#known);
     const lemma = old ?? this.#separator.separate(before, this.#options.limits);
     if (lemma !== undefined) {
       this.lemmas = [...this.lemmas, lemma];

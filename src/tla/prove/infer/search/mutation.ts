@@ -36,9 +36,10 @@ export class Mutator {
     do {
       const slot = random.int(0, state.length - 1);
       const gift = donor[slot] as Value;
-      changed[slot] = random.chance(0.1)
-        ? gift
-        : settled(this.#changed(changed[slot] as Value, gift, this.#types[slot] as Type));
+      const old = changed[slot] as Value;
+      const choice = random.next();
+      if (choice < 0.15) changed[slot] = choice < 0.08 ? gift : settled(this.#merged(old, gift));
+      else changed[slot] = settled(this.#changed(old, gift, this.#types[slot] as Type));
     } while (random.chance(0.4));
     return changed;
   }
@@ -88,7 +89,7 @@ export class Mutator {
       return sequenceOf(
         this.#changedItems(value.values, donor instanceof FunctionValue ? donor.values : [], type.value),
       );
-    if (value instanceof FunctionValue && value.values.length > 0 && (type.kind !== 'union' || random.chance(0.7))) {
+    if (value instanceof FunctionValue && value.values.length > 0 && (type.kind === 'function' || random.chance(0.7))) {
       const at = random.int(0, value.values.length - 1);
       const key = keyAt(value, at);
       const inner = membersOf(type).flatMap((member) => {

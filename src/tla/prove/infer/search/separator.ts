@@ -17,6 +17,7 @@ export interface Limits {
 /** What the searches of all rows share. */
 interface Context {
   readonly literalsMax: number;
+  readonly tick: () => void;
   /** Only a lemma that costs less is of interest. */
   bound: number;
   /** Returns false if it has added rows that refute the clause. */
@@ -52,6 +53,7 @@ class RowSearch {
   /** The rows before `from` differ in a chosen atom. */
   search(from: number, cost: number): void {
     const context = this.#context;
+    if (this.#chosen.length < 3) context.tick();
     let next = this.#firstAlike(from);
     while (next === this.#order.length) {
       if (cost >= context.bound || context.offer(this.#chosen, (at) => this.#isTrue(at), cost)) return;
@@ -147,25 +149,27 @@ export class Separator {
     this.#tick = tick;
   }
 
-  /** Low bounds are tried first, because the search grows steeply with the bound. */
-  separate(sample: Sample, { costMax, literalsMax }: Limits): Lemma | undefined {
+  /** The lemma is false in the `others` too. Low bounds are tried first, because the search grows steeply with them. */
+  separate(sample: Sample, { costMax, literalsMax }: Limits, others: readonly Sample[] = []): Lemma | undefined {
     const own = new Map<Shape, Rows>();
     let best: Lemma | undefined;
     for (let bound = 4.5; best === undefined && bound < costMax + 1.5; bound += 1.5)
       for (const shape of this.#language.shapes) {
         const limit: number = best?.cost ?? Math.min(bound, costMax);
         if (shape.weight + Math.max(1, shape.domains.length - 1) >= limit) continue;
-        if (shape.domains.some((domain) => sample.bindingsOf(domain).length === 0)) continue;
+        if ([sample, ...others].some((one) => shape.domains.some((domain) => one.bindingsOf(domain).length === 0)))
+          continue;
+        this.#tick();
         const rows = own.get(shape) ?? new Rows(shape);
         if (!own.has(shape)) rows.add(sample, true);
         own.set(shape, rows);
-        best = this.#separateIn(shape, rows, { costMax: limit, literalsMax }) ?? best;
+        best = this.#separateIn(shape, rows, { costMax: limit, literalsMax }, others) ?? best;
       }
     sample.forget();
     return best;
   }
 
-  #separateIn(shape: Shape, own: Rows, { costMax, literalsMax }: Limits): Lemma | undefined {
+  #separateIn(shape: Shape, own: Rows, { costMax, literalsMax }: Limits, others: readonly Sample[]): Lemma | undefined {
     const atoms = shape.atoms();
     const good = this.#good.get(shape) ?? new Rows(shape);
     this.#good.set(shape, good);
@@ -174,7 +178,7 @@ export class Separator {
       this.#tick();
       const literals = chosen.map((at) => ({ atom: atoms[at] as ShapeAtom, isPositive: !isTrue(at) }));
       const lemma = new Lemma(this.#language, shape, literals, cost);
-      if (lemma.isBroken || this.banned.has(lemma.key)) return true;
+      if (lemma.isBroken || this.banned.has(lemma.key) || others.some((other) => lemma.holdsIn(other))) return true;
       const witness = this.#pool.refute(lemma);
       if (witness !== undefined) good.add(witness);
       else if (!lemma.isBroken) {
@@ -183,11 +187,10 @@ export class Separator {
       }
       return witness === undefined;
     };
-    const context: Context = { bound: costMax - 0.001, literalsMax, offer };
+    const context: Context = { bound: costMax - 0.001, literalsMax, offer, tick: this.#tick };
     const open = new Int32Array(own.words);
     for (const [at, { template }] of atoms.entries()) if (!template.isBroken) (open[at >> 5] as number) |= 1 << at;
     for (let row = 0; row < own.count; row++) {
-      this.#tick();
       if (good.has(own.data, row)) continue;
       const bits = own.data.subarray(row * own.words, (row + 1) * own.words);
       new RowSearch(atoms, good, bits, open, context).search(0, shape.weight);

@@ -1,0 +1,76 @@
+/** Gives a module's constants their values, and makes `Nat` finite where the evaluator must enumerate it. */
+import { parseConfig } from '../../../model/config.js';
+import { applyOverrides } from '../../../model/overrides.js';
+import { argOf, type Operator, type Term, valueTerm } from '../../../modules/terms.js';
+import type { Source } from '../../../syntax/source.js';
+import { range } from '../../../values/ranges.js';
+import type { Value } from '../../../values/value.js';
+import { type Claim, termsBehind, termsOf } from '../../claim.js';
+import { integersIn, isInfinite } from './bounds.js';
+import { ConstantChooser, type Shapes } from './constants.js';
+import { ifDefined, parseValue, termOfText } from './expressions.js';
+
+/** Where a world's constants come from. Those that it does not give are chosen. */
+export interface Setting {
+  /** The text of a `.cfg` file. Only its constants and state constraints are used. */
+  readonly config?: Source | undefined;
+  /** Values in TLA+ syntax. */
+  readonly constants?: Readonly<Record<string, string>>;
+  /** If `Nat` must be enumerated, it goes at least this far. */
+  readonly integersMax?: number;
+  /** Added to the size of each set that is chosen. */
+  readonly growth?: number;
+}
+
+const define = (operator: Operator, value: Value): void => {
+  operator.body = valueTerm(value, operator.span);
+  operator.native = undefined;
+};
+
+/** Makes `Nat` and `Int` finite if the evaluator would have to enumerate one of them. */
+const cutIntegers = (claim: Claim, least: number): void => {
+  const { spec, invariant, safety } = claim;
+  const domains = [...termsBehind(termsOf([...invariant, ...safety]))].flatMap((term) =>
+    term.kind === 'binder' ? term.args.slice(0, -1) : [],
+  );
+  const terms = [...termsBehind([...termsOf([...spec.init, ...spec.next]), ...domains])];
+  const numbers = terms.flatMap((term) => (term.kind === 'value' ? integersIn(term.value) : []));
+  const top = Math.max(least, ...numbers.filter((n) => n <= 12));
+  if (!terms.some(isInfinite)) return;
+  for (const term of claim.terms)
+    if (term.kind === 'call' && isInfinite(term))
+      define(term.operator, range(term.operator.name === 'Nat' ? 0 : -1, top));
+};
+
+/** Gives values to the constants, and returns the state constraints. */
+export const configure = (claim: Claim, shapes: Shapes, setting: Setting): Term[] => {
+  const { modules } = claim;
+  const config = setting.config && parseConfig(setting.config, modules.atoms);
+  const given = new Map(Object.entries(setting.constants ?? {}));
+  const unset = claim.constants.filter(
+    ({ name }) => !config?.overrides.some((override) => override.name.text === name),
+  );
+  // `applyOverrides` refuses a constant without a value, and the missing ones are chosen only after it.
+  for (const constant of unset) define(constant, 0);
+  applyOverrides(modules, config?.overrides ?? []);
+  for (const constant of unset) {
+    const text = given.get(constant.name);
+    constant.body = undefined;
+    if (text !== undefined) define(constant, parseValue(text, modules.atoms));
+  }
+  for (const term of claim.terms)
+    if (
+      term.kind === 'call' &&
+      term.operator.body?.kind === 'unsupported' &&
+      term.operator.body.unbounded?.form === 'choose'
+    )
+      define(term.operator, modules.atoms.modelValue(term.operator.name));
+  const { growth = 0, integersMax = growth < 0 ? 1 : 3 + growth } = setting;
+  const hasInfiniteDomain = [...termsBehind(termsOf(claim.assumptions))].some(
+    (term) => term.kind === 'functionSet' && [...termsBehind([argOf(term, 0)])].some(isInfinite),
+  );
+  if (hasInfiniteDomain) cutIntegers(claim, integersMax);
+  new ConstantChooser(claim, shapes, growth).choose();
+  cutIntegers(claim, integersMax);
+  return (config?.sections.CONSTRAINT ?? []).flatMap(({ text }) => ifDefined(() => termOfText(claim, text)) ?? []);
+};
