@@ -55,8 +55,8 @@ const runText = (key: MapKey, value: unknown, isStored: boolean): string | undef
 
 /**
  * The values of a map: its size, and then each key and value. Most entries of a large store are short byte strings
- * under latin1 keys, and a token for each would double the time of a restart. Consecutive ones therefore form a run:
- * one byte string with all keys and values in turn, and the list of their lengths.
+ * under latin1 keys, and a token for each would slow a restart. Consecutive ones therefore form a run: one
+ * byte string with all keys and values in turn, and the list of their lengths.
  */
 function* valuesOf(map: AnyMap): Generator<readonly unknown[]> {
   yield [map.size];

@@ -55,14 +55,19 @@ export const numbersIn = (shape: Shape, depth: number): unknown => {
 /** A longer byte string gets its own memory. */
 const sharedBytesMax = 512;
 
+/** Entries enter a trie in batches, so that a full store needs no second list of them while it loads. */
+const waitingMax = 1024;
+
 /** Collects the entries of a map. A store's small values are packed into strings at once, so that they die young. */
 export class MapBuilder {
   readonly #isOrdered: boolean;
   /** A map of the class to build, which the file does not record. */
   readonly #model: unknown;
   readonly #packer: SharedOrderedMap<unknown> | undefined;
-  readonly #keys: MapKey[] = [];
-  readonly #values: unknown[] = [];
+  /** The entries of an unordered map, without those that wait in `#keys` and `#values`. */
+  #map = PersistentMap.empty<MapKey, unknown>();
+  #keys: MapKey[] = [];
+  #values: unknown[] = [];
   #holdsBytes: boolean;
   /** Provides the memory for the byte strings of a value that is passed to `add`. */
   readonly allocate: Allocate;
@@ -105,13 +110,24 @@ export class MapBuilder {
   #push(key: MapKey, stored: unknown): void {
     this.#keys.push(key);
     this.#values.push(stored);
+    if (!this.#isOrdered && this.#keys.length === waitingMax) this.#insertWaiting();
+  }
+
+  #insertWaiting(): void {
+    this.#map = this.#map.withMutations((draft) => {
+      for (let i = 0; i < this.#keys.length; i++) draft.set(this.#keys[i] as MapKey, this.#values[i]);
+    });
+    this.#keys = [];
+    this.#values = [];
   }
 
   /** An earlier version of the system kept something other than byte strings in this field. */
   #unpackBytes(): void {
     this.#holdsBytes = false;
-    for (const [i, value] of this.#values.entries())
-      if (typeof value === 'string') this.#values[i] = new Uint8Array(Buffer.from(value, 'latin1'));
+    this.#insertWaiting();
+    this.#map = PersistentMap.mapValues(this.#map, (value) =>
+      typeof value === 'string' ? new Uint8Array(Buffer.from(value, 'latin1')) : value,
+    );
   }
 
   *#entries(): Generator<readonly [string, unknown]> {
@@ -120,8 +136,8 @@ export class MapBuilder {
 
   build(): unknown {
     if (!this.#isOrdered) {
-      const map = PersistentMap.of(this.#entries());
-      return this.#holdsBytes ? new BytesMap(map as PersistentMap<string, string | Uint8Array>) : map;
+      this.#insertWaiting();
+      return this.#holdsBytes ? new BytesMap(this.#map as PersistentMap<string, string | Uint8Array>) : this.#map;
     }
     const map = OrderedMap.of(this.#entries());
     if (this.#packer !== undefined) return this.#packer.withStored(map);

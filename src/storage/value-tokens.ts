@@ -46,10 +46,17 @@ const rememberedFieldsMax = 64;
 /** A UTF-8 decoder drops this at the start of a string. */
 const byteOrderMark = '\uFEFF';
 
+const areSame = (known: readonly string[] | undefined, names: readonly string[]): boolean => {
+  if (known?.length !== names.length) return false;
+  for (let i = 0; i < names.length; i++) if (known[i] !== names[i]) return false;
+  return true;
+};
+
 /** The field names of recent objects. The writer and the reader fill theirs alike. */
 class Slots {
   readonly names: (readonly string[])[] = [];
   #next = 0;
+  #found = 0;
 
   remember(names: readonly string[]): void {
     if (names.length <= rememberedFieldsMax) this.names[this.#next++ % slotCount] = names;
@@ -57,9 +64,11 @@ class Slots {
 
   /** -1 if no slot has these names. */
   find(names: readonly string[]): number {
-    return this.names.findIndex(
-      (known) => known.length === names.length && known.every((name, i) => name === names[i]),
-    );
+    // Most records of a map have the fields of the previous one.
+    if (areSame(this.names[this.#found], names)) return this.#found;
+    const slot = this.names.findIndex((known) => areSame(known, names));
+    if (slot >= 0) this.#found = slot;
+    return slot;
   }
 }
 
