@@ -3,9 +3,11 @@
  * not paths, so links and other spellings of a path count too.
  */
 import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, extname, join, resolve, sep } from 'node:path';
 import type { Command } from 'commander';
 import { UsageError } from '../system/define/tools/outcome.js';
+import { fileChunks } from '../text/file.js';
+import { dataExtensions } from '../text/limits.js';
 
 /** The flags that name a file to create or replace. Add the flag of any new output here. */
 const fileOutputs: ReadonlySet<string> = new Set([
@@ -25,10 +27,10 @@ const directoryOutputs: Readonly<Record<string, RegExp>> = {
 };
 
 /** Files that a command reads without being given their names, such as a spec's `.cfg` and a module's imports. */
-const sourceName = /(?<!violation-\d+\.test)\.(tla|cfg|[cm]?[jt]s|ya?ml|key|journal|plant-seeds\.json)$/i;
+const sourceName = /(?<!violation-\d+\.test)\.(tla|cfg|[cm]?[jt]s|ya?ml|key|journal)$|plant-seeds\.json$/i;
 
-/** The files that a spec reads from the directories of `--data`. */
-const dataName = /(?<!\.itf)\.(json|ndjson|jsonl|csv|txt|log)$/i;
+/** How a report, graph, checkpoint, counterexample or list of results begins. Running a command again replaces these. */
+const outputStart = /^(<\?xml|<!doctype|digraph |IKEXPLOR|\{\s*"(format":\s*"ironkeel-counterexample"|#meta"|job":)|$)/;
 
 /** A word on the command line. */
 interface Given {
@@ -55,8 +57,8 @@ const identityOf = (path: string): string | undefined =>
     return stats.isFile() ? `${stats.dev} ${stats.ino}` : undefined;
   });
 
-const filesIn = (directory: string, name: RegExp, recursive = false): readonly string[] =>
-  orElse<readonly Dirent[]>([], () => readdirSync(directory, { recursive, withFileTypes: true }))
+const filesIn = (directory: string, name: RegExp): readonly string[] =>
+  orElse<readonly Dirent[]>([], () => readdirSync(directory, { withFileTypes: true }))
     .filter((entry) => name.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name));
 
@@ -80,11 +82,33 @@ const writtenBy = ({ flag, text }: Given): readonly string[] => {
   return flag === '--checkpoint' ? [text, `${text}.part`] : [text];
 };
 
-const readBy = ({ flag, placeholder, text }: Given): readonly string[] => {
+const readBy = ({ flag, placeholder, text }: Given, specs: readonly string[]): readonly string[] => {
+  if (flag === '--env') {
+    const path = text.includes('=') ? text.slice(text.indexOf('=') + 1) : (process.env[text] ?? '');
+    return [path, ...specs.map((spec) => resolve(dirname(spec), path))];
+  }
   // A plain word, such as the name of a system, is not a path even if a file has that name.
   if (!/[./\\]/.test(text) && !/file|path|dir|history|journal/.test(placeholder)) return [];
   const directory = identityOf(text) === undefined ? text : dirname(text);
-  return [text, ...filesIn(directory, sourceName), ...(flag === '--data' ? filesIn(text, dataName, true) : [])];
+  return [text, ...filesIn(directory, sourceName)];
+};
+
+const realPathOf = (path: string): string => orElse(resolve(path), () => realpathSync(path));
+
+const isEarlierOutput = (path: string): boolean =>
+  orElse(false, () => {
+    const [start = new Uint8Array()] = fileChunks(path);
+    return outputStart.test(Buffer.from(start).toString('latin1'));
+  });
+
+/** Whether a spec or a module may open the real path `target` by itself, which is known only once it runs. */
+const isData = (target: string, inputs: readonly Given[], specs: readonly string[]): boolean => {
+  const extension = extname(target).toLowerCase();
+  const roots = [...specs.map(dirname), ...inputs.flatMap(({ flag, text }) => (flag === '--data' ? [text] : []))];
+  const isOfSpec =
+    dataExtensions.includes(extension) && roots.some((root) => target.startsWith(join(realPathOf(root), sep)));
+  const isOfModule = extension === '.json' && inputs.some(({ text }) => /\.[cm]?[jt]s(#|$)/.test(text));
+  return (isOfSpec || isOfModule) && !isEarlierOutput(target);
 };
 
 /** The input that writing `path` would destroy. */
@@ -95,10 +119,14 @@ const victimOf = (path: string, output: Given, inputs: readonly Given[]): string
   const isUpdate = ({ flag }: Given): boolean =>
     flag === '--resume' && output.flag === '--checkpoint' && path === output.text;
   const read = inputs.filter((input) => !isUpdate(input));
-  const named = [...read.filter((input) => readBy(input).length > 0).map(({ text }) => text), ...read.flatMap(readBy)];
-  const target = orElse(path, () => realpathSync(path));
+  const specs = read.map(({ text }) => text).filter((text) => /\.tla$/i.test(text));
+  const named = read.flatMap((input) => readBy(input, specs)).find((input) => identityOf(input) === identity);
+  const target = realPathOf(path);
   // A module can import from any directory, so no source file is replaced, wherever it is.
-  return named.find((input) => identityOf(input) === identity) ?? (sourceName.test(target) ? target : undefined);
+  return (
+    named ??
+    (sourceName.test(target) || (fileOutputs.has(output.flag) && isData(target, read, specs)) ? target : undefined)
+  );
 };
 
 /** Throws a `UsageError` if an output of the parsed `command` is a file that it reads. */

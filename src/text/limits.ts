@@ -21,6 +21,9 @@ export const fileKinds = {
   json: { name: 'a trace or counterexample', bytesMax: 512 * MiB },
 } as const satisfies Readonly<Record<string, FileKind>>;
 
+/** The files that a TLA+ spec may read from a directory, without being given their names. */
+export const dataExtensions: readonly string[] = '.json .ndjson .jsonl .csv .tsv .log .trace .txt'.split(' ');
+
 /** The deepest nesting of lists and maps, in every format. The readers are recursive, so they need a bound. */
 export const depthMax = 256;
 

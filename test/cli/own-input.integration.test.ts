@@ -1,7 +1,7 @@
 /** No command writes over its own input, however the path is spelled. */
 import { linkSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Bench } from './command-line.js';
 
 let bench: Bench;
@@ -17,6 +17,9 @@ const files: Readonly<Record<string, string>> = {
   'deep/log.ndjson': '{}',
   'deep/a.journal': 'IKJRNL',
   'deep/violation-1.itf.json': '{}',
+  'deep/table.tsv': 'a\tb',
+  'deep/plant-seeds.json': '{"version":1}',
+  'deep/events': '{}',
   'saved.part': 'a checkpoint',
   credentials: 'a token',
 };
@@ -50,10 +53,30 @@ it.each([
   'explore @Count.tla --resume @saved.part --checkpoint @saved',
   'explore @Count.tla --data @. --junit @deep/log.ndjson',
   'explore @Count.tla --data @deep/violation-1.itf.json --traces @deep',
+  'explore @Count.tla --dot @deep/log.ndjson',
+  'explore @Count.tla --checkpoint @deep/table.tsv',
+  'check @Count.tla --junit @trace.json',
+  'explore @Count.tla --env LOG=@deep/events --dot @deep/events',
+  'explore @Count.tla --env LOG=deep/events --junit @deep/events',
+  'simulate @system.ts --out @trace.json',
+  'plants lock --junit @deep/plant-seeds.json',
   'campaign watch nightly --creds @credentials --results @credentials',
 ])('%s is refused', (line) =>
-  expectRefused(...line.split(' ').map((word) => (word.startsWith('@') ? at(word.slice(1)) : word))),
+  expectRefused(...line.split(' ').map((word) => word.replace(/@(.*)/, (_, name: string) => at(name)))),
 );
+
+it('a file that an inherited variable names is refused', () => {
+  vi.stubEnv('LOG', at('deep/events'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  return expectRefused('explore', at('Count.tla'), '--env', 'LOG', '--dot', at('deep/events'));
+});
+
+it('an output with the name of a data file is replaced when its command runs again', async () => {
+  const words = ['explore', at('Count.tla'), '--dot', bench.file('graph.txt', ''), '--junit', at('report.log')];
+  for (let run = 0; run < 2; run++) expect(await bench.run(...words)).toMatchObject({ code: 0 });
+  const counterexample = bench.file('bug.json', '{\n  "format": "ironkeel-counterexample"\n}');
+  expect((await bench.run('simulate', at('system.ts'), '--out', counterexample)).stderr).not.toContain('would replace');
+});
 
 it('a link or another spelling of the path is refused too', async () => {
   symlinkSync(at('trace.json'), at('soft.html'));

@@ -2,6 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, extname, isAbsolute, join, resolve, sep } from 'node:path';
+import { dataExtensions } from '../../text/limits.js';
 import type { Atoms } from '../values/atoms.js';
 import { asSequence } from '../values/expect.js';
 import { apply } from '../values/functions.js';
@@ -23,8 +24,6 @@ export interface LogPosition {
   readonly log: FunctionValue;
   readonly index: number;
 }
-
-const dataExtensions = ['.json', '.ndjson', '.jsonl', '.csv', '.tsv', '.log', '.trace', '.txt'];
 
 /** The path without symbolic links. Its last parts need not exist. */
 const realPath = (path: string): string =>
