@@ -22,6 +22,8 @@ export class Backing {
   #stopping: string | undefined;
   /** While it is set, commands are refused. Each would otherwise wait for its timeout, and have an unknown outcome. */
   isUnreachable = false;
+  /** The reason to refuse commands while the node starts. It is removed once the node has started. */
+  whyStarting: (() => string | undefined) | undefined;
   /** Shared by the `KeyQueue` of every connection. */
   readonly lastTurns = new Map<string, Promise<boolean>>();
   /** The same for their `holds`. */
@@ -46,7 +48,7 @@ export class Backing {
   ready(): E.Either<string, RespStore> {
     if (this.#stopping !== undefined) return E.left(this.#stopping);
     if (E.isLeft(this.#store)) return this.#store;
-    const why = this.#store.right.loading?.() ?? (this.isUnreachable ? unreachable : undefined);
+    const why = this.#store.right.loading?.() ?? this.whyStarting?.() ?? (this.isUnreachable ? unreachable : undefined);
     return why === undefined ? this.#store : E.left(why);
   }
 

@@ -64,12 +64,15 @@ export interface GatewayCounts {
 
 /** What a gateway reads from its node's health report. */
 export interface StoreHealth {
+  readonly isStarting?: boolean;
   readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
   readonly groups?: { readonly members?: readonly unknown[] };
 }
 
 /** A busy node accepts slowly. With Node's default of 511, a burst of new clients would get some of them reset. */
 const backlog = 4096;
+
+const notCaughtUp = 'the node has not caught up with a leader since it started';
 
 const listenAdvice: Readonly<Record<string, string>> = {
   EADDRINUSE: 'stop the program that uses this port, or choose another port',
@@ -92,6 +95,7 @@ export class RespPort {
   readonly #standing: { isCutOff: boolean };
   #health: (() => StoreHealth | undefined) | undefined;
   #isSharded = false;
+  #isReleased = false;
   readonly #order: RespOrder;
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
@@ -202,10 +206,19 @@ export class RespPort {
     return this.#held.bytes;
   }
 
-  /** Why commands are answered with `LOADING` now; `undefined` if they are executed. */
+  /** Why the gateway cannot serve all keys now; `undefined` if it can. */
   get whyLoading(): string | undefined {
     const store = this.#backing.ready();
-    return E.isLeft(store) ? store.left : undefined;
+    return E.isLeft(store) ? store.left : this.#whyStarting;
+  }
+
+  get #whyStarting(): string | undefined {
+    return !this.#isReleased && this.#health?.()?.isStarting === true ? notCaughtUp : undefined;
+  }
+
+  /** With several groups, the keys of the other groups may be reachable without this node's quorum. */
+  get #needsOwnQuorum(): boolean {
+    return !this.#isSharded || this.#health?.()?.groups?.members?.length === 1;
   }
 
   /** Sets the reason in the `LOADING` error that clients get until there is a store. */
@@ -220,7 +233,7 @@ export class RespPort {
    */
   quorumChanged(isReachable: boolean): void {
     this.#standing.isCutOff = !isReachable;
-    this.#backing.isUnreachable = !isReachable && (!this.#isSharded || this.#health?.()?.groups?.members?.length === 1);
+    this.#backing.isUnreachable = !isReachable && this.#needsOwnQuorum;
     this.election.update();
     if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
@@ -229,6 +242,7 @@ export class RespPort {
   serve(store: RespStore, health?: () => StoreHealth | undefined): RespGateway {
     this.#health = health;
     this.#isSharded = store.apart === true;
+    this.#backing.whyStarting = health && (() => (this.#needsOwnQuorum ? this.#whyStarting : undefined));
     const { requests } = this.#held;
     this.#backing.serve(isSharded(store) ? routedStore(store, requests, this.#order) : pacedStore(store, requests));
     return new RespGateway(this, store);
@@ -236,6 +250,8 @@ export class RespPort {
 
   /** Executes the commands that were held back. Call it once `whyLoading` has no reason. */
   release(): void {
+    this.#isReleased = true;
+    this.#backing.whyStarting = undefined;
     this.#backing.hold?.end('serving');
     this.election.update();
   }

@@ -47,14 +47,7 @@ const counterOnRaft = raft(
 
 /** Any IronRSM application, replicated with Raft. */
 export const raftSystem = systemOf<ReplicaTypes>({
-  ...serviceParts<ReplicaTypes>({
-    hasEtcd: true,
-    loading: ({ readyIndex, executor: { opsComplete } }) => {
-      if (readyIndex === undefined) return 'the replica is waiting for a leader';
-      if (opsComplete >= readyIndex) return undefined;
-      return `the replica is catching up: it has executed ${opsComplete} of ${readyIndex} operations`;
-    },
-  }),
+  ...serviceParts<ReplicaTypes>({ hasEtcd: true }),
   ...nodes,
   stored: { ...storedServer(nodes.fixed), continuesWalSince: streamingVersion },
   earlyRequests: { tags: ['append', 'appended'] },
