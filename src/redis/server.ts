@@ -272,11 +272,16 @@ export class RespPort {
     await Promise.all(ended);
   }
 
+  /** Closes all connections, without their outstanding replies. */
+  disconnect(): void {
+    for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();
+  }
+
   /** Closes all connections and stops listening. */
   async close(): Promise<void> {
     this.election.stop();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();
+    this.disconnect();
     await Promise.all([closed, this.#scripts.close()]);
   }
 }

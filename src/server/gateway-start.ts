@@ -1,11 +1,22 @@
 /** Delays the `ready` event until the node's gateway can serve its clients. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { quorumOf } from '../bootstrap/quorum.js';
+import type { NodeHealth } from '../refinement/health.js';
+import type { EndPoint } from '../spec/endpoint.js';
 import type { Log } from '../system/monitoring/events.js';
+import type { ServedNode } from '../system/real-node/serve.js';
 
 const pollMs = 10;
 
 /** A replica normally catches up sooner, so only a longer wait is logged. */
 const pollsUntilLog = 500;
+
+/** A Raft leader resumes its role from its WAL and finds itself caught up, so it also needs answers from a quorum. */
+export const healthAtStart = (node: Pick<ServedNode, 'observed'>, me: EndPoint): NodeHealth | undefined => {
+  const { health, peers } = node.observed();
+  const isAlone = health?.needsLeader === true && !quorumOf(me, health, peers).isReached;
+  return isAlone ? { ...health, isStarting: true } : health;
+};
 
 /** Resolves once `whyUnready` has no reason left, or the node stops. */
 export const gatewayCanServe = async (

@@ -35,13 +35,13 @@ import {
 import { logAdmission } from './admission.js';
 import { connectionBudget, processDescriptors } from './connection-budget.js';
 import { detailsWriter } from './details-file.js';
-import { drained } from './drain.js';
+import { drained, leaveGroup } from './drain.js';
 import { openEtcdPort, versionMinOf } from './etcd-port.js';
 import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js';
 import { consentFor } from './founding.js';
 import { startElection } from './gateway-election.js';
 import { openGatewayPort } from './gateway-port.js';
-import { gatewayCanServe } from './gateway-start.js';
+import { gatewayCanServe, healthAtStart } from './gateway-start.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
@@ -164,7 +164,7 @@ export class NodeServer {
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
-        onLeft: () => this.#left(),
+        ...this.#removalOptions(config),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(joinProgress),
         memoryBytesMax: this.#flags.maxMemory,
@@ -222,6 +222,13 @@ export class NodeServer {
 
   #whyGatewayUnready(): string | undefined {
     return this.#port?.whyLoading ?? this.#etcd?.whyUnready;
+  }
+
+  #removalOptions({ keys }: LoadedCluster['config']): Pick<ServeOptions, 'onRemovedFromGroup' | 'onLeft'> {
+    return {
+      onRemovedFromGroup: () => void (this.#port && leaveGroup(this.#port, keys !== undefined)),
+      onLeft: () => this.#left(),
+    };
   }
 
   #bootstrapOptions(
@@ -340,7 +347,7 @@ export class NodeServer {
 
   /** Opens the gateways once the node has joined its cluster, and reports readiness once they serve. */
   async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
-    if (port !== undefined) await this.#openGateway(port);
+    if (port !== undefined) await this.#openGateway(port, node);
     const served = this.#node && (await this.#etcd?.serve(this.#node));
     if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
     const isEnding = (): boolean => this.#ending || this.#stopping;
@@ -400,12 +407,14 @@ export class NodeServer {
     this.#owner.onStarted({ node, config, drain: (why) => this.#drain(why), stop: (why) => this.#stop(why) });
   }
 
-  async #openGateway(port: RespPort): Promise<void> {
+  async #openGateway(port: RespPort, { address }: ClusterNode): Promise<void> {
     await startElection(port, this.#node?.gatewayChannel, this.#flags);
     const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
-    this.#gateway = port.serve(store.right, () => this.#node?.health?.());
+    this.#gateway = port.serve(store.right, () =>
+      this.#isReady ? this.#node?.health?.() : this.#node && healthAtStart(this.#node, address),
+    );
   }
 
   #logViolation(what: string, violation: Violation, step: number, trace?: string): void {

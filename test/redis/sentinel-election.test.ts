@@ -22,7 +22,7 @@ const rounds = (count: number) => vi.advanceTimersByTimeAsync(count * roundMs);
 const startGateway = async (index: number, host = `10.0.0.${index + 1}`, settings = '') => {
   const me = nodes[index];
   const address = { host, port: 6379 + index };
-  const state = { canServe: true, isStalled: false };
+  const state = { canServe: true, isStalled: false, members: nodes };
   const intervals = vi.spyOn(eventLoop, 'setInterval').mockImplementation((callback, ms) => {
     const timer = setInterval(() => state.isStalled || callback(), ms);
     return () => clearInterval(timer);
@@ -35,7 +35,7 @@ const startGateway = async (index: number, host = `10.0.0.${index + 1}`, setting
     isRefused: async (probed) => crashed.has(probed.host),
     channel: {
       me,
-      members: () => nodes,
+      members: () => state.members,
       send: (to, heartbeat) => void (unplugged.has(me) || unplugged.has(to) || receivers.get(to)?.(me, heartbeat)),
       onHeartbeat: (callback) => void receivers.set(me, callback),
     },
@@ -125,6 +125,14 @@ it('gives a subscriber that has not asked time to reconnect by itself', async ()
   await vi.advanceTimersByTimeAsync(reconnectMs);
   expect([c.named(), heard]).toEqual(['10.0.0.2', []]);
   await rounds(4);
+  expect(heard).toEqual([fromFirstToSecond]);
+});
+
+it('replaces a master within a round of its removal from the cluster', async () => {
+  const [, b, c] = await startAll();
+  const heard = listen(c);
+  for (const { state } of [b, c]) state.members = nodes.slice(1);
+  await rounds(1);
   expect(heard).toEqual([fromFirstToSecond]);
 });
 

@@ -4,6 +4,7 @@ import { createSentinel } from 'redis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { campaignOnly } from '../campaign-size.js';
+import { ironkeel } from '../etcd/processes.js';
 import { engineGateways } from './engine-gateways.js';
 import { command, RawClient } from './raw-client.js';
 
@@ -57,6 +58,34 @@ it.each([
   await expect.poll(() => nodeRedis.getMasterNode()?.port, patience).toBe(masters[1]);
   expect([await io.incr('n'), await nodeRedis.incr('n')]).toEqual([3, 4]);
   expect(masters).toHaveLength(2);
+});
+
+it('a node that is removed from its group sends its clients away before it stops', async () => {
+  const cluster = await ProcessCluster.start({
+    name: 'test',
+    system: 'ironkv-replicated',
+    nodes: 2,
+    groups: ['g', 'g'],
+    administrators: 1,
+    resp: true,
+    keys: true,
+    check: 'inline',
+  });
+  onTestFinished(async () => void (await cluster.stop(0)));
+  const [stays, goes] = [cluster.node('r1'), cluster.node('r2')];
+  const direct = new Redis({ host, port: goes.respPort ?? 0, retryStrategy: null }).on('error', () => undefined);
+  onTestFinished(() => direct.disconnect());
+  expect(await direct.incr('n')).toBe(1);
+  const hasStopped = (): boolean => goes.log().some(({ event }) => event === 'stopping');
+  const hadStoppedAtEnd = new Promise((resolve) => direct.on('end', () => resolve(hasStopped())));
+  const flags = ['--config', cluster.configFile, '--key', cluster.administratorKey ?? '', '--timeout', '60000'];
+  await ironkeel('member', 'remove', 'r2', ...flags);
+  expect(await hadStoppedAtEnd).toBe(false);
+  const io = new Redis({ name: 'test', sentinels: [{ host, port: stays.respPort ?? 0 }] }).on('error', () => undefined);
+  onTestFinished(() => io.disconnect());
+  expect(await io.incr('n')).toBe(2);
+  await goes.exited;
+  expect(goes.exit?.code).toBe(0);
 });
 
 it("subscribes only to Sentinel's channels, with the replies of Redis", async () => {

@@ -181,8 +181,9 @@ export class MasterElection {
     this.#lastRoundMs = eventLoop.nowMs();
     const lossesBefore = this.losses;
     for (const peer of this.#peers.values()) {
-      if (++peer.silentRounds > silentRoundsMax) this.#lose(peer);
-      if (peer.isDown && !channel.members().includes(peer.node)) this.#peers.delete(peer.node);
+      const isRemoved = !channel.members().includes(peer.node);
+      if (++peer.silentRounds > silentRoundsMax || isRemoved) this.#lose(peer);
+      if (isRemoved) this.#peers.delete(peer.node);
     }
     const isIsolated = this.losses > lossesBefore && [...this.#peers.values()].every(({ isDown }) => isDown);
     // The others may have chosen a successor. Taking the clients back would move them a second time.

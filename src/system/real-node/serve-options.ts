@@ -46,6 +46,8 @@ export interface ServeOptions extends NodeEvents, GuardOptions {
    * By default the error goes to `onRefused`, like a later disk failure.
    */
   readonly onFolderFault?: (why: string) => void;
+  /** The node was removed from its group, or with its group. `onLeft` follows a few seconds later. */
+  readonly onRemovedFromGroup?: () => void;
   /** Present if the node would found its cluster, and may do so only with this consent. */
   readonly consent?: FoundingConsent | undefined;
   /** Called when a node that joins a restored cluster begins to fetch the restored state from a member. */
