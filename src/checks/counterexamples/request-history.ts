@@ -62,6 +62,8 @@ export class RequestHistory<M> implements ScheduledClients<M> {
    * if nodes may abandon requests.
    */
   owedBy(running: readonly EndPoint[], exceptions: CheckExceptions | undefined): readonly Readonly<LatestRequest>[] {
+    // Such a protocol may need its host code for a reply, as a PlusCal label with an external resource does.
+    if (exceptions?.hostFailures !== undefined) return [];
     const isGivenUp = ({ request, node }: LatestRequest): boolean =>
       this.#words.isPinned?.(request.asked) === true &&
       (exceptions?.abandonedRequests !== undefined || !running.includes(node));

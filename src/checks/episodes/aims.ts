@@ -16,7 +16,7 @@ const owesReplies = <T extends SystemTypes>({ clients, progress }: SimulatedClus
 
 /** One entry for each behavior of a seed. The behaviors that heal run on `healedCluster`. */
 export const aimsOf = <T extends SystemTypes>(
-  { claims, definition, eventually, model }: SimulatedSystem<T>,
+  { claims, definition, eventually, exceptions, model }: SimulatedSystem<T>,
   { constants, hosts, roles }: SimulatedCluster<T>,
   healedCluster: SimulatedCluster<T>,
 ): readonly Aimed[] => {
@@ -34,7 +34,8 @@ export const aimsOf = <T extends SystemTypes>(
   const isSafe = (fault: FaultName): boolean => safeFaults(claims, [fault]).length > 0;
   const [safe, live] = [tolerated(isSafe), tolerated((fault) => isSafe(fault) && claimsLiveness(claims, [fault]))];
   const isTimed = claims.clocks !== undefined || model(constants).invariants.some((invariant) => invariant.isTimed);
-  const converges = (eventually !== undefined || recovers || owesReplies(healedCluster)) && claims.liveUnder.length > 0;
+  const answers = owesReplies(healedCluster) && exceptions?.hostFailures === undefined;
+  const converges = (eventually !== undefined || recovers || answers) && claims.liveUnder.length > 0;
   const hasQuorums = safe.reorder && hosts.length > 2;
   const aimIn = (round: number): Aim => {
     if (hasQuorums && (round === 5 || (round === 8 && !isTimed))) return 'quorums';

@@ -67,6 +67,12 @@ describe('a request without a reply', () => {
   });
 });
 
+it('a protocol that needs its host code owes no reply in episodes', async () => {
+  const simulation = { exceptions: { hostFailures: 'Only host code can reply.' } };
+  const { counts, finding } = await search(copier('backups ignore requests', { simulation }), 60);
+  expect([finding?.found, counts.answered]).toEqual([undefined, 0]);
+});
+
 it("a monitor refuses a node's second vote, also in the replay of the shrunk finding", async () => {
   const protocol: typeof electionProtocol = {
     ...electionProtocol,
