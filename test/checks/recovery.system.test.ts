@@ -9,8 +9,10 @@ import { execute } from '../../src/checks/counterexamples/scheduled-run.js';
 import { counterexampleOf } from '../../src/checks/episodes/finding.js';
 import { searchEpisodes } from '../../src/checks/episodes/search.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { defineSystem, type EndPoint } from '../../src/index.js';
+import type { ActionRecord, Host, StepIo } from '../../src/host/index.js';
+import { defineSystem, type EndPoint, messagesOf } from '../../src/index.js';
 import { Random } from '../../src/platform/random.js';
+import { actionsOf, protocolOf } from '../../src/protocol/index.js';
 import { handlers } from '../../src/transformers/index.js';
 import { must } from '../upgrade/fixtures.js';
 
@@ -36,6 +38,25 @@ const hasty = variant({ onMessage: endingAfter(1) });
 const ignoringReports: typeof parts.onMessage = (node, ...rest) =>
   node.reporters ? undefined : parts.onMessage(node, ...rest);
 const deaf = variant({ onMessage: ignoringReports });
+
+/** Ends its recovery in its next step, and ignores all packets. */
+class AmnesiacHost implements Host<{ tag: 'none' }, ActionRecord> {
+  isNew = false;
+
+  next(io: StepIo<{ tag: 'none' }, ActionRecord>): void {
+    const packets = io.receiveAll(8);
+    io.clock();
+    for (const index of packets.keys()) io.record({ action: 'ignore', index });
+    if (!this.isNew) return;
+    this.isNew = false;
+    io.record({ action: 'recover' });
+    io.touch('isNew');
+  }
+
+  wakeAtMs(): number {
+    return this.isNew ? 0 : Infinity;
+  }
+}
 
 const search = async (system: typeof watermark, behaviorsMax: number) =>
   searchEpisodes(await system.simulated(), {
@@ -115,6 +136,45 @@ describe('the simulator', () => {
     expect((await run(deaf, 'forget')).found?.evidence.waitingFor).toEqual([
       expect.stringMatching(/to recover its state$/),
     ]);
+  });
+});
+
+describe('host code', () => {
+  const { at } = actionsOf<{ me: EndPoint; nodes: readonly EndPoint[]; isNew: boolean }, { tag: 'none' }>();
+  const hosted = (isRecovering?: (host: { isNew: boolean }) => boolean) =>
+    defineSystem({
+      nodes: [3, 3],
+      fixed: ['me', 'nodes'],
+      schema: messagesOf({ none: {} }),
+      protocol: protocolOf(
+        'amnesiac',
+        ({ nodes }: { nodes: readonly EndPoint[] }, me) => ({ me, nodes, isNew: false }),
+        {
+          recover: at(
+            ({ isNew }) => (isNew ? 0 : Infinity),
+            (s) => ({ state: { ...s, isNew: false }, sends: [] }),
+          ),
+        },
+      ),
+      recovery: { start: (initial) => ({ ...initial, isNew: true }), isRecovering: ({ isNew }) => isNew },
+      host: async () => ({ createHost: () => new AmnesiacHost(), ...(isRecovering && { isRecovering }) }),
+    });
+  const run = async (system: ReturnType<typeof hosted>) =>
+    simulate(await system.simulated(), {
+      seed: 1,
+      steps: 100,
+      nodes: 3,
+      faults: ['forget', 'stranger'],
+      strengths: { forget: 1, stranger: 1 },
+    });
+
+  it('resumes in the first state of a recovery', async () => {
+    const { found, faultsFired } = await run(hosted());
+    expect([found, faultsFired.forget > 0]).toEqual([undefined, true]);
+  });
+
+  it('must agree with the protocol on whether it is recovering', async () => {
+    expect((await run(hosted(() => true))).found?.code).toBe('TOLD_WRONG');
   });
 });
 

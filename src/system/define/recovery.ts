@@ -64,8 +64,9 @@ interface RecoveringParts<T extends HostTypes> {
 }
 
 /** Replaces `recovery` by the parts that nodes and checks read. Throws a `ModuleFault` for a mistake. */
-export const withRecovery = <T extends HostTypes, P extends RecoveringParts<T>>({ recovery, ...parts }: P): P => {
-  if (recovery === undefined) return parts as P;
+export const withRecovery = <T extends HostTypes, P extends RecoveringParts<T>>(given: P): P => {
+  const { recovery, ...parts } = given;
+  if (recovery === undefined) return given;
   assertRecovery(recovery);
   const { host, monitor, returning } = parts;
   if (returning !== undefined) throw new ModuleFault('give only one of "recovery" and "returning"');

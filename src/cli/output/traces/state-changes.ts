@@ -100,15 +100,8 @@ const linesWithin = (change: Change, linesMax: number): readonly string[] => {
   const changed = parts.filter(({ kind }) => kind === 'changed');
   const listed = parts.length - changed.length <= addedOrRemovedMax ? parts : changed;
   const shown = listed.length <= (isObject ? fieldsMax : linesMax) ? listed : [];
-  const summary =
-    shown.length < parts.length
-      ? [
-          summaryOf(
-            path,
-            parts.filter((part) => !shown.includes(part)),
-          ),
-        ]
-      : [];
+  const others = parts.filter((part) => !shown.includes(part));
+  const summary = others.length === 0 ? [] : [summaryOf(path, others)];
   const result: string[] = [];
   const bySize = shown.map((part) => ({ part, size: allLines(part).length })).sort((a, b) => a.size - b.size);
   for (const [i, { part }] of bySize.entries()) {
