@@ -6,6 +6,8 @@ import { Bench, lastJson } from '../command-line.js';
 
 const isNode20 = process.versions.node.startsWith('20.');
 
+const isNode24 = process.versions.node.startsWith('24.');
+
 const megabyte = 1024 * 1024;
 
 const engine = new URL('../../../dist/src/cli/commands/serve/v8-flags.js', import.meta.url).href;
@@ -24,7 +26,8 @@ syncBuiltinESMExports();
 const first = tag();
 tuneEngine(Number(process.env.CORES));
 const told = { changed: asked.length > 0 || tag() !== first };
-if (told.changed) {
+if (process.versions.node.startsWith('24.')) told.asked = [...asked];
+else if (told.changed) {
   told.small = has('--heap-growing-percent=300') && has('--interrupt-budget=12000');
   told.young = has('--minor-gc-task-trigger=97');
   told.alone = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-sweeping'].map((o) => asked.includes(o));
@@ -55,11 +58,12 @@ describe("a node's V8 configuration", () => {
     ]);
   });
 
-  it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
+  it('follows the heap from one full collection to the next in Node 20, and counts buffers in Node 24', () => {
     const followed = { changed: true, small: true, young: true, large: true, smallAgain: true };
-    expect(toldWith(2)).toEqual(
-      isNode20 ? { ...followed, alone: [true, true], inlinesLess: true } : { changed: false },
-    );
+    const other = isNode24
+      ? { changed: true, asked: ['--external-memory-accounted-in-global-limit'] }
+      : { changed: false };
+    expect(toldWith(2)).toEqual(isNode20 ? { ...followed, alone: [true, true], inlinesLess: true } : other);
   });
 
   it.runIf(isNode20)('keeps parallel scavenging if there are enough cores', () => {
@@ -89,6 +93,6 @@ describe("a node's V8 configuration", () => {
     const node = bench.startWith({ execArgv }, ['serve', ...flags]);
     await node.printed('"event":"ready"');
     node.child.kill('SIGTERM');
-    expect(lastJson((await node.ended).stdout)).toEqual({ changed: isNode20 });
+    expect(lastJson((await node.ended).stdout)).toEqual({ changed: isNode20 || isNode24 });
   });
 });

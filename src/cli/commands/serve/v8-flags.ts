@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** The V8 of Node 20, on which the settings were measured. They do not pay on Node 24. */
+/** The V8 of Node 20, on which the settings below were measured. They do not pay on Node 24. */
 const engineVersion = '11.3.';
 
 /**
@@ -52,10 +52,18 @@ const setGrowth = (): void => {
 /** Calls `setGrowth` after each full collection. Minor collections do not trigger finalizers. */
 const fullCollections = new FinalizationRegistry<undefined>(setGrowth);
 
+/**
+ * Without this flag, the V8 of Node 24 starts a full collection after every 64 MB of new buffers, although a minor one
+ * would free nearly all of them. With values of 1 MB, those collections take half of a node's CPU time.
+ */
+const buffersInHeapLimit = { flag: 'external-memory-accounted-in-global-limit', engineVersion: '13.6.' };
+
 /** Applies the settings to this process, except those given on Node's command line. */
 export const tuneEngine = (cores = availableParallelism()): void => {
-  if (!process.versions.v8.startsWith(engineVersion)) return;
   const isGiven = (name: string): boolean => process.execArgv.some((arg) => arg.replaceAll('_', '-').includes(name));
+  if (process.versions.v8.startsWith(buffersInHeapLimit.engineVersion) && !isGiven(buffersInHeapLimit.flag))
+    setFlagsFromString(`--${buffersInHeapLimit.flag}`);
+  if (!process.versions.v8.startsWith(engineVersion)) return;
   if (!isGiven('--interrupt-budget=')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
   if (!isGiven('--minor-gc-task-trigger=')) setFlagsFromString(`--minor-gc-task-trigger=${youngFullPercent}`);
   if (cores <= fewCores) for (const name of helpers) if (!isGiven(name)) setFlagsFromString(`--no-${name}`);
