@@ -25,7 +25,7 @@ export interface Phase {
   readonly notCovered?: readonly string[];
   /** Absent if the phase does not know the protocol's actions. */
   readonly unreachedActions?: readonly string[] | undefined;
-  /** What a pass does not show, although a reader would expect it to. */
+  /** What a pass does not show, although a reader would expect it to, and costs that would surprise. */
   readonly warnings?: readonly string[];
   /** Reasons why the absence of a violation is no pass. */
   readonly doubts?: readonly string[];

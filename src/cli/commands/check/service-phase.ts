@@ -2,6 +2,7 @@
 import { E } from '../../../spec/prelude.js';
 import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
 import type { AnyService } from '../../../system/service/api.js';
+import { copiedFieldWarnings } from '../../../system/service/copied-fields.js';
 import { definitionOf } from '../../../system/service/definition.js';
 import { searchService } from '../../../system/service/search.js';
 import { noFailureRule, trialOf } from '../../../system/service/trial.js';
@@ -14,6 +15,7 @@ export const servicePhase = (api: AnyService, command: string, seed: number, tim
   const service = definitionOf(api);
   const trial = trialOf(service);
   const { verdict, explosion } = trial;
+  const warnings = E.isRight(verdict) && !explosion ? copiedFieldWarnings(service) : [];
   const clock = workClock();
   const search = searchService(service, seed, () => E.isRight(verdict) && !explosion && clock() < timeLimitMs);
   const { cutShort } = search.counts;
@@ -32,6 +34,7 @@ export const servicePhase = (api: AnyService, command: string, seed: number, tim
       ...listed('requests that the service always refused', refused),
       ...(cutShort === 0 ? [] : [`the end of ${counted(cutShort, 'sequence')}: the state grew too large or too slow`]),
     ],
+    warnings,
     doubts: [explosion ?? search.doubt ?? []].flat(),
     fields: { requests, sequences, cutShort },
   };
