@@ -4,12 +4,14 @@ import type { RespStoreParts } from '../system/real-node/serve.js';
 import type { Watched } from '../system/service/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { ServiceTypes } from './refinement/types.js';
+import type { TracksReads } from './service/watched-reads.js';
 import type { AnyApplication } from './shared/application.js';
 import { applicationTime } from './shared/messages.js';
 
 const watchedOf = (application: AnyApplication, state: unknown, timeMs: number): Watched => ({
   state,
   read: (request) => application.apply(state, request, timeMs, new Budget()).reply,
+  dependenciesOf: (request, reply) => (application as Partial<TracksReads>).dependenciesOf?.(state, request, reply),
 });
 
 /** The application in a protocol state. */

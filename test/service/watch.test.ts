@@ -15,6 +15,8 @@ class World {
   evaluations = 0;
   evaluationMs = 0;
   isConnected = true;
+  /** Up to this state, the read's dependencies hold. */
+  unchangedUntil = -1;
   #nowMs = 0;
   readonly #due = new Map<() => void, number>();
   readonly server: WatchServer = new WatchServer({
@@ -26,6 +28,7 @@ class World {
         this.#nowMs += this.evaluationMs;
         return Uint8Array.of(this.state);
       },
+      dependenciesOf: () => (state) => state <= this.unchangedUntil,
     }),
     send: (_, bytes) => this.#after(1, () => this.isConnected && this.client.receive(address, bytes)),
   });
@@ -81,6 +84,18 @@ describe('a watch', () => {
     world.watch();
     world.renew(20);
     expect(world).toMatchObject({ reads: 2, evaluations: 1 });
+  });
+
+  it('is not evaluated while the parts of the state that it read stay', () => {
+    const world = new World();
+    world.unchangedUntil = 2;
+    const { values } = world.watch();
+    world.run(100);
+    for (const expected of [1, 1, 2]) {
+      world.write(100);
+      expect(world.evaluations).toBe(expected);
+    }
+    expect(values).toEqual([0, 3]);
   });
 
   it('gets a change that happens during its read, without a renewal', () => {

@@ -24,6 +24,7 @@ import { recorded, settingIn, withHistory } from './history.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
+import { dependenciesOf, type TracksReads } from './watched-reads.js';
 
 const nextDueMs = (app: unknown): number =>
   isManaged(app) ? (firstTimer(app.timers)?.dueMs ?? Infinity) + 1 : Infinity;
@@ -93,7 +94,7 @@ const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> =>
   return mistake === undefined ? E.right(rest) : E.left(mistake);
 };
 
-interface CodeAccess {
+interface CodeAccess extends TracksReads {
   serviceCode(): ServiceCode;
   /** Why a node must not start with the configured code, if it must not. */
   editObjection(app: unknown): string | undefined;
@@ -136,6 +137,7 @@ export const serviceApplication = (
     apply: (app, operation, nowMs) => code.repairing(app, () => checked.apply(app, operation, nowMs)),
     api,
     serviceCode: () => code,
+    dependenciesOf: (app, operation, reply) => dependenciesOf(code, app, operation, reply),
     editObjection: (app) => editMistake(code, managed(app, code.firstVersion)),
     activeVersion,
     takesTime: isTimed(configured.latest),

@@ -4,6 +4,7 @@
  */
 import type { Timers } from '../../../node/environment.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Holds } from './dependencies.js';
 import {
   batchesOf,
   encodeWatchMessage,
@@ -18,6 +19,8 @@ export interface Watched {
   /** Compared by identity. */
   readonly state: unknown;
   readonly read: (request: Uint8Array) => Uint8Array;
+  /** A test for the states in which `request` still has this reply, if there is a cheap one. */
+  readonly dependenciesOf?: (request: Uint8Array, reply: Uint8Array) => Holds | undefined;
 }
 
 /** The dependencies of a `WatchServer`. */
@@ -44,6 +47,8 @@ interface Query {
   readonly key: string;
   readonly watches: Set<Watch>;
   digest: number | undefined;
+  /** Whether `digest` is still right in a state. */
+  holds?: Holds | undefined;
 }
 
 interface Watch {
@@ -56,12 +61,15 @@ interface Watch {
 
 const keyOf = (client: EndPoint, id: number): string => `${client} ${id}`;
 
-const digestOf = ({ read }: Watched, { key }: Query): number => {
+const evaluated = ({ state, read, dependenciesOf }: Watched, query: Query): Pick<Query, 'digest' | 'holds'> => {
   try {
-    return replyDigest(read(Buffer.from(key, 'latin1')));
+    if (query.digest !== undefined && query.holds?.(state) === true) return query;
+    const request = Buffer.from(query.key, 'latin1');
+    const reply = read(request);
+    return { digest: replyDigest(reply), holds: dependenciesOf?.(request, reply) };
   } catch {
     // The digest differs from the client's, whose own read then reports the failure.
-    return 0;
+    return { digest: 0 };
   }
 };
 
@@ -172,6 +180,9 @@ export class WatchServer {
     if (watched !== undefined) {
       this.#evaluate(watched, startMs + turnMsMax);
       this.#notify();
+    } else if (this.#last !== undefined) {
+      // A follower must not keep parts of the last state that it had as a leader.
+      for (const query of this.#queries.values()) query.holds = undefined;
     }
     this.#last = watched;
     this.#owed.clear();
@@ -190,9 +201,10 @@ export class WatchServer {
       }
     for (const query of this.#outdated) {
       this.#outdated.delete(query);
-      const digest = digestOf(watched, query);
+      const { digest, holds } = evaluated(watched, query);
       if (digest !== query.digest) for (const watch of query.watches) this.#owed.add(watch);
       query.digest = digest;
+      query.holds = holds;
       if (this.#parts.timers.nowMs() >= untilMs) return;
     }
   }

@@ -1,0 +1,42 @@
+/** Finds out what the reply to a watched read depends on. */
+import { equalBytes } from '../../spec/bytes.js';
+import { E } from '../../spec/prelude.js';
+import type { ServiceCode } from '../../system/builds/service-code.js';
+import { jsonOf } from '../../system/service/language.js';
+import { bytesOf } from '../../system/service/machine.js';
+import { type Holds, tracked } from '../../system/service/watch/dependencies.js';
+import { activeDefinition, requestOf } from './execution.js';
+import { ownStateOf } from './state.js';
+
+/** An application that has `dependenciesOf` for its own code. */
+export interface TracksReads {
+  dependenciesOf(app: unknown, operation: Uint8Array, reply: Uint8Array): Holds | undefined;
+}
+
+const holdsIn =
+  (code: ServiceCode, service: unknown, holds: Holds): Holds =>
+  (app) =>
+    holds(ownStateOf(app)) && activeDefinition(code, app) === service;
+
+/**
+ * Repeats a read that gave `reply`, on a view of the state. Returns a test for the application states in which the reply
+ * is still the same, or `undefined` if the read has to run again after every change.
+ */
+export const dependenciesOf = (
+  code: ServiceCode,
+  app: unknown,
+  operation: Uint8Array,
+  reply: Uint8Array,
+): Holds | undefined => {
+  const service = activeDefinition(code, app);
+  const request = requestOf(service, operation);
+  const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
+  if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
+  const { view, finish } = tracked(ownStateOf(app));
+  // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
+  const isAlike = E.tryCatch(() => {
+    const returned = definition.apply(view, service.language.argumentsOf(request.right));
+    return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
+  }, E.toError);
+  return E.isRight(isAlike) && isAlike.right ? holdsIn(code, service, finish()) : undefined;
+};
