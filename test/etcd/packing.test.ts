@@ -72,7 +72,8 @@ it('writes the same checkpoint and transfer, and reads both back', () => {
 
 it('fails a simulated run in which packing damages a version that no client reads', () => {
   const verdict = (): string => {
-    const put = commandOf('put', putRequest.encode({ key: 'a' }));
+    // With `prevKv`, the replaced version is unpacked, and packed again for the history.
+    const put = commandOf('put', putRequest.encode({ key: 'a', prevKv: true }));
     const monitor = new EtcdMonitor();
     monitor.committed(tracedEtcd.apply(tracedEtcd.apply(etcd.initial, put, 0).state, put, 0).state, 0);
     return JSON.stringify(monitor.judge(0));

@@ -21,7 +21,7 @@ import {
 import { type Chunks, nested } from '../api/protobuf.js';
 import type { Part, Parts } from '../api/slices.js';
 import { chargeSearch, deleteKeys, isDeletingIn, settleKey, settleRange } from './deletions.js';
-import { liveIn, liveInAll, Revision, stored } from './history.js';
+import { liveIn, liveInAll, type Replaced, Revision, replacedAt, storedIn } from './history.js';
 import { checkRevision, readRange } from './range.js';
 import { alarms, type Draft, type EtcdState } from './state.js';
 import type { Budget, Work } from './work.js';
@@ -35,22 +35,23 @@ const checkLease = ({ leases }: EtcdState, { lease }: PutRequest): void => {
   if (lease !== noLease && !leases.has(lease)) throw errors.leaseNotFound;
 };
 
-const checkPrevious = ({ ignoreValue, ignoreLease }: PutRequest, previous: KeyValue | undefined): void => {
+const checkPrevious = ({ ignoreValue, ignoreLease }: PutRequest, previous: Replaced | undefined): void => {
   if ((ignoreValue || ignoreLease) && previous === undefined) throw errors.keyNotFound;
 };
 
 const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chunks => {
   settleKey(revision, request.key);
-  const previous = revision.draft.live.get(request.key);
+  const whole = request.ignoreValue || request.prevKv ? revision.draft.live.get(request.key) : undefined;
+  const previous = whole ?? replacedAt(revision.draft, request.key);
   checkLease(revision.draft, request);
   checkPrevious(request, previous);
-  const value = request.ignoreValue && previous ? previous.value : stored(request.value);
+  const value = request.ignoreValue && whole ? whole.value : storedIn(revision.draft, request.value);
   const { lease } = request.ignoreLease && previous ? previous : request;
   revision.put(previous?.key ?? request.key, value, lease, previous);
   checkSpace(revision.draft);
-  if (!request.prevKv || previous === undefined) return [];
-  budget.reply(previous);
-  return [putResponse.encode({ prevKv: previous })];
+  if (!request.prevKv || whole === undefined) return [];
+  budget.reply(whole);
+  return [putResponse.encode({ prevKv: whole })];
 };
 
 const writeDelete = (revision: Revision, request: DeleteRequest, budget: Budget): Chunks => {
