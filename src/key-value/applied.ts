@@ -7,7 +7,16 @@ import { equalBytes } from '../spec/bytes.js';
 import { natMax } from '../spec/nat.js';
 import { unreachable } from '../spec/prelude.js';
 import type { Budget } from './budget.js';
-import { type Command, type CommandError, numberBytesMax, type Outcome, textOfKey, type When } from './commands.js';
+import { partOf } from './byte-range.js';
+import {
+  type Command,
+  type CommandError,
+  numberBytesMax,
+  type Outcome,
+  rangeIn,
+  textOfKey,
+  type When,
+} from './commands.js';
 import { withPiece } from './growing.js';
 import { decimalSum, integerSum } from './numbers.js';
 
@@ -103,7 +112,11 @@ const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bound
   const { value, endsAtMs } = held;
   switch (command.tag) {
     case 'get':
-      return { value, endsAtMs, outcome: { tag: 'value', value: value ?? null } };
+      return {
+        value,
+        endsAtMs,
+        outcome: { tag: 'value', value: value === undefined ? null : partOf(value, rangeIn(command)) },
+      };
     case 'length':
       return { value, endsAtMs, outcome: { tag: 'length', length: value?.length ?? null } };
     case 'ttl': {

@@ -87,7 +87,7 @@ export interface StoreSession {
   versions?(keys: readonly Uint8Array[], settled: (versions: StoreVersions) => void): void;
   /**
    * Returns about `count` keys from a numeric cursor, or an error message. A scan from '0' until the cursor is '0'
-   * again returns every key that existed throughout. An ordered store may skip the keys that lack `prefix`.
+   * again returns every key that existed throughout. A store may skip the keys that lack `prefix`.
    */
   keys(cursor: string, count: number, prefix?: Uint8Array): Promise<KeysFound | string>;
   /** Returns a random key, null if the store is empty, or an error message. */

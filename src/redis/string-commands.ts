@@ -1,11 +1,13 @@
 /** Commands that read or write the value of one key. Each checks its arguments in the order in which Redis does. */
 import type { Budget } from '../key-value/budget.js';
+import { indexMax, partOf } from '../key-value/byte-range.js';
 import type { Command, Outcome, When } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
 import { type Comparison, compared, isComparison } from './comparisons.js';
 import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
 import { floatBytesMax, floatCharge, type LongDouble, longDoubleSum, parseLongDouble, zero } from './long-double.js';
+import { isPart, partialGet } from './partial-reads.js';
 import { answering, asking, commandErrors, isPresent, type Plan, type Planner, plainReply } from './plans.js';
 import { bulk, errorReply, nil, ok, type Reply } from './resp-reply.js';
 
@@ -144,21 +146,18 @@ export const planIncrbyfloat: Planner = (args) => {
   };
 };
 
-/** Both ends are included. A negative index counts from the end, and one before the start means the first byte. */
-const rangeOf = (value: Uint8Array, start: bigint, end: bigint): Reply => {
-  if (start < 0n && end < 0n && start > end) return bulk('');
-  const offsetOf = (index: bigint): number => Math.max(0, Number(index) + (index < 0n ? value.length : 0));
-  return bulk(compact(value.subarray(offsetOf(start), offsetOf(end) + 1)));
-};
+const boundedIndex = (index: bigint): number => Math.max(-indexMax, Math.min(indexMax, Number(index)));
 
 /** GETRANGE and SUBSTR. */
 export const planGetrange: Planner = (args) => {
   const start = int64Of(args[1]);
   const end = int64Of(args[2]);
   if (start === undefined || end === undefined) return notAnInteger;
-  return answering({ tag: 'get', key: args[0] as Uint8Array }, (outcome) =>
-    outcome.tag === 'value' && outcome.value !== null ? rangeOf(outcome.value, start, end) : bulk(''),
-  );
+  const needed = { start: boundedIndex(start), end: boundedIndex(end) };
+  return answering(partialGet(args[0] as Uint8Array, needed), (outcome) => {
+    if (outcome.tag !== 'value' || outcome.value === null || (start < 0n && end < 0n && start > end)) return bulk('');
+    return bulk(compact(isPart(outcome) ? outcome.value : partOf(outcome.value, needed)));
+  });
 };
 
 /** Redis's own limit on strings. */

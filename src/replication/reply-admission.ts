@@ -3,6 +3,9 @@
  * step, so twenty short requests could otherwise build a gigabyte of replies and copies at once. Clients retry a
  * dropped request.
  */
+
+import { partBytesMaxOf } from '../key-value/byte-range.js';
+import { rangeIn } from '../key-value/commands.js';
 import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { E } from '../spec/prelude.js';
 import { type KvState, operationCodec, stateKey } from './shared/applications/kv.js';
@@ -30,7 +33,11 @@ const replyBytesOf = ({ values }: KvState, request: Uint8Array): number => {
       for (const [key] of BytesMap.borrowed(values).partFrom(from, count).entries) bytes += key.length;
     }
     for (const command of 'commands' in operation.right ? operation.right.commands : [operation.right])
-      if (command.tag === 'get') bytes += BytesMap.sizeAt(values, stateKey(command.key))?.length ?? 0;
+      if (command.tag === 'get')
+        bytes += Math.min(
+          BytesMap.sizeAt(values, stateKey(command.key))?.length ?? 0,
+          partBytesMaxOf(rangeIn(command)),
+        );
   }
   return Math.min(bytes, wireMax.valueBytes);
 };

@@ -33,6 +33,7 @@ export const openGateway = async (
   { host, node }: StartedReplica,
   change: (store: RespStore) => RespStore = (store) => store,
   timeoutMs = 60_000,
+  activeVersion = 1,
 ): Promise<number> => {
   const config: ClusterConfig = {
     cluster: clusterName,
@@ -44,6 +45,7 @@ export const openGateway = async (
   };
   const store = await rsmRespStore({
     ...{ config, constants: configuration, host, hostActs: () => true, me: node.me, timeoutMs },
+    activeVersion: () => activeVersion,
     guard: hostGuard(undefined),
     openDoor: (client, listener) => node.openDoor(client, listener),
   });

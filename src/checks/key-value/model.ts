@@ -1,6 +1,6 @@
 /** The single-key commands of both stores at an exact time. It shares only their types with the stores. */
 
-import type { Command, CommandError, Expected, Outcome } from '../../key-value/commands.js';
+import type { Command, CommandError, Expected, Outcome, RangedGet } from '../../key-value/commands.js';
 import { sumOfDecimals } from '../linearizability/models/decimals.js';
 import type { WorkBounds } from './costly.js';
 
@@ -80,8 +80,12 @@ export class TableModel {
     const { value, endsAtMs = Infinity } = this.entries.get(key) ?? {};
     const present = value !== undefined;
     switch (command.tag) {
-      case 'get':
-        return { tag: 'value', value: present ? Buffer.from(value, 'latin1') : null };
+      case 'get': {
+        if (!present) return { tag: 'value', value: null };
+        const { start, end } = (command as RangedGet).range ?? { start: 0, end: Infinity };
+        const last = end < 0 ? Math.max(0, value.length + end) : end;
+        return { tag: 'value', value: Buffer.from(value.slice(start, last + 1), 'latin1') };
+      }
       case 'length':
         return { tag: 'length', length: value?.length ?? null };
       case 'ttl':

@@ -8,6 +8,7 @@ import { versionWeight } from '../../key-value/versions.js';
 import { eventLoop } from '../../network/event-loop.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
+import { asPart, rangedGetOf } from '../../redis/partial-reads.js';
 import {
   type RespStore,
   type StoreFailure,
@@ -31,6 +32,7 @@ import {
   keysMax,
   operationCodec,
   operationReplyCodec,
+  selectionVersion,
   stateKey,
   valueBytesMax,
 } from '../shared/applications/kv.js';
@@ -80,6 +82,7 @@ const rsmSession = (
   requestBytesMax: number,
   sizeOf: RespStore['sizeOf'],
   versionsOf: (keys: readonly Uint8Array[]) => KvOperation,
+  canSelect: () => boolean,
 ): StoreSession => {
   const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
     const operation = operationCodec.encode(command);
@@ -104,9 +107,19 @@ const rsmSession = (
     new Promise<Extract<KvOperationReply, { tag: T }> | StoreFailure>((resolve) =>
       ask(command, (reply) => resolve(replyOf(reply, tag))),
     );
-  const keysFrom = (from: number, count: number) => answerTo({ tag: 'keys', from, count }, 'keys');
+  const keysFrom = (from: number, count: number, prefix?: Uint8Array) => {
+    const selects = prefix !== undefined && prefix.length > 0 && prefix.length <= keyBytesMax && canSelect();
+    return answerTo({ tag: 'keys', from, count, ...(selects && { prefix }) }, 'keys');
+  };
   return {
-    request: (command, settled) => ask(command, (reply) => settled(settlementOf(reply))),
+    request: (command, settled) => {
+      const ranged = rangedGetOf(command, sizeOf);
+      if (ranged === undefined || !canSelect()) return ask(command, (reply) => settled(settlementOf(reply)));
+      ask(ranged, (reply) => {
+        const told = replyOf(reply, 'value');
+        settled(told.tag === 'failed' ? told : { tag: 'outcome', outcome: asPart(told) });
+      });
+    },
     all: (commands, conditions, settled) => {
       const { versions, expected } = splitConditions(conditions);
       const operation: KvOperation =
@@ -123,9 +136,9 @@ const rsmSession = (
         if (E.isRight(reply) && reply.right.tag === 'refused') settled({ tag: 'versions', versions: null });
         else settled(replyOf(reply, 'versions'));
       }),
-    keys: async (cursor, count) => {
+    keys: async (cursor, count, prefix) => {
       // Any number is a valid cursor, as in Redis.
-      const found = await keysFrom(Number(BigInt(cursor) % BigInt(positions)), count);
+      const found = await keysFrom(Number(BigInt(cursor) % BigInt(positions)), count, prefix);
       return found.tag === 'failed' ? found.error.message : { keys: found.keys, next: String(found.next ?? 0) };
     },
     randomKey: async () => {
@@ -165,11 +178,12 @@ export const rsmStoreOn = (
     keys.some((key) => versionWeight(key) > 1) && activeVersion() >= weightedVersion
       ? { tag: 'versions', keys, weighted: true }
       : { tag: 'versions', keys };
+  const canSelect = (): boolean => activeVersion() >= selectionVersion;
   const connect = shareRequests(() => gateway.session(), logFence());
   return {
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf),
+    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf, canSelect),
     sizeOf,
     close: () => gateway.close(),
   };

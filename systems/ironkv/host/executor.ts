@@ -1,6 +1,8 @@
 /** Executes single-key commands on the table (README.md, "Commands"). */
 
 import type { Budget } from '../../../src/key-value/budget.js';
+import type { ByteRange } from '../../../src/key-value/byte-range.js';
+import { rangeIn } from '../../../src/key-value/commands.js';
 import { withPiece } from '../../../src/key-value/growing.js';
 import { decimalSum, integerSum } from '../../../src/key-value/numbers.js';
 import { commandWorkBytes } from '../../../src/platform/work.js';
@@ -63,6 +65,10 @@ const integerOf = (bytes: Uint8Array): number | CommandError => {
   return start === 0 ? magnitude : -magnitude;
 };
 
+/** `subarray` counts a negative start from the end, and stops it at the first byte. */
+const bytesIn = (value: Uint8Array, { start, end }: ByteRange): Uint8Array =>
+  value.subarray(start, 1 + (end < 0 ? Math.max(0, value.length + end) : end));
+
 /** The state that commands modify. */
 export interface Contents {
   readonly table: OrderedTable;
@@ -95,9 +101,12 @@ export class Executor {
     this.#ttls.settle(key);
     const value = this.#table.get(key);
     switch (command.tag) {
-      case 'get':
-        this.workBytes += value?.length ?? 0;
-        return value === undefined ? absent : { tag: 'value', value };
+      case 'get': {
+        const range = rangeIn(command);
+        const part = value === undefined || range === undefined ? value : bytesIn(value, range);
+        this.workBytes += part?.length ?? 0;
+        return part === undefined ? absent : { tag: 'value', value: part };
+      }
       case 'length':
         return value === undefined ? noLength : { tag: 'length', length: value.length };
       default:

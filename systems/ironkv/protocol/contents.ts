@@ -2,6 +2,7 @@
 
 import { appliedWithin, type Bounds, isOver } from '../../../src/key-value/applied.js';
 import { Budget, overBudget, positionsByKey } from '../../../src/key-value/budget.js';
+import { partOf } from '../../../src/key-value/byte-range.js';
 import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
 import { hasOwnBuffer } from '../../../src/key-value/growing.js';
 import { charged, exceeds, outOfMemory, type Quota } from '../../../src/key-value/quota.js';
@@ -218,9 +219,10 @@ const readAll = (s: HostState, reads: readonly ValueRead[], timeMs: number): Res
   const over = [...new Set(keys.filter((key) => isOver({ endsAtMs: endOf(s, key) }, timeMs)))];
   const contents = over.length === 0 ? s : withoutKeys(s, over);
   let bytes = 0;
-  const outcomes = reads.map(({ tag }, i): ValueOutcome => {
-    const value = contents.table.get(keys[i] as string) ?? null;
-    if (tag === 'length') return { tag, length: value?.length ?? null };
+  const outcomes = reads.map((read, i): ValueOutcome => {
+    const whole = contents.table.get(keys[i] as string) ?? null;
+    if (read.tag === 'length') return { tag: 'length', length: whole?.length ?? null };
+    const value = whole && partOf(whole, read.range);
     bytes += value?.length ?? 0;
     return { tag: 'value', value };
   });

@@ -39,7 +39,7 @@ export const wireMax = {
 export const bulkVersion = 5;
 
 /** A part of a `readAll`. */
-export type ValueRead = Extract<kv.Read, { tag: 'get' | 'length' }>;
+export type ValueRead = kv.RangedGet | Extract<kv.Read, { tag: 'length' }>;
 
 /** The outcome of such a part. */
 export type ValueOutcome = Extract<kv.ReadOutcome, { tag: 'value' | 'length' }>;
@@ -53,7 +53,7 @@ export type Read =
   | { readonly tag: 'version'; readonly key: Uint8Array }
   /**
    * Reads several keys at one moment. The request is routed by `key`, which must be one of them. It fails with
-   * `OUT_OF_RANGE` if the values exceed `wireMax.readAllBytes`.
+   * `OUT_OF_RANGE` if the values exceed `wireMax.readAllBytes`. A `get` may have a range here.
    */
   | { readonly tag: 'readAll'; readonly key: Uint8Array; readonly reads: readonly ValueRead[] };
 
@@ -205,7 +205,8 @@ export const secondCommandSchema = schema<Command>((S) => S.sum('tag')(secondCom
 
 /** The schema of commands. */
 export const commandSchema: Schema<Command> = schema((S) => {
-  const { get, length } = kv.commandSchemas(S, wireMax);
+  const { length } = kv.commandSchemas(S, wireMax);
+  const get = kv.rangedGetSchema(S, wireMax);
   return S.sum('tag')({
     ...secondCommands(S),
     readAll: S.struct({

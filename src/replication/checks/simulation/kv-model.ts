@@ -110,7 +110,8 @@ class KvModel {
       case 'keys': {
         const { keys, next } = found.tag === 'keys' ? found : { keys: [], next: null };
         const required = operation.from === 0 && next === null ? table.entries.keys() : [];
-        const page = new Set([...keys.map(latin1).filter((key) => table.entries.has(key)), ...required]);
+        const listed = [...keys.map(latin1).filter((key) => table.entries.has(key)), ...required];
+        const page = new Set(listed.filter((key) => key.startsWith(latin1(operation.prefix ?? new Uint8Array()))));
         const advanced = next === null ? null : Math.max(next, operation.from + 1);
         return { tag: 'keys', keys: [...page].map((key) => Buffer.from(key, 'latin1')), next: advanced };
       }

@@ -14,6 +14,7 @@ import {
   type Outcome,
   outcomeSchemaOf,
   outcomeSchemas,
+  rangedGetSchema,
 } from '../../../key-value/commands.js';
 import { roomFor } from '../../../key-value/growing.js';
 import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../key-value/versions.js';
@@ -112,11 +113,23 @@ export type KvVersionCommand =
       readonly commands: readonly Command[];
     };
 
-/** Everything that the application executes. */
-export type KvOperation = KvCommand | KvVersionCommand;
+/** A `keys` command whose reply leaves out the scanned keys that do not begin with `prefix`. */
+type KvScan = Extract<KvCommand, { tag: 'keys' }> & { readonly prefix?: Uint8Array };
+
+/** Everything that the application executes. Its `get` may be a `RangedGet`. */
+export type KvOperation = Exclude<KvCommand, { tag: 'keys' }> | KvScan | KvVersionCommand;
 
 /** The reply to a `KvOperation`. */
 export type KvOperationReply = KvReply | { readonly tag: 'versions'; readonly versions: readonly number[] };
+
+const keysFields = <S>(S: IronSchemable<S>) => ({
+  tag: S.literal('keys'),
+  from: S.int(0, positions - 1),
+  count: S.int(1, keysMax),
+});
+
+/** The first protocol version in which a `get` may have a range, and a `keys` a prefix. */
+export const selectionVersion = 8;
 
 // The commands of version 1. A kind is encoded by its index, so later versions add theirs after these.
 const firstCommands = <S>(S: IronSchemable<S>) => ({
@@ -127,7 +140,7 @@ const firstCommands = <S>(S: IronSchemable<S>) => ({
     commands: S.list<Command>(commandSchemaOf(bounds)(S), allCommandsMax),
   }),
   size: S.struct({ tag: S.literal('size') }),
-  keys: S.struct({ tag: S.literal('keys'), from: S.int(0, positions - 1), count: S.int(1, keysMax) }),
+  keys: S.struct(keysFields(S)),
   clear: S.struct({ tag: S.literal('clear') }),
 });
 
@@ -156,6 +169,8 @@ export const kvReply: Schema<KvReply> = schema((S) => S.sum('tag')(firstReplies(
 export const kvOperation: Schema<KvOperation> = schema((S) =>
   S.sum('tag')({
     ...firstCommands(S),
+    get: rangedGetSchema(S, bounds),
+    keys: withOptional(S, keysFields(S), 'prefix', S.bytes(keyBytesMax)),
     versions: withOptional(
       S,
       { tag: S.literal('versions'), keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax) },

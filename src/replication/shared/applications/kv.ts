@@ -322,14 +322,16 @@ const applyAll = (before: KvState, command: Transaction, timeMs: number, budget:
 
 const keysAt = (
   state: KvState,
-  { from, count }: KvOperation & { tag: 'keys' },
+  { from, count, prefix }: KvOperation & { tag: 'keys' },
   timeMs: number,
   budget: Budget,
 ): Executed => {
   const { entries, next } = BytesMap.borrowed(state.values).partFrom(from, count);
+  const start = prefix === undefined ? '' : stateKey(prefix);
   const keys: Uint8Array[] = [];
   for (const [key] of entries) {
     if (!budget.spend(key.length)) return beyondBudget(state);
+    if (!key.startsWith(start)) continue;
     if (!isOver({ endsAtMs: state.ends.get(key) ?? Infinity }, timeMs)) keys.push(keyBytesOf(key));
   }
   return { state, reply: { tag: 'keys', keys, next }, timeless: state.ends.size === 0 };

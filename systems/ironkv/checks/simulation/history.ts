@@ -56,7 +56,9 @@ const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
  */
 const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undefined)[] => {
   if (isOutOfMemory(command, outcome)) return [];
-  if (outcome.tag === 'all') return outcome.outcomes.map(resultOf);
+  // The history's model has only whole values. The model of the replies checks a range.
+  if (outcome.tag === 'all')
+    return outcome.outcomes.map((one, i) => ('range' in (partsOf(command)[i] ?? {}) ? undefined : resultOf(one)));
   if (!isTogether(command)) return outcome.tag === 'keys' || command.tag === 'readAll' ? [] : [resultOf(outcome)];
   const found = command.expected.map(({ value }) => (value === null ? null : textIn(value)));
   const made = command.commands.map((one) => (one.tag === 'set' && one.when === 'always' ? true : undefined));
