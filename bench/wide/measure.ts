@@ -41,6 +41,13 @@ export interface Cost extends Omit<Feature<never>, 'prepare'> {
   readonly cpuMs: readonly [small: number, large: number];
 }
 
+/** Allows for logarithms, caches, garbage collection and noise. */
+const growthSlack = 3;
+
+/** Whether the cost grows faster than the input. */
+export const outgrowsInput = ({ sizes, isInput, cpuMs }: Cost): boolean =>
+  cpuMs[1] / cpuMs[0] > growthSlack * (isInput ? sizes[1] / sizes[0] : 1);
+
 /** A round repeats the operation until it has used this much CPU time. */
 const roundCpuMs = 120;
 
@@ -88,29 +95,27 @@ export const measureAll = async <C>(
   const cpuMs = (): number => pids.reduce<number>((sum, pid) => sum + threadsCpuMs(pid), childrenCpuMs());
   const scaled = (size: number): number => Math.ceil(scale * size);
   const chosen = features.filter(({ name }) => pattern.test(name));
-  const pass = async (size: 0 | 1, rounds: number): Promise<readonly number[]> => {
-    const medians: number[] = [];
-    for (const { prepare, sizes } of chosen) {
-      const trial = await prepare(client, scaled(sizes[size]));
-      if (rounds > 1) await awaitIdle(cpuMs, pids.length, scale);
-      const costs: number[] = [];
-      while (costs.length < rounds) costs.push(await measureRound(trial, cpuMs, scale));
-      await trial.end?.();
-      medians.push(medianOf(costs));
-    }
-    return medians;
+  const measure = async ({ prepare, sizes }: Feature<C>, size: 0 | 1, rounds = 3): Promise<number> => {
+    const trial = await prepare(client, scaled(sizes[size]));
+    if (rounds > 1) await awaitIdle(cpuMs, pids.length, scale);
+    const costs: number[] = [];
+    while (costs.length < rounds) costs.push(await measureRound(trial, cpuMs, scale));
+    await trial.end?.();
+    return medianOf(costs);
   };
   // The small size comes last. In cold code it would cost several times as much, and hide the growth.
-  await pass(0, 1);
-  const large = await pass(1, 3);
-  const small = await pass(0, 3);
-  return chosen.map(({ name, sizes, unit, isInput }, i) => ({
-    name,
-    sizes: [scaled(sizes[0]), scaled(sizes[1])],
-    unit,
-    isInput,
-    cpuMs: [small[i] as number, large[i] as number],
-  }));
+  for (const feature of chosen) await measure(feature, 0, 1);
+  const large: number[] = [];
+  for (const feature of chosen) large.push(await measure(feature, 1));
+  const costs: Cost[] = [];
+  for (const [i, feature] of chosen.entries()) {
+    const { name, unit, isInput } = feature;
+    const sizes = [scaled(feature.sizes[0]), scaled(feature.sizes[1])] as const;
+    const cost: Cost = { name, unit, isInput, sizes, cpuMs: [await measure(feature, 0), large[i] as number] };
+    // The large size ran in colder code, which must not pass for growth.
+    costs.push(outgrowsInput(cost) ? { ...cost, cpuMs: [cost.cpuMs[0], await measure(feature, 1)] } : cost);
+  }
+  return costs;
 };
 
 /** `[0, 1, ..., length - 1]`. */

@@ -1,6 +1,6 @@
 /** The table of `bench -- wide`, and its verdict. */
 import { markdownTable, rounded } from '../report/table.js';
-import type { Cost } from './measure.js';
+import { type Cost, outgrowsInput } from './measure.js';
 
 /** A feature's cost through one interface of one store. */
 export interface Result extends Cost {
@@ -8,17 +8,13 @@ export interface Result extends Cost {
   readonly store: string;
 }
 
-/** Allows for logarithms, caches, garbage collection and noise. */
-const growthSlack = 3;
-
 /** One sentence for each result whose cost grows faster than its input. */
 export const outgrown = (results: readonly Result[]): readonly string[] =>
-  results.flatMap(({ api, store, name, sizes, unit, isInput, cpuMs }) => {
+  results.filter(outgrowsInput).map(({ api, store, name, sizes, unit, isInput, cpuMs }) => {
     const growth = cpuMs[1] / cpuMs[0];
     const sizeGrowth = sizes[1] / sizes[0];
-    if (growth <= growthSlack * (isInput ? sizeGrowth : 1)) return [];
     const cause = `${rounded(sizeGrowth)} times the ${unit}${isInput ? '' : ', although its input is the same'}`;
-    return [`${api}, ${name} on ${store} costs ${rounded(growth)} times as much with ${cause}.`];
+    return `${api}, ${name} on ${store} costs ${rounded(growth)} times as much with ${cause}.`;
   });
 
 /** One row for each feature, and one column for each store. */

@@ -9,6 +9,7 @@ import { rangeIn } from '../key-value/commands.js';
 import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { E } from '../spec/prelude.js';
 import { type KvState, operationCodec, stateKey } from './shared/applications/kv.js';
+import { scanOf } from './shared/applications/kv-scan.js';
 import { parted, type ServiceMessage, wireMax } from './shared/messages.js';
 
 const smallBytesMax = 16 * 1024;
@@ -28,10 +29,7 @@ const replyBytesOf = ({ values }: KvState, request: Uint8Array): number => {
     const operation = operationCodec.decode(encoded);
     if (bytes >= wireMax.valueBytes) break;
     if (E.isLeft(operation)) continue;
-    if (operation.right.tag === 'keys') {
-      const { from, count } = operation.right;
-      for (const [key] of BytesMap.borrowed(values).partFrom(from, count).entries) bytes += key.length;
-    }
+    if (operation.right.tag === 'keys') for (const key of scanOf(values, operation.right).keys) bytes += key.length;
     for (const command of 'commands' in operation.right ? operation.right.commands : [operation.right])
       if (command.tag === 'get')
         bytes += Math.min(

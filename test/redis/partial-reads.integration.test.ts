@@ -71,4 +71,9 @@ it('IronRSM', async () => {
   await redis.mset('pa', 1, 'p', 1, 'other', 1);
   expect((await redis.keys('pa*')).sort()).toEqual(['pa', 'page']);
   expect((await session.keys('0', 10, Buffer.from('pa'))).keys).toHaveLength(2);
+  // The map's parts now have about 35 keys, and a scan must not take a request for each.
+  await redis.mset(Array.from({ length: 1100 }, (_, i) => [`key${i}`, 1]).flat());
+  const [cursor, first] = await redis.scan(0, 'COUNT', 1000);
+  const [end, second] = await redis.scan(cursor, 'COUNT', 1000);
+  expect([end, new Set([...first, ...second]).size]).toEqual(['0', 1104]);
 });

@@ -108,7 +108,7 @@ const rsmSession = (
       ask(command, (reply) => resolve(replyOf(reply, tag))),
     );
   const keysFrom = (from: number, count: number, prefix?: Uint8Array) => {
-    const selects = prefix !== undefined && prefix.length > 0 && prefix.length <= keyBytesMax && canSelect();
+    const selects = prefix !== undefined && prefix.length <= keyBytesMax && canSelect();
     return answerTo({ tag: 'keys', from, count, ...(selects && { prefix }) }, 'keys');
   };
   return {

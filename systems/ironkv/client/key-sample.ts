@@ -6,7 +6,7 @@ import type { ClientOptions } from './port.js';
 import { askStatus, type HostStatus } from './status.js';
 
 /** The sample of one range, which is chosen in proportion to its number of keys. */
-export const keyAmong = (statuses: readonly HostStatus[]): Uint8Array | undefined => {
+const keyAmong = (statuses: readonly HostStatus[]): Uint8Array | undefined => {
   let chosen: Uint8Array | undefined;
   let seen = 0;
   for (const { load } of statuses.flatMap(({ answer }) => answer?.ranges ?? [])) {

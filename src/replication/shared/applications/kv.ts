@@ -27,6 +27,7 @@ import {
 } from './kv-commands.js';
 import { kvExpiry } from './kv-expiry.js';
 import { charged, emptied, exceeds, type KvQuota, quotaIn, quotaPiece, withPackedCharges } from './kv-quota.js';
+import { scanOf } from './kv-scan.js';
 import {
   isVersionsPiece,
   joinVersions,
@@ -320,16 +321,11 @@ const applyAll = (before: KvState, command: Transaction, timeMs: number, budget:
   return { state: part.state, reply: { tag: 'all', replies: part.replies }, timeless };
 };
 
-const keysAt = (
-  state: KvState,
-  { from, count, prefix }: KvOperation & { tag: 'keys' },
-  timeMs: number,
-  budget: Budget,
-): Executed => {
-  const { entries, next } = BytesMap.borrowed(state.values).partFrom(from, count);
-  const start = prefix === undefined ? '' : stateKey(prefix);
+const keysAt = (state: KvState, command: KvOperation & { tag: 'keys' }, timeMs: number, budget: Budget): Executed => {
+  const { keys: scanned, next } = scanOf(state.values, command);
+  const start = command.prefix === undefined ? '' : stateKey(command.prefix);
   const keys: Uint8Array[] = [];
-  for (const [key] of entries) {
+  for (const key of scanned) {
     if (!budget.spend(key.length)) return beyondBudget(state);
     if (!key.startsWith(start)) continue;
     if (!isOver({ endsAtMs: state.ends.get(key) ?? Infinity }, timeMs)) keys.push(keyBytesOf(key));
