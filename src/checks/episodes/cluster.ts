@@ -1,6 +1,7 @@
 /**
- * Nodes that run only their protocol, under their monitors and the cluster's judge. Without a main loop and a host judge, a step is
- * many times cheaper than a simulated one. The steps are recorded, so that the ordinary checks can repeat them.
+ * Nodes that run only their protocol, under their monitors and the cluster's judge. Without a main loop and a host
+ * judge, a step is many times cheaper than a simulated one. The steps are recorded, so that the ordinary checks can
+ * repeat them.
  */
 import type { ActionRecord } from '../../host/action-record.js';
 import type { StepIo } from '../../host/step/step-io.js';
