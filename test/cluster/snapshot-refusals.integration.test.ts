@@ -113,7 +113,7 @@ describe('ironkeel snapshot check', () => {
   it('refuses a corrupt, truncated, foreign or missing file', async () => {
     const whole = readFileSync(counted);
     const changed = Buffer.from(whole);
-    changed.write('9', whole.length >> 1);
+    changed[whole.length >> 1] ^= 1;
     for (const [bytes, sentence] of [
       [changed, /is not an intact snapshot/],
       [whole.subarray(0, whole.length >> 1), /is not an intact snapshot: it is damaged or truncated/],
@@ -121,7 +121,7 @@ describe('ironkeel snapshot check', () => {
       [Buffer.alloc(0), /truncated/],
       [Buffer.from('cluster: test\nsystem: lock\n'), /is not an intact snapshot/],
     ] as const)
-      await expectRefused(sentence, 'check', bench.file('bad', bytes.toString()));
+      await expectRefused(sentence, 'check', bench.file('bad', bytes));
     await expectRefused(/none does not exist/, 'check', `${bench.folder}/none`);
     await expectRefused(/is not a complete backup/, 'check', bench.folder);
     const folder = clusters.folderOf('keys', 'a');
