@@ -29,7 +29,7 @@ const directoryOutputs: Readonly<Record<string, RegExp>> = {
 /** Files that a command reads without being given their names, such as a spec's `.cfg` and a module's imports. */
 const sourceName = /(?<!violation-\d+\.test)\.(tla|cfg|[cm]?[jt]s|ya?ml|key|journal)$|plant-seeds\.json$/i;
 
-/** How a report, graph, checkpoint, counterexample or list of results begins. Running a command again replaces these. */
+/** How a report, graph, checkpoint, counterexample or list of results begins. A later run may replace these. */
 const outputStart = /^(<\?xml|<!doctype|digraph |IKEXPLOR|\{\s*"(format":\s*"ironkeel-counterexample"|#meta"|job":)|$)/;
 
 /** A word on the command line. */
