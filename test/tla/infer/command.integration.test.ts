@@ -103,6 +103,58 @@ it("a stuck search shows its lemmas and the remaining step, and goes on with the
   expect((await prove('--infer', '--invariant', r`TypeOK /\ Paid`, '--safety', 'Safety')).code).toBe(0);
 });
 
+it('a lemma in --invariant does not displace the property', async () => {
+  const { code, stdout } = await infer(sales.replace('<= 15', '<= 10'), '--invariant', r`TypeOK /\ Paid`);
+  expect(code).toBe(1);
+  expect(stdout).toContain('the invariant Safety is violated');
+});
+
+it('a bulleted --invariant keeps its meaning', async () => {
+  const lines = [r`/\ TypeOK /\ Paid`, r`/\ \/ sold < 2 \* few`, r`   \/ free < 2`, r`/\ free + sold = 3`];
+  expect((await infer(sales, '--invariant', lines.join('\n'), '--write')).code).toBe(0);
+  expect(readFileSync(path, 'utf8')).toContain(lines.join('\n'));
+});
+
+it('--write leaves the lemmas before a theorem that names them', async () => {
+  await infer(token, '--write');
+  const followed = readFileSync(path, 'utf8').replace(/END INFERRED LEMMAS\n/, '$&THEOREM Spec => []Inv\n');
+  expect((await infer(followed, '--write')).code).toBe(0);
+  expect(readFileSync(path, 'utf8')).toBe(followed);
+});
+
+const account = (guard: string): string =>
+  moduleText(
+    'M',
+    r`EXTENDS Integers
+VARIABLES balance, spent
+Pay == \E k \in Nat : ${guard} /\ balance' = balance - k /\ spent' = spent + k
+Spec == balance = 100 /\ spent = 0 /\ [][Pay]_<<balance, spent>>
+TypeOK == balance \in Nat /\ spent \in Nat
+Safety == spent <= 100`,
+  );
+
+it('a large initial value is within Nat, and a negative value is not', async () => {
+  expect(await infer(account('k <= balance'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('balance + spent = 100'),
+  });
+  const { code, stdout } = await infer(account('k <= balance + 1'), '--json');
+  expect(code).toBe(1);
+  expect(lastJson(stdout).counterexample.states).toHaveLength(2);
+});
+
+it("the skeleton's replacement of Seq need not be defined yet", async () => {
+  bench.file('M.cfg', 'CONSTANT Seq <- ShortSeq');
+  expect((await infer(sales.replace('Naturals', 'Naturals, Sequences').replace('cash <= 15', 'sold <= 3'))).code).toBe(
+    0,
+  );
+});
+
+it('a type may be STRING', async () => {
+  const strings = token.replace('CONSTANT Nodes', 'Nodes == STRING');
+  expect(await infer(strings)).toMatchObject({ code: 0, stdout: expect.stringContaining('UniqueSent') });
+});
+
 it('a number beyond the Nat of the configuration is no violation', async () => {
   bench.file('M.cfg', 'CONSTANT Nat = {1}');
   const { stdout } = await infer(sales.replace('cash <= 15', 'sold <= 3'));
@@ -134,7 +186,7 @@ it.each([
   ],
   [
     'M.tla:7:29: inference runs the module, and this set is too large',
-    token.replace(r`a, b \in Nodes : Pass`, r`s \in STRING, a, b \in Nodes : Pass`),
+    token.replace(r`a, b \in Nodes : Pass`, r`s \in SUBSET (SUBSET (SUBSET Nodes)), a, b \in Nodes : Pass`),
   ],
 ])('a module is refused with "%s"', async (message, text) => {
   expect(await infer(text)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });

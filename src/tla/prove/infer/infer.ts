@@ -110,7 +110,8 @@ const stoppedResult = (subject: Subject, inference: Inference, error: Stuck | Ou
             transition,
             broken.map(({ name }) => name),
           ),
-          advice,
+          // At the time limit, the search may not have tried to exclude that state yet.
+          ...(error instanceof Stuck ? [advice] : []),
         ];
   const reason =
     error instanceof Stuck

@@ -23,13 +23,16 @@ export const removalIn = (text: string): Edit | undefined => {
   return end < 0 ? undefined : { start: start + 1, end: end + closing.length + 2, text: '' };
 };
 
+/** The lines between their two comments. */
+export const blockOf = (lines: readonly string[]): string => `${[opening, ...lines, closing].join('\n')}\n`;
+
 /** The edit that adds the lines before the `====` that ends the module. */
 export const insertionIn = (source: Source, lines: readonly string[]): Edit => {
   const { text } = source;
   const last = parseModule(source).end.start;
   const isAlone = text.slice(lineStartOf(text, last), last).trim() === '';
   const start = isAlone ? lineStartOf(text, last) : last;
-  return { start, end: start, text: `${isAlone ? '' : '\n'}${[opening, ...lines, closing].join('\n')}\n` };
+  return { start, end: start, text: `${isAlone ? '' : '\n'}${blockOf(lines)}` };
 };
 
 export const edited = (text: string, edit: Edit): string =>

@@ -4,20 +4,24 @@ import { withinStack } from '../../model/spec.js';
 import { readSource } from '../../modules/files.js';
 import { Source, TlaError } from '../../syntax/source.js';
 import type { TlaProofOptions } from '../api.js';
-import { type Claim, LoadedClaim } from '../claim.js';
+import { type Claim, LoadedClaim, termsOf } from '../claim.js';
 import { generalProblemOf } from '../kinds/open.js';
 import { resetExpressions } from '../logic/expr.js';
 import type { Shapes } from './model/constants.js';
 import { ifDefined } from './model/expressions.js';
 import type { Setting } from './model/setting.js';
 import { World } from './model/world.js';
-import { type Edit, edited, insertionIn, removalIn } from './module-text.js';
+import { blockOf, type Edit, edited, insertionIn, removalIn } from './module-text.js';
 import { type Definition, Wording } from './wording.js';
 
 /** The options of a proof that inference passes on. */
 export type ProofOptions = Omit<TlaProofOptions, 'refines' | 'liveness' | 'safetyOnly' | 'text' | 'all' | 'onProgress'>;
 
-const isCompound = (expression: string): boolean => !/^\s*\w+(\s*\/\\\s*\w+)*\s*$/.test(expression);
+/** A flag's formula as conjuncts. Its text stays, because spaces matter in a string and in a bulleted list. */
+const conjunctsIn = (formula: string): string[] => {
+  if (/^\s*\w+(\s*\/\\\s*\w+)*\s*$/.test(formula)) return formula.split('/\\').map((name) => name.trim());
+  return [/\n|\\\*/.test(formula) ? `(\n${formula}\n)` : `(${formula.trim()})`];
+};
 
 export class Subject {
   /** The text of the file. */
@@ -42,6 +46,8 @@ export class Subject {
     const isRemovable = without !== undefined && ifDefined(() => this.#load(without)) !== undefined;
     this.source = isRemovable ? without : this.original;
     this.#removal = isRemovable && removal ? [removal] : [];
+    // An author who adds a lemma with --invariant must not get a proof that leaves out the property.
+    if (options.safety === undefined && this.#omits('Safety')) this.options = { ...options, safety: 'Safety' };
     this.claim = this.#loadWithAdvice();
     this.wording = new Wording(this.claim.modules.scope);
     const configPath = `${path.replace(/\.tla$/i, '')}.cfg`;
@@ -51,15 +57,15 @@ export class Subject {
   /** Throws a `TlaError`, or a `Refusal` for a module that the prover does not support. */
   worldOf(setting: Setting): World {
     this.#shapes ??= this.#findShapes();
-    return new World(this.#load(this.source), this.#shapes, setting);
+    const world = new World(this.#load(this.source), this.#shapes, setting);
+    if (world.initial.length > 0 || setting.config !== undefined) return world;
+    return new World(this.#load(this.source), this.#shapes, { ...setting, allowsLargeNumbers: true });
   }
 
   /** The TLA+ to add to the module. Its last line defines the invariant. */
   linesOf(definitions: readonly Definition[]): string[] {
     const { invariant, safety } = this.options;
-    const given = [invariant, safety ?? []]
-      .flat()
-      .map((one) => (isCompound(one) ? `(${one})` : one).replace(/\s+/g, ' '));
+    const given = [invariant, safety ?? []].flat().flatMap(conjunctsIn);
     const conjuncts = [...new Set(given), ...definitions.map(({ name }) => name)];
     return [
       ...definitions.map(({ name, body }) => `${name} == ${body}`),
@@ -67,20 +73,29 @@ export class Subject {
     ];
   }
 
-  /** What makes the file contain these lines. */
+  /** What makes the file contain these lines. They replace earlier lemmas in place, because a theorem may follow. */
   editsFor(lines: readonly string[]): Edit[] {
-    return [...this.#removal, insertionIn(this.source, lines)];
+    const { path, text } = this.original;
+    const replacement = this.#removal.map((removal) => ({ ...removal, text: blockOf(lines) }));
+    const fits = (edit: Edit): boolean =>
+      ifDefined(() => this.#load(new Source(path, edited(text, edit)), { invariant: this.wording.invariantName })) !==
+      undefined;
+    return replacement.some(fits) ? replacement : [...this.#removal, insertionIn(this.source, lines)];
   }
 
-  #load(source: Source): Claim {
-    return withinStack(() => new LoadedClaim(source, this.options));
+  #load(source: Source, flags: Partial<ProofOptions> = {}): Claim {
+    return withinStack(() => new LoadedClaim(source, { ...this.options, ...flags }));
+  }
+
+  /** Whether the module has a state predicate of this name that is no part of the invariant. */
+  #omits(name: string): boolean {
+    const { invariant = [], safety = [] } = ifDefined(() => this.#load(this.source, { safety: name })) ?? {};
+    return termsOf(safety).some((term) => !termsOf(invariant).includes(term));
   }
 
   #loadWithAdvice(): Claim {
     const { invariant, safety } = this.options;
-    const { modules, files } = withinStack(
-      () => new LoadedClaim(this.source, { ...this.options, invariant: 'TRUE', safety: undefined }),
-    );
+    const { modules, files } = this.#load(this.source, { invariant: 'TRUE', safety: undefined });
     const lacks = (name: string | undefined): boolean =>
       /^\w+$/.test(name ?? '') && modules.scope.lookUp(name ?? '') === undefined;
     if (invariant !== 'TRUE' && lacks(invariant))

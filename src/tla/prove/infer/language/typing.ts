@@ -168,6 +168,7 @@ export class Typing {
     if (name === 'SUBSET') return setOfType(this.#typeOfSet(partOf(formula, 0)));
     if (name === 'BOOLEAN') return setOfType(booleanType);
     if (name === 'Nat' || name === 'Int') return setOfType(scalarOf(this.#sortOf(formula.origin, formula, true)));
+    if (name === 'STRING') return setOfType(scalarOf(this.#sortOf(name, formula, false)));
     if (name === '{}') {
       // Processes are often numbered, as in {0, 1}, and a lemma should hold for all of them.
       const isNumbering = args.length > 1 && args.every(isNumeral);

@@ -17,7 +17,7 @@ const checkType = ({ modules }: Claim, typing: Typing, name: string): void => {
     meaning?.kind === 'operator' ? meaning.operator.span : undefined,
     type === undefined
       ? `the invariant gives the variable ${name} no type; add "${name} \\in ..." or "${name} \\subseteq ..." to the type invariant, and name that with --invariant`
-      : `inference cannot read the type of the variable ${name}; build its set from constants, Nat, BOOLEAN, SUBSET, Seq, records, tuples and functions`,
+      : `inference cannot read the type of the variable ${name}; build its set from constants, Nat, BOOLEAN, STRING, SUBSET, Seq, records, tuples and functions`,
   );
 };
 

@@ -1,11 +1,13 @@
-/** Gives a module's constants their values, and makes `Nat` finite where the evaluator must enumerate it. */
-import { parseConfig } from '../../../model/config.js';
+/** Gives a module's constants their values, and makes `Nat` and `STRING` finite for the search. */
+import { type Override, parseConfig } from '../../../model/config.js';
 import { applyOverrides } from '../../../model/overrides.js';
 import { argOf, type Operator, type Term, valueTerm } from '../../../modules/terms.js';
 import type { Source } from '../../../syntax/source.js';
 import { range } from '../../../values/ranges.js';
-import type { Value } from '../../../values/value.js';
+import { setOf } from '../../../values/sets.js';
+import { Atom, itemsOf, type Value } from '../../../values/value.js';
 import { type Claim, termsBehind, termsOf } from '../../claim.js';
+import { builtinOf } from '../../encoding/closure.js';
 import { integersIn, isInfinite } from './bounds.js';
 import { ConstantChooser, type Shapes } from './constants.js';
 import { ifDefined, parseValue, termOfText } from './expressions.js';
@@ -20,6 +22,8 @@ export interface Setting {
   readonly integersMax?: number;
   /** Added to the size of each set that is chosen. */
   readonly growth?: number;
+  /** Whether a state may hold numbers beyond a finite `Nat`. By default, the search stops at such a state. */
+  readonly allowsLargeNumbers?: boolean;
 }
 
 const define = (operator: Operator, value: Value): void => {
@@ -28,7 +32,7 @@ const define = (operator: Operator, value: Value): void => {
 };
 
 /** Makes `Nat` and `Int` finite if the evaluator would have to enumerate one of them. */
-const cutIntegers = (claim: Claim, least: number): void => {
+const cutIntegers = (claim: Claim, least: number, allowsLargeNumbers = false): void => {
   const { spec, invariant, safety } = claim;
   const domains = [...termsBehind(termsOf([...invariant, ...safety]))].flatMap((term) =>
     term.kind === 'binder' ? term.args.slice(0, -1) : [],
@@ -36,10 +40,28 @@ const cutIntegers = (claim: Claim, least: number): void => {
   const terms = [...termsBehind([...termsOf([...spec.init, ...spec.next]), ...domains])];
   const numbers = terms.flatMap((term) => (term.kind === 'value' ? integersIn(term.value) : []));
   const top = Math.max(least, ...numbers.filter((n) => n <= 12));
+  // A guard such as `m.token > last` needs numbers above a large initial value.
+  const last = Math.max(...numbers);
+  const large = allowsLargeNumbers && last > top ? [last, last + 1, last + 2] : [];
   if (!terms.some(isInfinite)) return;
   for (const term of claim.terms)
-    if (term.kind === 'call' && isInfinite(term))
-      define(term.operator, range(term.operator.name === 'Nat' ? 0 : -1, top));
+    if (term.kind === 'call' && isInfinite(term)) {
+      const small = range(term.operator.name === 'Nat' ? 0 : -1, top);
+      define(term.operator, large.length === 0 ? small : setOf([...itemsOf(small), ...large]));
+    }
+};
+
+/** Leaves in `STRING` the strings that the module writes as values, and `count` others. */
+const cutStrings = ({ terms, modules }: Claim, count: number): void => {
+  const fields = new Set(terms.flatMap((term) => (term.kind === 'index' ? term.args.slice(1) : [])));
+  const written = terms
+    .flatMap((term) => (term.kind === 'value' && !fields.has(term) ? [term.value] : []))
+    .filter((value) => value instanceof Atom && !value.isModelValue);
+  for (const term of terms)
+    if (term.kind === 'call' && builtinOf(term) === 'STRING') {
+      const others = Array.from({ length: count }, (_, i) => modules.atoms.literal(`s${i + 1}`));
+      define(term.operator, setOf([...written, ...others]));
+    }
 };
 
 /** Gives values to the constants, and returns the state constraints. */
@@ -52,7 +74,12 @@ export const configure = (claim: Claim, shapes: Shapes, setting: Setting): Term[
   );
   // `applyOverrides` refuses a constant without a value, and the missing ones are chosen only after it.
   for (const constant of unset) define(constant, 0);
-  applyOverrides(modules, config?.overrides ?? []);
+  // A skeleton's configuration replaces Seq by a definition that the author adds only for the model checker.
+  const isPending = ({ name, replacement }: Override): boolean =>
+    name.text === 'Seq' &&
+    'definition' in replacement &&
+    modules.scope.lookUp(replacement.definition.text) === undefined;
+  applyOverrides(modules, config?.overrides.filter((override) => !isPending(override)) ?? []);
   for (const constant of unset) {
     const text = given.get(constant.name);
     constant.body = undefined;
@@ -71,6 +98,7 @@ export const configure = (claim: Claim, shapes: Shapes, setting: Setting): Term[
   );
   if (hasInfiniteDomain) cutIntegers(claim, integersMax);
   new ConstantChooser(claim, shapes, growth).choose();
-  cutIntegers(claim, integersMax);
+  cutIntegers(claim, integersMax, setting.allowsLargeNumbers);
+  cutStrings(claim, 2 + growth);
   return (config?.sections.CONSTRAINT ?? []).flatMap(({ text }) => ifDefined(() => termOfText(claim, text)) ?? []);
 };

@@ -14,6 +14,7 @@ import type { Shapes } from './constants.js';
 import { compilerFor, ifDefined, parseValue, termOfText } from './expressions.js';
 import { Narrowing } from './narrowing.js';
 import { configure, type Setting } from './setting.js';
+import { uncut } from './uncut.js';
 
 /** A step of the spec. If it cannot be evaluated, it has an `error`, and `next` is its first state. */
 export interface Step {
@@ -67,6 +68,9 @@ export class World {
     this.bounds = new Bounds(claim);
     // `N \in Nat` may be false once Nat is cut off.
     const assumptions = termsOf(claim.assumptions).filter((term) => ![...termsBehind([term])].some(isInfinite));
+    const goals = [...claim.invariant, ...claim.safety].map((goal) =>
+      setting.allowsLargeNumbers ? { ...goal, term: uncut(goal.term) } : goal,
+    );
     const constraints = configure(claim, shapes, setting);
     const narrowing = new Narrowing(claim);
     const next = claim.spec.next.map(({ term }) => narrowing.narrowed(argOf(term, 0)));
@@ -80,7 +84,6 @@ export class World {
       if (value !== undefined) this.constants.set(name, value);
     }
     for (const [name, set] of this.bounds.noteCuts((text) => this.constant(text))) this.constants.set(name, set);
-    const goals = [...claim.invariant, ...claim.safety];
     checkDomains(claim, compiler, [...termsOf([...goals, ...claim.spec.init]), ...next]);
     this.#goals = goals.map((goal) => [goal, compiler.predicate(goal.term)]);
     this.#constraints = constraints.map((term) => compiler.predicate(term));
