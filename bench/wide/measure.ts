@@ -18,7 +18,7 @@ export interface Feature<C> {
   readonly sizes: readonly [small: number, large: number];
   /** What the sizes count. */
   readonly unit: string;
-  /** Whether the size is that of the operation's input. Otherwise it is that of data which the operation leaves alone. */
+  /** Whether the size is that of the operation's input, and not of data that the operation leaves alone. */
   readonly isInput: boolean;
   readonly prepare: (client: C, size: number) => Promise<Trial>;
 }

@@ -122,14 +122,21 @@ const metricsOf = (flow, checker) => {
   return sortedObject([...added, ...listed.map((name) => [name, []])]);
 };
 
-/** The paths that a file which imports `node:http` compares with. */
+/** The paths that a file which imports `node:http` compares with or has in a table, which may list paths below them. */
 const routesOf = (files) => {
   const servers = files.filter((file) => file.statements.some((node) => node.moduleSpecifier?.text === 'node:http'));
   const isRoute = (node) =>
     ts.isStringLiteral(node) &&
     /^\/\w/.test(node.text) &&
-    (ts.isCaseClause(node.parent) || ts.isBinaryExpression(node.parent));
-  return sorted(servers.flatMap((file) => nodesIn(file, isRoute)).map(({ text }) => text));
+    (ts.isCaseClause(node.parent) ||
+      ts.isBinaryExpression(node.parent) ||
+      node.parent.name === node ||
+      node.parent.elements?.[0] === node);
+  const withChildren = ({ text, parent }) => [
+    text,
+    ...(parent.initializer?.properties ?? []).map(({ name }) => `${text}/${name.text}`),
+  ];
+  return sorted(servers.flatMap((file) => nodesIn(file, isRoute)).flatMap(withChildren));
 };
 
 /**

@@ -47,8 +47,8 @@ const behind = (pattern: string, at: number, char: string, budget: Budget): numb
 };
 
 /**
- * Whether the whole text matches the pattern. That can take the product of their lengths, so each character that is read
- * of the pattern is charged. The result means nothing once `budget` is exceeded.
+ * Whether the whole text matches the pattern. That can take the product of their lengths, so each character read
+ * from the pattern is charged. The result means nothing once `budget` is exceeded.
  */
 export const isMatch = (pattern: string, text: string, budget: Budget): boolean => {
   // In Redis, a pattern such as `**` does not match the empty key.

@@ -71,7 +71,7 @@ const ofDecimal = (digits: bigint, power: number): LongDouble => {
 /** The arithmetic on numbers of up to so many digits takes microseconds, and is free. */
 const freeDigits = 64;
 
-/** What parsing `text` and computing with it is charged, in bytes. An exponent counts as the digits that it stands for. */
+/** The charge in bytes for parsing `text` and computing with it. An exponent counts as that many digits. */
 export const floatCharge = (text: string): number => {
   const power = Math.min(Number(/[ep][+-]?(\d+)$/i.exec(text)?.[1] ?? 0), powerOfTenMax);
   return 8 * Math.max(0, text.length + power - freeDigits);

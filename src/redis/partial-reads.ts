@@ -1,6 +1,6 @@
 /**
- * Lets a store send only the part of a value that a command needs. A plan marks its `get`, and a store that makes use of
- * the mark says so in the outcome. To everything else, such as a transaction, it is an ordinary `get`.
+ * Lets a store send only the part of a value that a command needs. A plan marks its `get`, and a store that makes use
+ * of the mark says so in the outcome. To everything else, such as a transaction, it is an ordinary `get`.
  */
 import { type ByteRange, partBytesMaxOf } from '../key-value/byte-range.js';
 import type { Command, Outcome, RangedGet } from '../key-value/commands.js';

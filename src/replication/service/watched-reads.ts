@@ -19,8 +19,8 @@ const holdsIn =
     holds(ownStateOf(app)) && activeDefinition(code, app) === service;
 
 /**
- * Repeats a read that gave `reply`, on a view of the state. Returns a test for the application states in which the reply
- * is still the same, or `undefined` if the read has to run again after every change.
+ * Repeats a read that gave `reply`, on a view of the state. Returns a test for the application states in which the
+ * reply is still the same, or `undefined` if the read has to run again after every change.
  */
 export const dependenciesOf = (
   code: ServiceCode,
