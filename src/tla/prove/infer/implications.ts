@@ -6,13 +6,13 @@ import {
   binder,
   builtin,
   conjunctsOf,
-  type Formula,
   literal,
   negated,
   partOf,
   readBy,
 } from './language/formula.js';
 import { keyOf } from './language/print.js';
+import type { Formula } from './language/tree.js';
 import type { Lemma } from './search/lemma.js';
 
 /** One or more lemmas of one shape. */

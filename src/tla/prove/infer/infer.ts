@@ -77,7 +77,7 @@ const transitionLines = ({ before, after }: Transition, broken: readonly string[
     ...(fault instanceof Error
       ? [`${action} cannot be evaluated there: ${fault.message}`]
       : section(
-          `After ${action}, which violates ${goal ?? 'a lemma'}`,
+          `After ${action}, which violates ${goal ?? 'a lemma of the search'}`,
           changed.filter((line) => !old.includes(line)),
         )),
   ];

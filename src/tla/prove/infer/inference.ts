@@ -8,7 +8,7 @@ import { keyOf } from './language/print.js';
 import { checkDeadline } from './model/deadline.js';
 import { ifDefined } from './model/expressions.js';
 import { Sample } from './model/sample.js';
-import { searchBreadthFirst, walk } from './model/walks.js';
+import { searchBreadthFirst, Walker } from './model/walks.js';
 import type { World } from './model/world.js';
 import { proveLemmas, sceneOf, type Verdict } from './prover.js';
 import { Learner, Stuck, type Transition } from './search/learner.js';
@@ -26,7 +26,8 @@ export interface InferenceOptions {
 
 /** If no invariant exists within one of these limits, the next is tried. */
 const levels: readonly Limits[] = [
-  { costMax: 7.5, literalsMax: 4 },
+  { costMax: 7.5, literalsMax: 3 },
+  { costMax: 8, literalsMax: 4 },
   { costMax: 10.5, literalsMax: 5 },
 ];
 
@@ -43,8 +44,8 @@ const hasQuantifier = ({ literals }: Lemma): boolean =>
   );
 
 /**
- * The small models. A lemma may hold only because the first is small, as with one seat or three nodes. In a still smaller
- * one, random steps collide more often, which finds violations.
+ * The small models. A lemma may hold only because the first is small, as with one seat or three nodes. In a
+ * smaller one, random steps collide more often, which finds violations.
  */
 const worldsFor = (subject: Subject): [World, ...World[]] => {
   const first = subject.worldOf({ config: subject.config });
@@ -66,10 +67,10 @@ export class Inference {
   readonly #worlds: readonly [World, ...World[]];
   /** The world of the prover's last counterexample. */
   #recent: World | undefined;
+  readonly #walkers = new WeakMap<World, Walker>();
   readonly #reachable: Sample[] = [];
   readonly #history: Transition[] = [];
-  /** The first states of the prover's latest counterexamples, by action and conjunct. */
-  readonly #failures = new Map<string, readonly Sample[]>();
+
   #learner: Learner | undefined;
   #rounds = 0;
   /** The verdicts in which the prover could not decide a given claim. */
@@ -124,7 +125,9 @@ export class Inference {
   };
 
   #explore(world: World, effort: number): Sample[] {
-    const states = walk(world, { random: this.#random, effort, tick: this.#tick });
+    const walker = this.#walkers.get(world) ?? new Walker(world, this.#random);
+    this.#walkers.set(world, walker);
+    const states = walker.walk({ effort, tick: this.#tick });
     const samples = states.map((state) => new Sample(world, state));
     for (const sample of samples) this.#reachable.push(sample);
     return samples;
@@ -203,19 +206,16 @@ export class Inference {
     learner.accept(this.#explore(world, 15_000));
     this.#recent = world;
     if (before && after) {
-      this.#history.push({ before, after, isUnsafe: suspects.length === 0 });
-      const failure = `${example.action} ${suspects[0]?.key ?? example.conjunct}`;
-      const alike = [before, ...(this.#failures.get(failure) ?? [])].slice(0, 4);
-      this.#failures.set(failure, alike);
-      learner.generalize(alike);
+      const cause = `${example.action} ${suspects[0]?.key ?? example.conjunct}`;
+      learner.add({ before, after, isUnsafe: suspects.length === 0, cause }, 1);
     } else if (after && example.before === undefined && suspects.length > 0) learner.accept([after]);
     learner.settle();
     return learner.lemmas.length !== lemmas.length || learner.lemmas.some((lemma, i) => lemma !== lemmas[i]);
   }
 
   /**
-   * Gives up a lemma that the prover cannot use, and returns whether there is one. If a given claim is undecided, it may
-   * follow from a lemma with inner quantifiers only by induction, which the solver does not attempt.
+   * Gives up a lemma that the prover cannot use, and returns whether there is one. If a given claim is undecided, it
+   * may follow from a lemma with inner quantifiers only by induction, which the solver does not attempt.
    */
   #ban(learner: Learner, verdict: Verdict): boolean {
     const isOpen = verdict.suspects.length === 0 && verdict.proof.result === 'unknown';

@@ -2,8 +2,9 @@
 import type { Scope } from '../../modules/scope.js';
 import { keywords } from '../../syntax/operators.js';
 import { formulaOf, type Implication, implicationsOf } from './implications.js';
-import { applies, conjunctsOf, type Formula, partOf, partsOf, readBy } from './language/formula.js';
+import { applies, conjunctsOf, partOf, partsOf, readBy } from './language/formula.js';
 import { keyOf, type Naming, print } from './language/print.js';
+import type { Formula } from './language/tree.js';
 import type { Lemma } from './search/lemma.js';
 
 /** A definition to add to the module, and the lemmas that it states. */

@@ -3,12 +3,10 @@ import type { Quantifier } from './domains.js';
 import {
   allOf,
   applies,
-  type Bound,
   binder,
   boundTo,
   builtin,
   choicesOf,
-  type Formula,
   freeIn,
   indexed,
   literal,
@@ -17,7 +15,8 @@ import {
 } from './formula.js';
 import type { Pattern, Patterns, Place } from './patterns.js';
 import { keyOf } from './print.js';
-import { includesValue, isBoolean, isNumeral, overlaps, type Scalar, scalarOf, type Type } from './types.js';
+import type { Bound, Formula, Scalar, Type } from './tree.js';
+import { includesValue, isBoolean, isNumeral, overlaps, scalarOf } from './types.js';
 import type { Typing } from './typing.js';
 
 export type Atom = Omit<Pattern, 'holes' | 'weight'> & { readonly weight: number };

@@ -1,8 +1,9 @@
 /** What a lemma may quantify over: a constant set, the messages of one kind, or the positions of a sequence. */
-import { applies, type Bound, boundTo, builtin, type Formula, indexed, readBy, substituted } from './formula.js';
+import { applies, boundTo, builtin, indexed, readBy, substituted } from './formula.js';
 import { type Patterns, type Place, placesIn, sortsIn, testsFor } from './patterns.js';
 import { keyOf } from './print.js';
-import { isTuple, membersOf, type Sort, scalarOf, type Type } from './types.js';
+import type { Bound, Formula, Sort, Type } from './tree.js';
+import { isTuple, membersOf, scalarOf } from './types.js';
 
 /** `bound \in set`. The set may depend on earlier variables. */
 export interface Range {

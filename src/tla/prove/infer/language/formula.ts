@@ -1,29 +1,5 @@
-/** The expressions of which lemmas are made. Unlike terms, they can be taken apart, combined and printed as TLA+. */
-import type { Term } from '../../../modules/terms.js';
-import type { Type } from './types.js';
-
-/** A bound variable or a hole of a pattern. It is known by its identity. */
-export interface Bound {
-  type: Type;
-}
-
-export interface Formula {
-  /**
-   * A `builtin` is an operator of the language or of a standard module, or one of the forms in `print.ts`. A `defined`
-   * is a definition of the module. An `opaque` cannot be written in a lemma.
-   */
-  readonly kind: 'literal' | 'variable' | 'constant' | 'bound' | 'builtin' | 'defined' | 'opaque';
-  readonly name: string;
-  readonly args: readonly Formula[];
-  /** The variable that it is. A binder has the variable that it binds, and its arguments are a domain and a body. */
-  readonly bound?: Bound;
-  /** The field of each argument of a record or of a set of records. */
-  readonly fields?: readonly string[];
-  /** The body of a definition, for these arguments. */
-  readonly expand?: (args: readonly Formula[]) => Formula;
-  /** The term that it was read from. */
-  readonly origin?: Term;
-}
+/** Builds the formulas of which lemmas are made, and takes them apart. */
+import type { Bound, Formula } from './tree.js';
 
 export const literal = (text: string): Formula => ({ kind: 'literal', name: text, args: [] });
 

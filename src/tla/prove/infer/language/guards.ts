@@ -2,11 +2,9 @@
 import {
   allOf,
   applies,
-  type Bound,
   boundTo,
   builtin,
   conjunctsOf,
-  type Formula,
   fieldOfKey,
   freeIn,
   indexed,
@@ -19,7 +17,8 @@ import {
 } from './formula.js';
 import type { Patterns } from './patterns.js';
 import { keyOf } from './print.js';
-import { elementOf, isBoolean, membersOf, overlaps, type Type } from './types.js';
+import type { Bound, Formula, Type } from './tree.js';
+import { elementOf, isBoolean, membersOf, overlaps } from './types.js';
 import type { Typing } from './typing.js';
 
 const isQuantifier = (formula: Formula): boolean => applies(formula, '\\A', '\\E');

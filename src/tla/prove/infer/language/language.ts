@@ -2,9 +2,9 @@
 import type { Claim } from '../../claim.js';
 import { type Atom, AtomMaker } from './atoms.js';
 import { type Domain, domainsOf, type Quantifier, quantifierOver } from './domains.js';
-import { applies, type Bound, conjunctsOf, type Formula, freeIn, readBy } from './formula.js';
+import { applies, conjunctsOf, freeIn, readBy } from './formula.js';
 import { keyOf } from './print.js';
-import type { Type } from './types.js';
+import type { Bound, Formula, Type } from './tree.js';
 import type { ConstantValue } from './typing.js';
 import { vocabularyOf } from './vocabulary.js';
 
@@ -30,6 +30,8 @@ export interface Shape {
   readonly domains: readonly Domain[];
   readonly quantifiers: readonly Quantifier[];
   readonly weight: number;
+  /** The places in a state of the variables that it ranges over. */
+  readonly slots: readonly number[];
   /** The lightest comes first. They are made on first use. */
   readonly atoms: () => readonly ShapeAtom[];
 }
@@ -67,7 +69,7 @@ export class Language {
   }
 
   /** The places in a state of the variables that the formulas read. */
-  slotsOf(formulas: readonly Formula[]): number[] {
+  #slotsOf(formulas: readonly Formula[]): number[] {
     const names = formulas.flatMap(readBy);
     return [...this.#variables.keys()].filter((slot) => names.includes(this.#variables[slot] as string));
   }
@@ -83,6 +85,7 @@ export class Language {
         (sum, { sort, ranges }) => sum + (sort ? (sort.isInteger ? 1 : 0.8) : 0.6 + 0.3 * ranges.length),
         0,
       ),
+      slots: this.#slotsOf(domains.flatMap(({ ranges }) => ranges.map(({ set }) => set))),
       atoms: () => {
         atoms ??= this.#atomsOver(domains, quantifiers);
         return atoms;
@@ -115,7 +118,7 @@ export class Language {
         id: this.#templates.size,
         text,
         domains: used,
-        slots: this.slotsOf([atom.formula]),
+        slots: this.#slotsOf([atom.formula]),
         isBroken: false,
       };
       this.#templates.set(key, template);

@@ -3,12 +3,10 @@ import {
   allOf,
   anyOf,
   applies,
-  type Bound,
   binder,
   boundTo,
   builtin,
   choicesOf,
-  type Formula,
   freeIn,
   indexed,
   keyOfField,
@@ -20,18 +18,8 @@ import {
   substituted,
 } from './formula.js';
 import { keyOf } from './print.js';
-import {
-  elementOf,
-  isBoolean,
-  isTuple,
-  membersOf,
-  overlaps,
-  type Sort,
-  type Structure,
-  scalarOf,
-  type Type,
-  tagOf,
-} from './types.js';
+import type { Bound, Formula, Sort, Structure, Type } from './tree.js';
+import { elementOf, isBoolean, isTuple, membersOf, overlaps, scalarOf, tagOf } from './types.js';
 
 /** A formula that a lemma may use. A lemma with less weight is tried first. */
 export interface Pattern {

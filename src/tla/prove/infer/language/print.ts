@@ -1,6 +1,7 @@
 /** Prints a formula as TLA+ on one line, with no more parentheses than a reader needs. */
 import { infixOperators, prefixOperators } from '../../../syntax/operators.js';
-import { applies, type Bound, type Formula, fieldOfKey, partOf } from './formula.js';
+import { applies, fieldOfKey, partOf } from './formula.js';
+import type { Bound, Formula } from './tree.js';
 
 /** The names of the variables in scope. */
 export type Names = ReadonlyMap<Bound, string>;

@@ -11,7 +11,8 @@ import {
 import { asText, elementsOf } from '../../../values/expect.js';
 import { show } from '../../../values/show.js';
 import { hintOf } from '../../hints.js';
-import { type Bound, binder, boundTo, builtin, type Formula, indexed, literal } from './formula.js';
+import { binder, boundTo, builtin, indexed, literal } from './formula.js';
+import type { Bound, Formula } from './tree.js';
 
 type Locals = ReadonlyMap<Local, Formula>;
 

@@ -1,54 +1,7 @@
 /** The types that decide which terms a lemma may compare. They guide the search, and no proof depends on them. */
-import { builtin, type Formula, readBy } from './formula.js';
+import { builtin, readBy } from './formula.js';
 import { keyOf } from './print.js';
-
-/** A constant set over which a lemma may quantify. */
-export class Sort {
-  set: Formula;
-  readonly isInteger: boolean;
-  /** If its elements are sets, as quorums are, the type of their elements. */
-  members: Type | undefined;
-  #parent: Sort = this;
-
-  constructor(set: Formula, isInteger: boolean) {
-    this.set = set;
-    this.isInteger = isInteger;
-  }
-
-  /** Sorts are of one family if the module compares their values. So views are never compared with positions. */
-  get family(): Sort {
-    return this.#parent === this ? this : this.#parent.family;
-  }
-
-  relate(other: Sort): void {
-    if (this.isInteger === other.isInteger) other.family.#parent = this.family;
-  }
-}
-
-/** The elements of `sort`, and the listed `values`, such as `Nil`. */
-export interface Scalar {
-  readonly kind: 'scalar';
-  readonly sort: Sort | undefined;
-  readonly values: readonly Formula[];
-}
-
-/** A record, or a tuple with the fields 1, 2 and so on. `set` is the set of all such records. */
-export interface Structure {
-  readonly kind: 'structure';
-  readonly fields: ReadonlyMap<string, Type>;
-  readonly set?: Formula;
-}
-
-export type Type =
-  | Scalar
-  | Structure
-  /** `within` is the variable of which the type invariant makes it a subset. */
-  | { readonly kind: 'set'; readonly element: Type; readonly within?: Formula }
-  | { readonly kind: 'function'; readonly key: Type; readonly value: Type }
-  | { readonly kind: 'sequence'; readonly key: Scalar; readonly value: Type }
-  | { readonly kind: 'union'; readonly members: readonly Type[] }
-  /** `guess` is the first type that it was compared with. */
-  | { readonly kind: 'unknown'; guess?: Type };
+import { type Formula, type Scalar, Sort, type Structure, type Type } from './tree.js';
 
 export const scalarOf = (sort: Sort | undefined, values: readonly Formula[] = []): Scalar => ({
   kind: 'scalar',

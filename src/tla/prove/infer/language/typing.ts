@@ -1,20 +1,9 @@
 /** Reads the variables' types from the type invariant, and relates the sorts that the module's formulas compare. */
 import { Atom, itemsOf, SetValue, type Value } from '../../../values/value.js';
-import { applies, type Bound, type Formula, fieldOfKey, isAction, literal, partOf, readBy } from './formula.js';
+import { applies, fieldOfKey, isAction, literal, partOf, readBy } from './formula.js';
 import { keyOf } from './print.js';
-import {
-  elementOf,
-  isNumeral,
-  membersOf,
-  relate,
-  type Scalar,
-  Sort,
-  scalarOf,
-  setOfType,
-  type Type,
-  united,
-  unknownType,
-} from './types.js';
+import { type Bound, type Formula, type Scalar, Sort, type Type } from './tree.js';
+import { elementOf, isNumeral, membersOf, relate, scalarOf, setOfType, united, unknownType } from './types.js';
 
 /** The value of a constant formula in the small model, if it has one. */
 export type ConstantValue = (formula: Formula) => Value | undefined;

@@ -3,10 +3,11 @@ import { Analysis, levels } from '../../../modules/facts.js';
 import { callOf, localTerm } from '../../../modules/terms.js';
 import { TlaError } from '../../../syntax/source.js';
 import { type Claim, type Conjunct, termsBehind, termsOf } from '../../claim.js';
-import { applies, type Formula, partOf } from './formula.js';
+import { applies, partOf } from './formula.js';
 import { GuardReader } from './guards.js';
 import { Patterns } from './patterns.js';
 import { Reader } from './reader.js';
+import type { Formula } from './tree.js';
 import { type ConstantValue, Typing } from './typing.js';
 
 const checkType = ({ modules }: Claim, typing: Typing, name: string): void => {

@@ -14,6 +14,15 @@ export const integersIn = (value: Value): number[] => {
   return typeof value === 'number' ? [value] : [];
 };
 
+/** The largest integer, or length of a sequence, in a value. */
+const magnitudeOf = (value: Value): number => {
+  if (typeof value === 'number') return value;
+  const parts = value instanceof FunctionValue ? value.values : value instanceof SetValue ? (value.items ?? []) : [];
+  let largest = value instanceof FunctionValue && value.isSequence ? parts.length : 0;
+  for (const part of parts) largest = Math.max(largest, magnitudeOf(part));
+  return largest;
+};
+
 /** Whether the term is `Nat` or `Int`. */
 export const isInfinite = (term: Term): boolean => ['Nat', 'Int'].includes(builtinOf(term) ?? '');
 
@@ -29,12 +38,15 @@ const callsIn = (terms: Iterable<Term>): Operator[] =>
   [...terms].flatMap((term) => (term.kind === 'call' ? [term.operator] : []));
 
 export class Bounds {
+  readonly #claim: Claim;
   #cuts: readonly Cut[] = [];
+  #usualMax = 0;
   readonly #originals = new Map<Operator, { readonly body: Term | undefined; readonly names: readonly string[] }>();
   readonly #uses = new Map<Term, { readonly cuts: readonly Cut[]; readonly needsWitness: boolean }>();
 
   /** Call it before the claim's constants get their values. */
   constructor(claim: Claim) {
+    this.#claim = claim;
     for (const operator of new Set(callsIn(claim.terms))) {
       const { body } = operator;
       const used = [operator, ...callsIn(termsBehind(body ? [body] : []))].filter(({ native }) => native !== undefined);
@@ -45,6 +57,10 @@ export class Bounds {
 
   /** Call it once they have values. Returns the replaced sets of integers, by name. */
   noteCuts(constantOf: (name: string) => Value | undefined): Map<string, SetValue> {
+    const given = [...termsBehind(this.#claim.terms)].map((term) =>
+      term.kind === 'value' ? magnitudeOf(term.value) : 0,
+    );
+    this.#usualMax = given.reduce((a, b) => Math.max(a, b), 3) + 1;
     this.#cuts = [...this.#originals]
       .filter(([operator, { body }]) => operator.body !== body)
       .map(([operator, { names }]) => {
@@ -59,6 +75,11 @@ export class Bounds {
   /** Whether a set of integers is too small to tell a lemma from an accident. */
   get isTight(): boolean {
     return this.#cuts.some(({ integers }) => integers !== undefined && itemsOf(integers).length < 3);
+  }
+
+  /** Whether a counter has grown well past the numbers that the module and its constants mention. */
+  isOutgrownBy(state: State): boolean {
+    return state.some((value) => magnitudeOf(value) > this.#usualMax);
   }
 
   /** Whether the formula may be false in the state only because of a cut. */

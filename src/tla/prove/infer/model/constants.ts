@@ -153,7 +153,12 @@ export class ConstantChooser {
   #subsetsOf(term: Term): Value[] | undefined {
     const inner = unfolded(term);
     const nodes = builtinOf(inner) === 'SUBSET' ? this.#evaluate(argOf(inner, 0)) : undefined;
-    if (isSmall(nodes)) return quorumsOf(nodes);
+    // In a larger model, one node is in no quorum. That refutes lemmas which count on any two nodes to be one.
+    if (isSmall(nodes))
+      return [
+        ...(this.#growth > 0 ? quorumsOf(setOf(itemsOf(nodes).slice(0, -1))).slice(0, 1) : []),
+        ...quorumsOf(nodes),
+      ];
     const set = this.#evaluate(term);
     if (['Nat', 'Int'].includes(builtinOf(inner) ?? ''))
       return [range(1, 3 + this.#growth), range(0, 2 + this.#growth)];

@@ -21,7 +21,7 @@ const labelsOf = (world: World, behavior: Behavior): string[] => {
   return behavior.steps.map(({ action }, i) => world.steps.describe(states[i] as State, action));
 };
 
-/** Takes the steps of `model` that are enabled without the one at `skipped`. Returns them if they still end in a fault. */
+/** The steps of `model` that are enabled without the one at `skipped`, if they still end in a fault. */
 const without = (world: World, model: Behavior, labels: readonly string[], skipped: number): Behavior | undefined => {
   const steps = model.steps.slice(0, skipped);
   for (let i = skipped + 1; i < model.steps.length; i++) {

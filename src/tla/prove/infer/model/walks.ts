@@ -48,7 +48,7 @@ export class Bias {
     let best: string | undefined;
     let bestScore = Number.NEGATIVE_INFINITY;
     for (const name of new Set(steps.map((step) => step.name))) {
-      const weight = this.#weights.get(name) ?? 0.05 + this.#random.next() ** 2;
+      const weight = this.#weights.get(name) ?? Math.exp(-4 * this.#random.next());
       this.#weights.set(name, weight);
       const score = Math.log(this.#random.next()) / weight;
       if (score < bestScore) continue;
@@ -59,12 +59,9 @@ export class Bias {
   }
 }
 
-const stepsMax = 60;
-
 /** Limits count steps and not time, so that a seed always gives the same result. */
 export interface WalkOptions {
-  readonly random: Random;
-  /** The number of successors to generate. */
+  /** About the number of successors to generate. */
   readonly effort: number;
   /** Called often. It may throw to end the search. */
   readonly tick: () => void;
@@ -72,40 +69,6 @@ export interface WalkOptions {
 
 const checkInitial = (world: World, first: State): void => {
   if (world.violatedIn(first) !== undefined) throw new Violated(world, { first, steps: [] });
-};
-
-/** The distinct states on random walks. Throws `Violated`. */
-export const walk = (world: World, { random, effort, tick }: WalkOptions): State[] => {
-  const found = new Map<number, State>();
-  for (let spent = 0, lastNews = 0; spent < effort && spent - lastNews < effort / 4; spent += 10) {
-    const first = random.pick(world.initial);
-    checkInitial(world, first);
-    const bias = new Bias(random);
-    const steps: Step[] = [];
-    const own = new Set<number>();
-    for (let state: State | undefined = first; state !== undefined && steps.length < stepsMax; ) {
-      tick();
-      const key = fingerprintOf(state);
-      own.add(key);
-      if (!found.has(key)) lastNews = spent;
-      found.set(key, state);
-      let options: Step[] = world.satisfiesConstraints(state) ? world.stepsFrom(state) : [];
-      spent += 5 + Math.min(options.length, 20) + options.length / 8;
-      const before: State = state;
-      state = undefined;
-      for (let step = bias.choose(options); step !== undefined; step = bias.choose(options)) {
-        const isOld = step.error === undefined && own.has(fingerprintOf(step.next));
-        const fault = isOld ? 'outside' : faultOf(world, before, step);
-        options = options.filter((other) => other !== step);
-        if (fault === 'outside') continue;
-        steps.push(step);
-        if (fault !== undefined) throw new Violated(world, { first, steps });
-        state = step.next;
-        break;
-      }
-    }
-  }
-  return [...found.values()];
 };
 
 interface Visit {
@@ -119,8 +82,102 @@ const behaviorTo = ({ state, from }: Visit): Behavior => {
   return { first, steps: [...steps, from[1]] };
 };
 
+/** The end of a walk so far. */
+interface Tip extends Visit {
+  readonly depth: number;
+  /** How often each action has been taken, up to `countMax`. */
+  readonly counts: ReadonlyMap<string, number>;
+}
+
+const countMax = 3;
+const depthMax = 50;
+
+/**
+ * Takes random walks. Most of them continue an earlier walk, chosen by the actions that it has taken. A second election
+ * is then as likely to be continued as a third timeout, although few walks from an initial state get that far.
+ */
+export class Walker {
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #seen = new Set<number>();
+  /** For each combination of counts, a short walk that has them. */
+  readonly #tips = new Map<string, Tip>();
+  readonly #keys: string[] = [];
+  readonly #uses = new Map<string, number>();
+
+  constructor(world: World, random: Random) {
+    this.#world = world;
+    this.#random = random;
+  }
+
+  /** The states that it had not seen. Throws `Violated`. */
+  walk({ effort, tick }: WalkOptions): State[] {
+    const world = this.#world;
+    const found: State[] = [];
+    for (let spent = 0, lastNews = 0; spent < effort && spent - lastNews < effort / 4; spent += 10) {
+      const bias = new Bias(this.#random);
+      const own = new Set<number>();
+      // Most walks keep their counters small, because steps that only count up show nothing new.
+      const isModest = this.#random.chance(0.95);
+      let tip: Tip | undefined = this.#start();
+      for (const end = Math.min(depthMax, tip.depth + 20); tip !== undefined; ) {
+        tick();
+        const key = fingerprintOf(tip.state);
+        own.add(key);
+        if (this.#seen.size < this.#seen.add(key).size) {
+          found.push(tip.state);
+          lastNews = spent;
+        }
+        const goesOn: boolean = tip.depth < end && !(isModest && world.bounds.isOutgrownBy(tip.state));
+        const steps: Step[] = goesOn && world.satisfiesConstraints(tip.state) ? world.stepsFrom(tip.state) : [];
+        spent += 5 + Math.min(steps.length, 20) + steps.length / 8;
+        tip = this.#next(tip, steps, bias, own);
+      }
+    }
+    return found;
+  }
+
+  #start(): Tip {
+    const random = this.#random;
+    if (this.#keys.length > 0 && random.chance(0.7)) {
+      const rarity = ({ counts }: Tip): number =>
+        [...counts].reduce((sum, [name, count]) => sum + count / (this.#uses.get(name) ?? 1), 0);
+      const tips = Array.from({ length: random.int(1, 3) }, () => this.#tips.get(random.pick(this.#keys)) as Tip);
+      return tips.sort((a, b) => rarity(b) - rarity(a))[0] as Tip;
+    }
+    const state = random.pick(this.#world.initial);
+    checkInitial(this.#world, state);
+    return { state, depth: 0, counts: new Map() };
+  }
+
+  #next(tip: Tip, steps: readonly Step[], bias: Bias, own: ReadonlySet<number>): Tip | undefined {
+    let options = steps;
+    for (let step = bias.choose(options); step !== undefined; step = bias.choose(options)) {
+      const isOld = step.error === undefined && own.has(fingerprintOf(step.next));
+      const fault = isOld ? 'outside' : faultOf(this.#world, tip.state, step);
+      options = options.filter((other) => other !== step);
+      if (fault === 'outside') continue;
+      const counts = new Map(tip.counts).set(step.name, Math.min(countMax, (tip.counts.get(step.name) ?? 0) + 1));
+      const next: Tip = { state: step.next, from: [tip, step], depth: tip.depth + 1, counts };
+      if (fault !== undefined) throw new Violated(this.#world, behaviorTo(next));
+      this.#uses.set(step.name, (this.#uses.get(step.name) ?? 0) + 1);
+      this.#remember(next);
+      return next;
+    }
+    return undefined;
+  }
+
+  #remember(tip: Tip): void {
+    if (this.#world.bounds.isOutgrownBy(tip.state)) return;
+    const key = [...tip.counts].sort().join();
+    const old = this.#tips.get(key);
+    if (old === undefined) this.#keys.push(key);
+    if (old === undefined || tip.depth <= old.depth + 1) this.#tips.set(key, tip);
+  }
+}
+
 /** The states nearest to the initial ones. Throws `Violated` with a shortest behavior. */
-export const searchBreadthFirst = (world: World, { effort, tick }: Omit<WalkOptions, 'random'>): State[] => {
+export const searchBreadthFirst = (world: World, { effort, tick }: WalkOptions): State[] => {
   const visits = new Map<number, Visit>(world.initial.map((state) => [fingerprintOf(state), { state }]));
   for (const state of world.initial) checkInitial(world, state);
   let spent = 0;

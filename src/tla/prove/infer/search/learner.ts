@@ -1,6 +1,6 @@
 /**
  * Turns counterexamples to induction into lemmas. Each selects the cheapest lemma that excludes its first state. If
- * there is none, every invariant in the language allows that state and its successor, which refutes lemmas as in Houdini.
+ * there is none, every invariant in the language allows that state and its successor, which refutes lemmas.
  */
 import type { Random } from '../../../../platform/random.js';
 import type { State } from '../../../compiler/emitter.js';
@@ -18,6 +18,8 @@ export interface Transition {
   readonly before: Sample;
   readonly after: Sample;
   readonly isUnsafe: boolean;
+  /** Names the action, and what it violates. */
+  readonly cause: string;
 }
 
 /** No lemma in the language excludes the first state of an unsafe step. */
@@ -41,9 +43,9 @@ const counterexampleAmong = (
     const fault = faultOf(world, state, step);
     const after = new Sample(world, step.next);
     if (fault === 'outside') continue;
-    if (fault !== undefined) return { before, after, isUnsafe: true };
-    if (!lemmas.every((lemma) => isKept(lemma, step.next) || lemma.holdsIn(after)))
-      return { before, after, isUnsafe: false };
+    if (fault !== undefined) return { before, after, isUnsafe: true, cause: `${step.name} ${fault.name}` };
+    const broken = lemmas.find((lemma) => !isKept(lemma, step.next) && !lemma.holdsIn(after));
+    if (broken !== undefined) return { before, after, isUnsafe: false, cause: `${step.name} ${broken.key}` };
   }
   return undefined;
 };
@@ -51,7 +53,7 @@ const counterexampleAmong = (
 /** A search with more lemmas than this has lost its way. */
 const lemmasMax = 100;
 
-const commonLimits: Limits = { costMax: 7, literalsMax: 4 };
+const commonLimits: Limits = { costMax: 6.5, literalsMax: 3 };
 
 export interface LearnerOptions {
   readonly language: Language;
@@ -93,11 +95,15 @@ export class Learner {
   }
 
   /**
-   * A state may be unreachable for many reasons, and the simplest is often beside the point. A lemma that excludes
-   * several counterexamples to one claim probably names their common cause.
+   * Adds a counterexample. A state may be unreachable for many reasons, and the simplest is often beside the point. So
+   * at every `period` counterexamples with one cause, it also looks for a lemma that excludes several of them.
    */
-  generalize([first, ...others]: readonly Sample[]): void {
-    const lemma = first && others.length > 0 ? this.#separator.separate(first, commonLimits, others) : undefined;
+  add(transition: Transition, period: number): void {
+    const { history } = this.#options;
+    const alike = history.filter(({ cause }) => cause === transition.cause).map(({ before }) => before);
+    history.push(transition);
+    if (alike.length === 0 || (alike.length + 1) % period !== 0) return;
+    const lemma = this.#separator.separate(transition.before, commonLimits, alike.slice(-2));
     if (lemma === undefined || this.#known.some(({ key }) => key === lemma.key)) return;
     this.#known = [...this.#known, lemma];
     this.lemmas = [...this.lemmas, lemma];
@@ -182,7 +188,7 @@ export class Learner {
       isFresh = step !== undefined;
       state = step?.next ?? state;
       if (transition === undefined) continue;
-      history.push(transition);
+      this.add(transition, 3);
       this.settle();
       calm = 0;
       tries = 0;

@@ -1,6 +1,6 @@
 /** A lemma is a clause under the quantifiers of a shape. */
 import type { Value } from '../../../values/value.js';
-import type { Language, Shape, ShapeAtom } from '../language/language.js';
+import type { Shape, ShapeAtom } from '../language/language.js';
 import { type Binding, evaluatorOf, type Sample } from '../model/sample.js';
 
 /** The clause is true where the atom has this truth value. */
@@ -20,12 +20,12 @@ export class Lemma {
   /** The literals that can be tested once the first `n` quantifiers are bound, by `n`. */
   readonly #stages: readonly (readonly Literal[])[];
 
-  constructor(language: Language, shape: Shape, literals: readonly Literal[], cost: number) {
+  constructor(shape: Shape, literals: readonly Literal[], cost: number) {
     this.shape = shape;
     this.literals = literals;
     this.cost = cost;
-    const ofSets = language.slotsOf(shape.domains.flatMap(({ ranges }) => ranges.map(({ set }) => set)));
-    this.slots = [...new Set([...ofSets, ...literals.flatMap(({ atom }) => atom.template.slots)])].sort(
+
+    this.slots = [...new Set([...shape.slots, ...literals.flatMap(({ atom }) => atom.template.slots)])].sort(
       (a, b) => a - b,
     );
     const keys = literals.map(({ atom, isPositive }) => `${isPositive} ${atom.template.id} ${atom.positions}`);

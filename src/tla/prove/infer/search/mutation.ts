@@ -7,7 +7,9 @@ import { keyAt, settled } from '../../../values/hash.js';
 import { has, setOf } from '../../../values/sets.js';
 import { Atom, emptySet, FunctionValue, functionFrom, itemsOf, SetValue, type Value } from '../../../values/value.js';
 import { keyOf } from '../language/print.js';
-import { isTuple, membersOf, type Scalar, type Type } from '../language/types.js';
+import type { Scalar, Type } from '../language/tree.js';
+import { isTuple, membersOf } from '../language/types.js';
+import { integersIn } from '../model/bounds.js';
 import type { World } from '../model/world.js';
 
 const smallNumbers = [0, 1, 2, 3];
@@ -16,6 +18,7 @@ export class Mutator {
   readonly #world: World;
   readonly #types: readonly Type[];
   readonly #random: Random;
+  #state: State = [];
   readonly #scalars = new Map<Scalar, readonly Value[]>();
 
   constructor(world: World, types: readonly Type[], random: Random) {
@@ -32,6 +35,7 @@ export class Mutator {
       return state.map((value, slot) =>
         random.chance(0.8) ? settled(this.#merged(value, donor[slot] as Value)) : value,
       );
+    this.#state = state;
     const changed = [...state];
     do {
       const slot = random.int(0, state.length - 1);
@@ -60,6 +64,12 @@ export class Mutator {
   /** A random value, if the type describes one. */
   #arbitrary(type: Type): Value | undefined {
     const random = this.#random;
+    if (type.kind === 'scalar' && type.sort?.isInteger && random.chance(0.5)) {
+      // Faults come from equal or adjacent numbers, however large they have grown.
+      const near = integersIn(random.pick(this.#state));
+      const number = near.length === 0 ? -1 : random.pick(near) + random.pick([0, 0, 0, 1, -1]);
+      if (number >= 0) return number;
+    }
     if (type.kind === 'scalar')
       return this.#valuesOf(type).length === 0 ? undefined : random.pick(this.#valuesOf(type));
     if (type.kind === 'union') return this.#arbitrary(random.pick(type.members));

@@ -18,11 +18,11 @@ export class Pool {
     this.samples = [...samples];
   }
 
-  /** A sample in which the lemma is false. */
-  refute(lemma: Lemma): Sample | undefined {
+  /** A sample in which the lemma is false, among the first `samplesMax`. */
+  refute(lemma: Lemma, samplesMax: number): Sample | undefined {
     const { samples } = this.#viewOf(lemma.slots);
-    const index = samples.findIndex((sample) => !lemma.holdsIn(sample));
-    const found = samples[index];
+    const index = samples.findIndex((sample, i) => i >= samplesMax || !lemma.holdsIn(sample));
+    const found = index < samplesMax ? samples[index] : undefined;
     // A state that refutes one candidate tends to refute the next.
     if (found !== undefined) samples.copyWithin(1, 0, index).fill(found, 0, 1);
     return found;
@@ -31,7 +31,9 @@ export class Pool {
   #viewOf(slots: readonly number[]): View {
     const view: View = this.#views.get(slots.join()) ?? { samples: [], seen: new Map(), done: 0 };
     this.#views.set(slots.join(), view);
-    for (const sample of this.samples.slice(view.done)) {
+    // The order mixes the worlds and the depths, so that a false lemma fails early.
+    const news = this.samples.slice(view.done);
+    for (const sample of news.map((_, i) => news[(i * 1_000_003) % news.length] as Sample)) {
       const seen = view.seen.get(sample.world) ?? new Set();
       view.seen.set(sample.world, seen);
       if (seen.size < seen.add(fingerprintOf(sample.state, slots)).size) view.samples.push(sample);

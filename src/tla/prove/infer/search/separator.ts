@@ -177,11 +177,13 @@ export class Separator {
     const offer: Context['offer'] = (chosen, isTrue, cost) => {
       this.#tick();
       const literals = chosen.map((at) => ({ atom: atoms[at] as ShapeAtom, isPositive: !isTrue(at) }));
-      const lemma = new Lemma(this.#language, shape, literals, cost);
-      if (lemma.isBroken || this.banned.has(lemma.key) || others.some((other) => lemma.holdsIn(other))) return true;
-      const witness = this.#pool.refute(lemma);
+      const lemma = new Lemma(shape, literals, cost);
+      if (lemma.isBroken || this.banned.has(lemma.key)) return true;
+      // A clause that is of no use gets a short test too, because its witness rules out many similar clauses.
+      const isUseful = !others.some((other) => lemma.holdsIn(other));
+      const witness = this.#pool.refute(lemma, isUseful ? Number.POSITIVE_INFINITY : 150);
       if (witness !== undefined) good.add(witness);
-      else if (!lemma.isBroken) {
+      else if (isUseful && !lemma.isBroken) {
         best = lemma;
         context.bound = cost - 0.001;
       }
