@@ -206,9 +206,9 @@ describe('inspect', () => {
     expect((await bench.run('inspect', path, '--export', out)).code).toBe(0);
     expect(readFileSync(out, 'utf8').split('\n').length).toBe(records + 2);
     expect((await bench.run('inspect', path, '--export', '-')).stdout).toBe(readFileSync(out, 'utf8'));
-    expect(await bench.run('inspect', path, '--export', path)).toMatchObject({
+    expect(await bench.run('inspect', path, '--export', out)).toMatchObject({
       code: 2,
-      stderr: `ironkeel: ${path} already exists: name a new file.\n`,
+      stderr: `ironkeel: ${out} already exists: name a new file.\n`,
     });
   });
 
