@@ -77,7 +77,7 @@ export const tooLargeReply = errorReply(
 const errorOfPart = ({ commands }: Plan, failure: StoreFailure): Reply =>
   commands.length === 1 || commands.every(isRead) || failure.error === storeIsFull.error
     ? storeError(failure)
-    : errorReply(`ERR ${partlyFailed(failure.error.message)}`);
+    : errorReply(`ERR ${partlyFailed(failure.error)}`);
 
 /** Sends the commands as separate requests. The first failure becomes the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {

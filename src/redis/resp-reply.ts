@@ -5,8 +5,8 @@ import { compact } from '../spec/bytes.js';
 /** The reply to a command. */
 export type Reply =
   | { readonly tag: 'simple'; readonly text: string }
-  /** The message starts with an upper-case code, by default `ERR`. */
-  | { readonly tag: 'error'; readonly message: string }
+  /** The message starts with an upper-case code, by default `ERR`. `mayHaveCommitted`: a script must not run again. */
+  | { readonly tag: 'error'; readonly message: string; readonly mayHaveCommitted?: true }
   /** A string can hold an integer beyond the safe range. */
   | { readonly tag: 'integer'; readonly value: number | string }
   /** Null: there is no such value. RESP3 marks verbatim text as meant for people. */

@@ -1,11 +1,12 @@
 /** The interface between a Redis gateway and its store. */
+import type { Known } from '../client/failure.js';
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
 
-/** A failed request. The message says whether it was executed. */
+/** A failed request. Unless `known` rules it out, it may have taken effect. */
 export interface StoreFailure {
   readonly tag: 'failed';
-  readonly error: { readonly message: string };
+  readonly error: { readonly message: string; readonly known?: Known };
   /** Set if the store executed nothing, because the keys are too many or too far apart for one atomic request. */
   readonly isNotAtomic?: true;
 }
@@ -13,12 +14,12 @@ export interface StoreFailure {
 /** The store's memory quota refused a command or a transaction. The message is Redis's. */
 export const storeIsFull: StoreFailure = {
   tag: 'failed',
-  error: { message: "OOM command not allowed when used memory > 'maxmemory'." },
+  error: { message: "OOM command not allowed when used memory > 'maxmemory'.", known: 'not executed' },
 };
 
 /** The error of a command that writes key by key. That of one key may say "not executed", although others were. */
-export const partlyFailed = (message: string): string =>
-  message.endsWith('is unknown')
+export const partlyFailed = ({ message, known }: StoreFailure['error']): string =>
+  known === 'unknown'
     ? message
     : `${message.replace(/^CLUSTERDOWN /, '')}; whether the command's other keys were changed is unknown`;
 

@@ -417,8 +417,8 @@ export class NodeServer {
     );
   }
 
-  #logViolation(what: string, violation: Violation, step: number, trace?: string): void {
-    this.#logRefusal('violation', (words) => `${what}: ${words}.`, violation, step, trace);
+  #logViolation(what: string, violation: Violation, step: number, trace?: string, keepsServing = false): void {
+    this.#logRefusal('violation', (words) => `${what}: ${words}.`, violation, step, trace, keepsServing);
   }
 
   #logRefusal(
@@ -427,11 +427,12 @@ export class NodeServer {
     violation: Violation,
     step: number,
     trace: string | undefined,
+    keepsServing = true,
   ): void {
     const { code, rule } = violation;
     const form = (shown: Violation) => ({ message: sentence(violationWords(shown)), evidence: shown.evidence });
     const { message, evidence } = form(violationWithoutData(violation));
-    this.#log('error', event, { message, code, rule, step, evidence, trace }, form(violation));
+    this.#log('error', event, { message, code, rule, step, evidence, trace, keepsServing }, form(violation));
   }
 
   #refused({ violation, step, trace, goesOn }: RefusedStep): void {
@@ -442,6 +443,8 @@ export class NodeServer {
         `Node ${node} could not ${violation.code === 'JOURNAL_NOT_WRITTEN' ? 'store' : 'restore'} its state${then}`,
         violation,
         step,
+        undefined,
+        goesOn,
       );
     else {
       // The early requests of a step may have left before its sync failed.
@@ -449,7 +452,7 @@ export class NodeServer {
         violation.code === 'JOURNAL_NOT_WRITTEN'
           ? `Step ${step} of node ${node} could not be stored${then}`
           : `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
-      this.#logViolation(what, violation, step, this.#saved(step, trace));
+      this.#logViolation(what, violation, step, this.#saved(step, trace), goesOn);
     }
     if (goesOn) return;
     // A disk failure is not a bug in the host code, so it has a different exit code.

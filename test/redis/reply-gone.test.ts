@@ -21,5 +21,5 @@ it('reports an unknown outcome, because the executed request may have been a fai
     store.session().all([{ tag: 'delete', key }], [{ key, value: key }], resolve),
   );
   const message = expect.stringMatching(/^REPLY_GONE: .*whether the command took effect is unknown$/);
-  expect(ended).toEqual({ tag: 'failed', error: { message } });
+  expect(ended).toEqual({ tag: 'failed', error: { message, known: 'unknown' } });
 });

@@ -24,6 +24,7 @@ export interface LogLine {
   readonly message?: string;
   readonly resp?: number;
   readonly etcd?: number;
+  readonly keepsServing?: boolean;
 }
 
 /** How a node process ended. `code` is null after a signal. */

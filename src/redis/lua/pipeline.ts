@@ -23,9 +23,6 @@ const batchBytesMax = 64 * 1024;
 /** Many keys conflict more often than few, so a batch of different keys is split after this many attempts. */
 const attemptsMax = 2;
 
-/** The errors that rule out an effect. After any other, the commit may have happened, and must not be repeated. */
-const hadNoEffect = /^OOM |nothing was (executed|written)|was not executed/;
-
 /** The part of a connection that its pipeline uses. */
 interface Connection extends Caller {
   readonly scripts: Scripts;
@@ -113,8 +110,7 @@ export class ScriptPipeline {
       keysMax = batch.readBytes > readBytesMax ? 1 : Math.min(2 * keysMax, batchKeysMax);
       if (ended.tag !== 'error') this.#answer(batch.replies);
       else if (calls.length === 1) this.#answer([ended]);
-      else if (batch.replies.length > 0 && !hadNoEffect.test(ended.message))
-        this.#answer(batch.replies.map(() => ended));
+      else if (ended.mayHaveCommitted === true) this.#answer(batch.replies.map(() => ended));
       else sharing = sharing === 'anyKeys' ? 'sameKeys' : 'nothing';
     }
     this.#isRunning = false;

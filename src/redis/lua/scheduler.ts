@@ -95,6 +95,11 @@ const commit = async (
   return checked.outcomes === null ? 'aborted' : 'conflict';
 };
 
+const commitError = (failure: StoreFailure): Reply => {
+  const reply = storeError(failure);
+  return reply.tag === 'error' && failure.error.known !== 'not executed' ? { ...reply, mayHaveCommitted: true } : reply;
+};
+
 /** The scripts of one gateway that are in flight. */
 export class ScriptScheduler {
   readonly #workers: ScriptRunner;
@@ -191,7 +196,7 @@ export class ScriptScheduler {
       if (ended === 'conflict') return 'wroteNothing';
       if (ended !== 'committed') {
         // A commit that timed out may have taken effect. Another round would then apply the scripts twice.
-        for (const task of replies.keys()) answer(group, task, ended === 'aborted' ? aborted : storeError(ended));
+        for (const task of replies.keys()) answer(group, task, ended === 'aborted' ? aborted : commitError(ended));
         return ended === 'aborted' ? 'wroteNothing' : 'storeFailed';
       }
     }

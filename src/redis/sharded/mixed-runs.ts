@@ -4,7 +4,7 @@
  * transaction that expects those values, so no client sees a reply that the owner has not confirmed.
  */
 import { type Command, type Expected, textOfKey } from '../../key-value/commands.js';
-import { type StoreFailure, type StoreSession, type StoreSettlements, storeIsFull } from '../store.js';
+import type { StoreFailure, StoreSession, StoreSettlements } from '../store.js';
 import { type Call, commandsOf, isRepeatable } from './calls.js';
 import type { Owners } from './owners.js';
 import { guessedBytesMax, isPredictable, keysToKnow } from './predictable.js';
@@ -57,8 +57,7 @@ const replyBytesOf = (commands: readonly Command[], guesses: readonly Expected[]
   return bytes;
 };
 
-const isRefusal = (failure: StoreFailure): boolean =>
-  failure === storeIsFull || ('known' in failure.error && failure.error.known === 'not executed');
+const isRefusal = ({ error }: StoreFailure): boolean => error.known === 'not executed';
 
 export interface RunIo {
   readonly sizes: Owners['sizes'];

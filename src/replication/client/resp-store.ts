@@ -1,5 +1,6 @@
 /** The key-value application behind a gateway of the Redis protocol. */
 
+import type { Known } from '../../client/failure.js';
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
 import { isOverBudget, overBudgetError } from '../../key-value/budget.js';
@@ -44,7 +45,10 @@ import { batchFor, logFence } from './resp-batches.js';
 /** The first protocol version with `weighted`. An older build would refuse it, and diverge from the other replicas. */
 const weightedVersion = 4;
 
-const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
+const failed = (message: string, known: Known = 'unknown'): StoreFailure => ({
+  tag: 'failed',
+  error: { message, known },
+});
 
 /**
  * `REPLY_GONE` proves that the request executed, but not that the Redis command took effect. The request may have been
@@ -96,7 +100,7 @@ const rsmSession = (
       else {
         const reply = operationReplyCodec.decode(ended.value);
         if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));
-        else if (isOverBudget(command, reply.right)) settled(E.left(failed(overBudgetError.message)));
+        else if (isOverBudget(command, reply.right)) settled(E.left(failed(overBudgetError.message, 'not executed')));
         else settled(isOutOfMemory(command, reply.right) ? E.left(storeIsFull) : reply);
       }
     };

@@ -104,6 +104,7 @@ export interface EventFields {
     evidence: Readonly<Record<string, unknown>>;
     /** The path of the trace, or `none: ` and the reason. */
     trace: string | undefined;
+    keepsServing?: boolean;
   };
   waiting: Described & { for: readonly string[] };
 }

@@ -323,13 +323,24 @@ describe('pipelined scripts', () => {
     expect(replies).toEqual(['OK', 11, 1, raised, 11, apart, 12, 12, 13, 14, 2]);
   });
 
-  it('are not repeated after a commit whose outcome is unknown', async () => {
-    const connect = await start({}, async (proceed) => {
-      await proceed();
-      return { tag: 'failed', error: { message: 'no answer' } };
-    });
-    expect(await pipelined(connect(), increments('aab'))).toEqual(Array(3).fill('ERR no answer'));
-    expect(await connect().mget('a', 'b')).toEqual(['2', '1']);
+  it.each(['no answer', 'a later request was not executed'])(
+    'are not repeated after the error "%s"',
+    async (message) => {
+      const connect = await start({}, async (proceed) => {
+        await proceed();
+        return { tag: 'failed', error: { message } };
+      });
+      expect(await pipelined(connect(), increments('aab'))).toEqual(Array(3).fill(`ERR ${message}`));
+      expect(await connect().mget('a', 'b')).toEqual(['2', '1']);
+    },
+  );
+
+  it('are repeated after a commit that is known to have had no effect', async () => {
+    let commits = 0;
+    const connect = await start({}, async (proceed) =>
+      ++commits === 1 ? { tag: 'failed', error: { message: 'no room', known: 'not executed' } } : proceed(),
+    );
+    expect(await pipelined(connect(), increments('aab'))).toEqual([1, 2, 1]);
   });
 
   it('do not wait for a later script whose key keeps changing', async () => {

@@ -68,7 +68,7 @@ const disturb = async (service: RunningService, goesOn: () => boolean): Promise<
 /** When each understudy took over, in milliseconds since 1970. */
 const takeovers = (nodes: readonly NodeProcess[]): readonly number[] =>
   nodes.flatMap((node) => {
-    const taken = node.log().find(({ event, message }) => event === 'violation' && message?.includes('takes over'));
+    const taken = node.log().find(({ event, keepsServing }) => event === 'violation' && keepsServing === true);
     return taken === undefined ? [] : [Date.parse(taken.time)];
   });
 
