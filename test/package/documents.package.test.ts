@@ -86,7 +86,7 @@ describe('the documents of the package', () => {
         .map((name) => `${path}: ${name}`),
     );
     expect(lacking).toEqual([]);
-    for (const name of ['hostModel', 'PartPool', 'judgeInduction', 'seqNum']) expect(doors).toContain(name);
+    for (const name of ['hostModel', 'PartPool', 'judgeHistory', 'seqNum']) expect(doors).toContain(name);
   });
 
   it('link only to files in the package', () => {

@@ -40,7 +40,7 @@ describe.each(systemNames())('the protocol of %s', (name) => {
       expect(existsSync(fileOf(name, version)), missing).toBe(true);
       const recording = recordingOf(name, version);
       expect(unrecorded(recording), 'actions that were never recorded').toEqual([]);
-      expect(await differenceFrom(system, recording), advice).toBeUndefined();
+      expect(await differenceFrom(system, recording), `version ${version}: ${advice}`).toBeUndefined();
     }
   });
 });

@@ -32,7 +32,7 @@ export class RecoveredCluster {
   ): Promise<void> {
     const loaded = await loadCluster(file);
     // The upgrade step for a configuration whose absent list of clients admitted everyone.
-    const keys = loaded.config.keys && { ...loaded.config.keys, clients: loaded.config.keys.clients ?? 'any' };
+    const keys = loaded.config.keys?.omitsClients ? { ...loaded.config.keys, clients: undefined } : loaded.config.keys;
     const cluster = new RecoveredCluster(file, { ...loaded, config: { ...loaded.config, keys } });
     try {
       await Promise.all(nodes.map(([id, directory]) => cluster.#start(id, directory)));
