@@ -67,8 +67,18 @@ export class DirectoryWatch {
     this.#onLost = onLost;
     this.#remember(this.#directory);
     this.#remember(join(this.#directory, identityFileName));
+    const { syncFolderLater } = disk;
     this.disk = {
       ...disk,
+      names: (path) => this.#explained(() => disk.names(path)),
+      syncFolder: (path) => this.#explained(() => disk.syncFolder(path)),
+      ...(syncFolderLater && {
+        syncFolderLater: (path, done) =>
+          syncFolderLater(path, (error) => {
+            if (error !== null) this.check();
+            done(error);
+          }),
+      }),
       open: (path, how) => {
         if (how === 'r') {
           // A node that continues the recovered WAL still needs the files that it read.
@@ -76,7 +86,7 @@ export class DirectoryWatch {
           return disk.open(path, how);
         }
         this.#assertIntact();
-        const fd = disk.open(path, how);
+        const fd = this.#explained(() => disk.open(path, how));
         if (this.#remember(resolve(path)) && how === 'wx')
           this.#appended.set(fd, { path: resolve(path), written: 0, sampleEnd: 0, sample: Buffer.alloc(0) });
         return fd;
@@ -93,13 +103,13 @@ export class DirectoryWatch {
       },
       rename: (from, to) => {
         this.#assertIntact();
-        disk.rename(from, to);
+        this.#explained(() => disk.rename(from, to));
         this.#inodes.delete(resolve(from));
         this.#remember(resolve(to));
       },
       remove: (path) => {
         this.#assertIntact();
-        disk.remove(path);
+        this.#explained(() => disk.remove(path));
         this.#inodes.delete(resolve(path));
       },
     };
@@ -145,6 +155,16 @@ export class DirectoryWatch {
    */
   #assertIntact(): void {
     if (!this.check()) throw Object.assign(new Error('the data directory is gone'), { code: 'ESTALE' });
+  }
+
+  /** If `operation` fails because the directory is gone, `onLost` reports that cause before the error is thrown. */
+  #explained<A>(operation: () => A): A {
+    try {
+      return operation();
+    } catch (error) {
+      this.check();
+      throw error;
+    }
   }
 
   /** Starts to watch `path` if it exists and recovery needs it. Returns whether it is now watched. */

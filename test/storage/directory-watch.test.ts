@@ -80,3 +80,15 @@ it.each<[string, () => void, string]>([
   expect(() => writeCheckpoint('state.1.2')).toThrow('the data directory is gone');
   expect(() => watch.disk.remove(at('state.1.1'))).toThrow('the data directory is gone');
 });
+
+it.each(['names', 'syncFolder'] as const)('reports the removal when %s fails before the next check', (operation) => {
+  rmSync(at(), { recursive: true });
+  expect(() => watch.disk[operation](at())).toThrow('ENOENT');
+  expect(losses).toEqual([expect.stringContaining('data was removed')]);
+});
+
+it.skipIf(process.platform === 'win32')('reports the removal before a background sync reports its error', async () => {
+  rmSync(at(), { recursive: true });
+  const known = await new Promise((resolve) => watch.disk.syncFolderLater?.(at(), () => resolve([...losses])));
+  expect(known).toEqual([expect.stringContaining('data was removed')]);
+});
