@@ -10,6 +10,7 @@ import { checksumOf } from '../network/checksum.js';
 import { latin1Of } from '../platform/byte-text.js';
 import { BytesMap, stringBytesMax } from '../protocol/maps/bytes-map.js';
 import type { MapKey } from '../protocol/maps/persistent-map.js';
+import { SharedOrderedMap } from '../protocol/maps/shared-ordered-map.js';
 import { jsonParts } from './long-line.js';
 import type { AnyMap, Front, MapBuilder, StateBuilder } from './state-shape.js';
 import { TokenReader, TokenWriter } from './value-tokens.js';
@@ -53,6 +54,20 @@ const runText = (key: MapKey, value: unknown, isStored: boolean): string | undef
   return isShort ? latin1Of(value) : (value as string);
 };
 
+/** A pass through the generators for each entry would take a quarter of the time. */
+const batchLength = 128;
+
+/** The values of an ordered map that packs its records: its size, and then each key and record. */
+function* recordsOf(map: SharedOrderedMap<unknown>): Generator<readonly unknown[]> {
+  let batch: unknown[] = [map.size];
+  for (const entry of map.asStored()) {
+    if (batch.push(entry[0], map.fromStored(entry[0], entry[1])) < batchLength) continue;
+    yield batch;
+    batch = [];
+  }
+  yield batch;
+}
+
 /**
  * The values of a map: its size, and then each key and value. Most entries of a large store are short byte strings
  * under latin1 keys, and a token for each would slow a restart. Consecutive ones therefore form a run: one
@@ -85,7 +100,7 @@ function* fileValues({ head, content, shape }: Front, maps: readonly AnyMap[]): 
   // The head is no protocol value: a monitor's tables convert themselves with `toJSON`.
   for (const part of jsonParts(head ?? null)) yield [part];
   yield [{ content, shape }];
-  for (const map of maps) yield* valuesOf(map);
+  for (const map of maps) yield* map instanceof SharedOrderedMap && map.packing ? recordsOf(map) : valuesOf(map);
 }
 
 const addRun = (map: MapBuilder, run: Uint8Array, lengths: readonly number[]): void => {

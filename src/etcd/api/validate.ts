@@ -52,30 +52,55 @@ const check = ({ range, put, deleteRange, txn }: Operation, allowed: number): vo
   if (txn) checkTxn(txn, allowed);
 };
 
+/** Sets of the keys that a transaction puts, with one bit for each. */
 interface Writes {
-  readonly puts: ReadonlySet<string>;
-  readonly deletes: readonly KeyRange[];
+  readonly puts: bigint;
+  readonly deletes: bigint;
 }
 
-/** Throws if a branch puts a key twice, or puts and deletes it. Like etcd, it lets an open-ended delete pass. */
-const writesOf = (branch: readonly Operation[]): Writes => {
-  const puts = new Set<string>();
-  const deletes: KeyRange[] = branch.flatMap(({ deleteRange }) => deleteRange ?? []);
-  const add = (put: string): void => {
-    const isDeleted = deletes.some(({ key, rangeEnd }) =>
-      rangeEnd === '' ? key === put : key <= put && put < rangeEnd,
-    );
-    if (isDeleted || puts.has(put)) throw errors.duplicateKey;
-    puts.add(put);
+/** Those of the ascending `keys` that are in a range. Like etcd, it finds none in an open-ended one. */
+const bitsOf = (keys: readonly string[], { key, rangeEnd }: KeyRange): bigint => {
+  const below = (bound: string): bigint => {
+    let [low, high] = [0, keys.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((keys[middle] as string) < bound) low = middle + 1;
+      else high = middle;
+    }
+    return (1n << BigInt(low)) - 1n;
+  };
+  return below(rangeEnd === '' ? `${key}\0` : rangeEnd) & ~below(key);
+};
+
+const writesOf = (branch: readonly Operation[], keys: readonly string[]): Writes => {
+  let [puts, deletes] = [0n, 0n];
+  for (const { deleteRange } of branch) if (deleteRange) deletes |= bitsOf(keys, deleteRange);
+  const add = (more: bigint): void => {
+    if ((more & (puts | deletes)) !== 0n) throw errors.duplicateKey;
+    puts |= more;
   };
   for (const { txn } of branch) {
     if (txn === undefined) continue;
-    const [success, failure] = [writesOf(txn.success), writesOf(txn.failure)];
-    for (const key of new Set([...success.puts, ...failure.puts])) add(key);
-    deletes.push(...success.deletes, ...failure.deletes);
+    const [success, failure] = [writesOf(txn.success, keys), writesOf(txn.failure, keys)];
+    add(success.puts | failure.puts);
+    deletes |= success.deletes | failure.deletes;
   }
-  for (const { put } of branch) if (put) add(put.key);
+  for (const { put } of branch) if (put) add(bitsOf(keys, { key: put.key, rangeEnd: '' }));
   return { puts, deletes };
+};
+
+/**
+ * Throws if a branch puts a key twice, or puts and deletes it. Comparing each put with each delete would take
+ * millions of steps in a nested transaction.
+ */
+const checkWrites = (operation: Operation): void => {
+  const keys = new Set<string>();
+  let mayConflict = false;
+  for (const { put, deleteRange } of leavesOf(operation)) {
+    mayConflict ||= deleteRange !== undefined || (put !== undefined && keys.has(put.key));
+    if (put) keys.add(put.key);
+  }
+  if (mayConflict) writesOf([operation], [...keys].sort());
 };
 
 const decoders: Readonly<Record<keyof Operation, (request: Uint8Array) => Operation>> = {
@@ -90,10 +115,13 @@ export const operationIn = (kind: keyof Operation, request: Uint8Array): Operati
   if (request.length > requestBytesMax) throw errors.tooLarge;
   const operation = decoders[kind](request);
   check(operation, operationsMax);
-  if (operation.txn) writesOf([operation]);
+  if (operation.txn) checkWrites(operation);
   return operation;
 };
 
 /** The operations of all branches, without the transactions that hold them. */
-export const leavesOf = (operation: Operation): readonly Operation[] =>
-  operation.txn ? [...operation.txn.success, ...operation.txn.failure].flatMap(leavesOf) : [operation];
+export const leavesOf = (operation: Operation, leaves: Operation[] = []): readonly Operation[] => {
+  if (operation.txn === undefined) leaves.push(operation);
+  else for (const inner of [...operation.txn.success, ...operation.txn.failure]) leavesOf(inner, leaves);
+  return leaves;
+};

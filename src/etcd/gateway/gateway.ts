@@ -67,6 +67,14 @@ const readBytesMax = ({ usedBytes }: EtcdState, room: Room | undefined): number 
 /** After so many slices a read counts as long. Long reads run one at a time, which bounds their memory. */
 const shortSlicesMax = 4;
 
+/** A longer transaction counts as a long read after one slice, so that only one at a time is held in decoded form. */
+const heldTxnBytesMax = 256;
+
+const promptTxnBytesMax = 4096;
+
+/** What an operation of a write counts beyond its bytes. It bounds the operations that the store gets at once. */
+const operationBytes = 256;
+
 function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) => Uint8Array): Work<Parts> {
   const budget = new Budget();
   const chunks: Uint8Array[] = [];
@@ -104,7 +112,7 @@ function* settle(
     else if (step.done && doneInParts) doneInParts({ revision, body: step.value });
     else if (step.done) done({ revision, body: chunksOf(step.value) });
     else {
-      yield;
+      if (left > 1) yield;
       continue;
     }
     return true;
@@ -128,22 +136,37 @@ export class Gateway {
 
   /** Range, Put, DeleteRange or Txn. A request that cannot write does not enter the log. */
   operate(kind: keyof Operation, call: Call): void {
-    const operation = operationIn(kind, call.request);
-    const leaves = leavesOf(operation);
+    // Decoded, a transaction can take 50 times its size. No closure here may refer to it, or a waiting call keeps it.
+    const leaves = leavesOf(operationIn(kind, call.request));
     if (kind !== 'range' && leaves.some(({ range }) => range === undefined)) {
-      const bytes = leaves.reduce((sum, leaf) => sum + this.#replyBytesOf(leaf), call.request.length);
+      const bytes = leaves.reduce((sum, leaf) => sum + operationBytes + this.#replyBytesOf(leaf), call.request.length);
       const write = (): void => this.forward(kind, call);
       if (bytes <= smallBytesMax || call.room?.take('requests', bytes, write) !== false) write();
       return;
     }
     // A deferred read starts again on the latest state, because an old one would keep deleted values in memory.
     const mayGrow = (): boolean => call.room?.take('downloads', rangeBytes, () => read(this.replica.state)) !== false;
-    const read: Done<EtcdState> = this.#reader(call, (state) => {
+    const only = kind === 'range' ? leaves[0] : undefined;
+    const start = function* (state: EtcdState): Work<Parts> {
       const budget = new Budget(Infinity, readBytesMax(state, call.room));
-      return paced(execute({ ...state }, operation, budget), budget, mayGrow);
-    });
+      return yield* paced(execute({ ...state }, only ?? operationIn(kind, call.request), budget), budget, mayGrow);
+    };
+    const isBulky = kind === 'txn' && call.request.length > heldTxnBytesMax;
+    const read: Done<EtcdState> = this.#reader(call, start, isBulky ? 1 : shortSlicesMax);
     if (leaves.length > 0 && leaves.every(({ range }) => range?.serializable)) this.replica.local(read);
     else this.replica.linearizable(read);
+  }
+
+  /** Txn. A long one is decoded in a turn of its own, because hundreds can arrive between two steps of the node. */
+  transact(call: Call): void {
+    if (call.request.length <= promptTxnBytesMax) this.operate('txn', call);
+    else this.scheduler.add(this.#transactLater(call));
+  }
+
+  *#transactLater(call: Call): Work<void> {
+    const error = call.isCanceled?.() ? errors.timeout : attempt(() => this.operate('txn', call));
+    if (error instanceof EtcdError) call.done(error);
+    yield;
   }
 
   /** Compact. In a store that is nearly full, it also waits for the memory, so that the client's next write fits. */
@@ -206,19 +229,20 @@ export class Gateway {
     return read.rangeEnd === '' || range?.limit === 1 ? this.replica.sizeOf(read.key) : rangeBytes / 8;
   }
 
-  #reader(call: Call, read: (state: EtcdState) => Work<Parts>): Done<EtcdState> {
+  #reader(call: Call, read: (state: EtcdState) => Work<Parts>, slices = shortSlicesMax): Done<EtcdState> {
     return onSuccess(call.done, (state) => {
       const { revision } = state;
       const done: Done<Response> = (result) =>
         result === errors.deleting
-          ? this.replica.afterDeletions(revision, this.#reader(call, read))
+          ? this.replica.afterDeletions(revision, this.#reader(call, read, slices))
           : call.done(result);
-      this.scheduler.add(this.#read(isDeleting(state) ? { ...call, done } : call, revision, () => read(state)));
+      const reading = isDeleting(state) ? { ...call, done } : call;
+      this.scheduler.add(this.#read(reading, revision, () => read(state), slices));
     });
   }
 
-  *#read(call: Call, revision: number, start: () => Work<Parts>): Work<void> {
-    if (yield* settle(call, revision, start(), shortSlicesMax)) return;
+  *#read(call: Call, revision: number, start: () => Work<Parts>, slices: number): Work<void> {
+    if (yield* settle(call, revision, start(), slices)) return;
     // It starts again in its turn, so that it holds no partial response while it waits.
     const long = this.#readLong(call, revision, start());
     if (this.#longReads.push(long) === 1) this.scheduler.add(long);

@@ -46,7 +46,7 @@ const handlersOf = (info: ClusterInfo): Readonly<Record<string, Handler>> => ({
   'KV/Range': (gateway, call) => gateway.operate('range', call),
   'KV/Put': (gateway, call) => gateway.operate('put', call),
   'KV/DeleteRange': (gateway, call) => gateway.operate('deleteRange', call),
-  'KV/Txn': (gateway, call) => gateway.operate('txn', call),
+  'KV/Txn': (gateway, call) => gateway.transact(call),
   'KV/Compact': (gateway, call) => gateway.compact(call),
   'Lease/LeaseGrant': (gateway, call) => gateway.grant(call, newLeaseId()),
   'Lease/LeaseRevoke': (gateway, call) => gateway.changeLease('revoke', call),

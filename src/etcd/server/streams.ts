@@ -18,6 +18,9 @@ const unsentBytesMax = 64 * 1024;
 /** The estimate for a large response, before its events have been read. */
 const eventsBytes = 2 ** 20;
 
+/** A response that outgrows its turn waits for one of this many times its size. */
+const growth = 4;
+
 /** A client renews all its leases on one stream, and each renewal waits for the log. */
 const renewalsInFlightMax = 128;
 
@@ -32,13 +35,14 @@ export class Stream implements Sink {
   /** The requests in flight, oldest first, each with its response once it has one. */
   readonly #inFlight: { response?: Response }[] = [];
   #unsentBytes = 0;
+  #reservedBytes = eventsBytes;
   #isReading = false;
 
   constructor(kind: 'watch' | 'keepAlive', call: ServerCall, gateway: Gateway, info: ClusterInfo) {
     this.watches = kind === 'watch' ? new WatchStream(gateway, this) : undefined;
     this.#call = call;
     this.#turn = call.account.download(() => {
-      this.#turn.sending(eventsBytes);
+      this.#turn.sending(this.#reservedBytes);
       this.#resume();
     });
     this.#gateway = gateway;
@@ -51,10 +55,16 @@ export class Stream implements Sink {
     return this.#unsentBytes > unsentBytesMax || this.#turn.isWaiting;
   }
 
-  mayGrow(): boolean {
-    if (this.#call.hasEnded || !this.#turn.take(eventsBytes)) return false;
+  mayGrow(bytes: number): boolean {
+    if (this.#call.hasEnded || this.#turn.isWaiting) return false;
+    // One revision can hold the whole store. If each stream kept its small turn, several would copy it at once.
+    if (bytes > this.#reservedBytes) {
+      this.#turn.end();
+      this.#reservedBytes = growth * bytes;
+    }
+    if (!this.#turn.take(this.#reservedBytes)) return false;
     // The watch may be canceled before it sends anything.
-    this.#turn.sending(eventsBytes);
+    this.#turn.sending(this.#reservedBytes);
     return true;
   }
 
@@ -70,7 +80,10 @@ export class Stream implements Sink {
     this.#call.write(parts, () => {
       const wasFull = this.isFull;
       this.#unsentBytes -= length;
-      if (length > smallBytesMax && !this.#turn.isWaiting) this.#turn.end();
+      if (length > smallBytesMax && !this.isFull) {
+        this.#turn.end();
+        this.#reservedBytes = eventsBytes;
+      }
       if (wasFull && !this.isFull) this.#resume();
     });
   }

@@ -120,7 +120,9 @@ function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget
       chunks.push(plainPut);
     } else for (const chunk of response(kind, body)) chunks.push(chunk);
   };
-  for (const { range, put, deleteRange, txn: inner } of succeeded ? txn.success : txn.failure) {
+  const branch = succeeded ? txn.success : txn.failure;
+  budget.spendOnOperations(branch.length);
+  for (const { range, put, deleteRange, txn: inner } of branch) {
     if (range) respond('range', yield* readRange(draft, range, budget, settleRange(revision, range)));
     if (put) respond('put', writePut(revision, put, budget));
     if (deleteRange) respond('deleteRange', writeDelete(revision, deleteRange, budget));

@@ -119,8 +119,20 @@ export const sortable = (n: number): string => {
 /** The place in the history of a revision's change number `index`. */
 export const position = (revision: number, index = 0): string => sortable(revision) + sortable(index);
 
+/** `replaceAll` would take a tenth of a second for a megabyte of zeros. */
+const escaped = (key: string): string => {
+  const bytes = Buffer.allocUnsafe(2 * key.length);
+  let length = 0;
+  for (let i = 0; i < key.length; i++) {
+    const byte = key.charCodeAt(i);
+    bytes[length++] = byte;
+    if (byte === 0) bytes[length++] = 1;
+  }
+  return bytes.toString('latin1', 0, length);
+};
+
 /** Escapes and terminates a key, so that `past` sorts by key first, even if one key is a prefix of another. */
-export const pastPrefix = (key: string): string => `${key.includes('\0') ? key.replaceAll('\0', '\0\x01') : key}\0\0`;
+export const pastPrefix = (key: string): string => `${key.includes('\0') ? escaped(key) : key}\0\0`;
 
 /** The entry of `attached` for a key with a lease. */
 export const attachment = (lease: string, key: string): string => `${lease} ${key}`;

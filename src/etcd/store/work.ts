@@ -43,8 +43,13 @@ export class Budget {
     return this.#replyBytes;
   }
 
-  /** Charges work that only the request's budget limits. */
+  /** Charges work that only the request's budget limits. It also shortens the slice. */
   spend(bytes: number): void {
+    this.#slice += Math.floor(bytes / bytesPerKey);
+    this.#charge(bytes);
+  }
+
+  #charge(bytes: number): void {
     if (this.#request?.spend(bytes) === false)
       throw overLimit('the request would read or delete too much in one step; split it into smaller ones');
   }
@@ -54,13 +59,18 @@ export class Budget {
     this.spend(2 * count * chargePerKey);
   }
 
+  /** Charges the operations of a transaction's branch. Each costs about as much as a removal. */
+  spendOnOperations(count: number): void {
+    this.remove(count);
+  }
+
   /** Counts a key of which `bytes` were read. Returns whether it is time to yield. */
   visit(bytes = 0): boolean {
     const cost = 1 + Math.floor(bytes / bytesPerKey);
     this.#keys += cost;
     if (this.#keys > this.#keysMax)
       throw overLimit(`a request that writes may read at most ${this.#keysMax} keys; read them in a separate request`);
-    this.spend(cost * chargePerKey);
+    this.#charge(cost * chargePerKey);
     this.#slice += cost;
     if (this.#slice < keysPerSlice) return false;
     this.#slice = 0;
