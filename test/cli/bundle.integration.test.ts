@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { runInThisContext } from 'node:vm';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { LinkedChunks } from '../../src/cli/bundle/chunks.js';
+import { isBundled } from '../../src/cli/bundle/commands.js';
 import { needsOnlyBundle } from '../../src/cli/bundle/entry.js';
 import { applications } from '../../src/replication/applications.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
@@ -92,6 +93,27 @@ it.each([
   ['system: [', false],
 ])('decides whether %j needs only the bundle: %s', (text, expected) => {
   expect(needsOnlyBundle(['serve', '--config', bench.file('other.yaml', text)])).toBe(expected);
+});
+
+it.each([
+  ['snapshot save --config cluster.yaml backup', true],
+  ['snapshot save backup --config=cluster.yaml', true],
+  ['snapshot save --data-dir data a.snapshot', false],
+  ['snapshot save -- --config', false],
+  ['snapshot restore --config cluster.yaml --node a backup', false],
+  ['snapshot check backup', false],
+])('decides whether only a configuration chooses the code of "%s": %s', (line, expected) => {
+  expect(isBundled(line.split(' '))).toBe(expected);
+});
+
+it('backs up a cluster from the bundle, and the plain build accepts the backup', async () => {
+  await start(['init', '--config', config]).ended;
+  await start(['serve', '--config', config, '--node', 'a']).printed('"event":"ready"');
+  const backup = join(bench.folder, 'backup');
+  const saved = await start(['snapshot', 'save', '--config', config, backup], { env: { NODE_DEBUG: 'esm' } }).ended;
+  expect(saved.code).toBe(0);
+  expect(saved.stderr).not.toContain('/dist/src/cli/main.js');
+  expect((await start(['snapshot', 'check', backup]).ended).code).toBe(0);
 });
 
 it.skipIf(process.platform === 'win32')('leaves a configuration in a pipe for the command to read', async () => {

@@ -7,6 +7,13 @@ export const bundledCommands: readonly string[] = [
   'member',
   'group',
   'parameter',
+  'snapshot',
   'config',
   'keys',
 ];
+
+/** The other forms of `snapshot` run the system that a file names, so only the backup of a cluster counts. */
+export const isBundled = ([command = '', ...words]: readonly string[]): boolean =>
+  command === 'snapshot'
+    ? words[0] === 'save' && !words.includes('--') && words.some((word) => /^--config(=|$)/.test(word))
+    : bundledCommands.includes(command);

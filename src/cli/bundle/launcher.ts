@@ -6,7 +6,7 @@ import { Script } from 'node:vm';
 import { cacheDirectory } from '../cache-directory.js';
 import { type Chunks, LinkedChunks } from './chunks.js';
 import { type CacheEntry, readEntry, writeEntry } from './code-cache.js';
-import { bundledCommands } from './commands.js';
+import { isBundled } from './commands.js';
 import type * as Entry from './entry.js';
 import { contentDigest, type Manifest, metadataDigest } from './manifest.js';
 import { mapStackTraces } from './stack-traces.js';
@@ -17,9 +17,9 @@ const needsModules =
 
 const nodeOptions = (): string => [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
 
-const isWanted = (command: string): boolean => {
+const isWanted = (argv: readonly string[]): boolean => {
   const { IRONKEEL_BUNDLE: choice, IRONKEEL_PLANT: plant, NODE_V8_COVERAGE: coverage } = process.env;
-  if (!bundledCommands.includes(command) || choice === 'off' || plant) return false;
+  if (!isBundled(argv) || choice === 'off' || plant) return false;
   return choice === 'on' || !(coverage || needsModules.test(nodeOptions()));
 };
 
@@ -50,7 +50,7 @@ const verify = (dist: string, command: string, directory: string | undefined): V
 /** The bundled command line of the build in `dist`, or `undefined` if `argv` must run from the plain build. */
 export const loadBundle = (dist: string, argv: readonly string[]): Pick<typeof Entry, 'main'> | undefined => {
   const [command = ''] = argv;
-  if (!isWanted(command)) return undefined;
+  if (!isWanted(argv)) return undefined;
   const directory = cacheDirectory('code');
   const verified = verify(dist, command, directory);
   if (verified === undefined) return undefined;
