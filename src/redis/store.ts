@@ -1,12 +1,11 @@
 /** The interface between a Redis gateway and its store. */
-import type { Known } from '../client/failure.js';
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
 
 /** A failed request. Unless `known` rules it out, it may have taken effect. */
 export interface StoreFailure {
   readonly tag: 'failed';
-  readonly error: { readonly message: string; readonly known?: Known };
+  readonly error: { readonly message: string; readonly known?: 'unknown' | 'not executed' | 'executed' };
   /** Set if the store executed nothing, because the keys are too many or too far apart for one atomic request. */
   readonly isNotAtomic?: true;
 }
