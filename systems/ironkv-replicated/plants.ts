@@ -137,7 +137,8 @@ export const plants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [{ file: 'systems/ironkv/refinement/nodes.js', find: 'since: 3', replace: 'since: Infinity' }],
-    hunt: { runs: 100, steps: 1000 },
+    // Only runs with wrong dates always probe TTLs, and `skew` or `jump` would widen the probe's tolerance.
+    hunt: { ...hunt, steps: 1500, faults: ['date', 'power', 'partition'], strengths: 1, systemOptions: plain },
   },
   {
     id: 'G6',

@@ -60,7 +60,7 @@ export const clientPlants: readonly KvPlant[] = [
         remove(request) {`,
       },
     ],
-    hunt,
+    hunt: { ...hunt, systemOptions: { habits: { users: 1, timeoutMs: 50, unknownMax: 30 } } },
   },
   {
     id: 'KL2',
