@@ -28,6 +28,8 @@ const { values: flags } = parseArgs({
     from: { type: 'string', default: lastRelease },
     // The earlier build's protocol version. With it, this build fills the store, which is faster, and is rolled back.
     hold: { type: 'string' },
+    // Replaces two disks during the upgrade, so that each build copies the state from the other.
+    'replace-halfway': { type: 'boolean', default: false },
     // Runs the store on another engine.
     system: { type: 'string' },
     // A memory limit in MiB, which no node may reach. A key-value store then also gets a full reply cache.
@@ -128,7 +130,7 @@ try {
   if (earlierBin !== undefined && flags.hold !== undefined)
     await step('roll back', () => rollBack(cluster, earlierBin));
   // The upgrade comes first, so that the other steps test this build.
-  if (earlierBin !== undefined) await step('upgrade', () => upgrade(cluster), writes);
+  if (earlierBin !== undefined) await step('upgrade', () => upgrade(cluster, flags['replace-halfway']), writes);
   await cacheReplies('links', writes);
   await step('kill the leader', () => killLeader(cluster), writes);
   const writeSome = (): Promise<void> => writes.fill(Math.ceil(10_000 / store.valueBytes));

@@ -17,11 +17,23 @@ const crash = async (node: LinkedNode): Promise<void> => {
   node.start();
 };
 
-export const upgrade = async (cluster: LinkedCluster): Promise<void> => {
-  for (const node of cluster.nodes) {
+const rejoin = async (node: LinkedNode): Promise<void> => {
+  await node.stop('SIGKILL');
+  node.wipe();
+  node.start('--join');
+};
+
+/** With `replacesHalfway`, a new node copies the state from old ones, and later an old node from new ones. */
+export const upgrade = async (cluster: LinkedCluster, replacesHalfway: boolean): Promise<void> => {
+  const [first, , last] = cluster.nodes;
+  for (const [i, node] of cluster.nodes.entries()) {
     await node.stop('SIGTERM');
     node.bin = binFile;
     node.start();
+    await allReady(cluster);
+    const replaced = replacesHalfway ? [first, last][i] : undefined;
+    if (replaced === undefined) continue;
+    await rejoin(replaced);
     await allReady(cluster);
   }
 };
@@ -74,9 +86,7 @@ export const replace = async (cluster: LinkedCluster, kill?: Interruption): Prom
   const replicas = replicasOf(cluster);
   const leader = await cluster.leader(replicas);
   const receiver = replicas.findLast((node) => node !== leader) as LinkedNode;
-  await receiver.stop('SIGKILL');
-  receiver.wipe();
-  receiver.start('--join');
+  await rejoin(receiver);
   let sender: LinkedNode | undefined;
   if (kill !== undefined) {
     const isDue = async (): Promise<boolean> => {
