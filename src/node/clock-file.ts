@@ -43,7 +43,10 @@ export const readClockAnchor = (disk: Disk, directory: string, life: number): Cl
   return { boot, zeroUptimeMs, zeroDateMs };
 };
 
-/** Replaces the anchor atomically. Throws the system's error. */
+/**
+ * Replaces the anchor atomically and durably. Without an anchor, a clock that may not leap would count from the
+ * creation of the data directory, and TTLs would end early. Throws the system's error.
+ */
 export const writeClockAnchor = (disk: Disk, directory: string, life: number, anchor: ClockAnchor): void => {
   const path = join(directory, clockFileName);
   const content = fileType.encode({
@@ -61,4 +64,5 @@ export const writeClockAnchor = (disk: Disk, directory: string, life: number, an
     disk.close(file);
   }
   disk.rename(`${path}.draft`, path);
+  disk.syncFolder(directory);
 };

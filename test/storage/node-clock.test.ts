@@ -4,9 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { systemDisk } from '../../src/host/disk.js';
 import { type MachineTime, machineTime } from '../../src/host/real-time.js';
 import { readClockAnchor, writeClockAnchor } from '../../src/node/clock-file.js';
+import { Random } from '../../src/platform/random.js';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
 import { elapsedSinceLastStep, resumeClock, type StoredClock } from '../../src/storage/node-clock.js';
 import { clockFileName } from '../../src/storage/set-aside.js';
@@ -99,4 +101,11 @@ describe('clock.json', () => {
 
 it.runIf(process.platform === 'linux')('identifies the boot of this machine', () => {
   expect(machineTime().boot).toMatch(/^[0-9a-f-]{36}/);
+});
+
+it('keeps the first anchor through a power failure', () => {
+  const disk = new SimulatedDisk();
+  writeClockAnchor(disk, 'data', 7, anchor);
+  for (let seed = 1; seed <= 20; seed++)
+    expect(readClockAnchor(disk.afterPowerLoss(new Random(seed)), 'data', 7)).toEqual(anchor);
 });
