@@ -26,6 +26,8 @@ export interface TakenPart {
 export interface NodeEvents {
   /** A violation. Step 0 means that the host had not begun, as after a wrong `restore`. */
   readonly onRefused: (refused: RefusedStep) => void;
+  /** Gets the same violation first, before the node records it on a disk that may hang. It must not end the node. */
+  readonly onRefusing?: (refused: RefusedStep) => void;
   /**
    * The node has become a voting member. Called once, before any packet that depends on this is sent. Throwing stops
    * the node.

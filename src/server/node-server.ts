@@ -155,8 +155,7 @@ export class NodeServer {
         report: observer.report,
         dataDir,
         consent,
-        understudy: this.#flags.onViolation === 'understudy',
-        onRefused: (refused) => this.#refused(refused),
+        ...this.#violationOptions(),
         objection: () => joinProgress.objection(forget === true),
         onBirth: (taken) => {
           joinProgress.enter(taken);
@@ -222,6 +221,14 @@ export class NodeServer {
 
   #whyGatewayUnready(): string | undefined {
     return this.#port?.whyLoading ?? this.#etcd?.whyUnready;
+  }
+
+  #violationOptions(): Pick<ServeOptions, 'understudy' | 'onRefusing' | 'onRefused'> {
+    return {
+      understudy: this.#flags.onViolation === 'understudy',
+      onRefusing: (refused) => this.#logRefused(refused),
+      onRefused: (refused) => this.#refused(refused),
+    };
   }
 
   #removalOptions({ keys }: LoadedCluster['config']): Pick<ServeOptions, 'onRemovedFromGroup' | 'onLeft'> {
@@ -435,7 +442,7 @@ export class NodeServer {
     this.#log('error', event, { message, code, rule, step, evidence, trace, keepsServing }, form(violation));
   }
 
-  #refused({ violation, step, trace, goesOn }: RefusedStep): void {
+  #logRefused({ violation, step, trace, goesOn }: RefusedStep): void {
     const then = goesOn ? '; the protocol takes over from the host code, and the node keeps serving' : '';
     const { node } = this.#flags;
     if (step === 0)
@@ -454,6 +461,9 @@ export class NodeServer {
           : `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
       this.#logViolation(what, violation, step, this.#saved(step, trace), goesOn);
     }
+  }
+
+  #refused({ violation, goesOn }: RefusedStep): void {
     if (goesOn) return;
     // A disk failure is not a bug in the host code, so it has a different exit code.
     this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);

@@ -101,6 +101,30 @@ it('stops a leader before a wrong answer, keeps it stopped, and lets it copy the
   expect((await monitors())[0]).toEqual({ mode: 'stop', since: expect.anything(), refusals: 0 });
 });
 
+it('logs a refusal although the disk hangs when the node marks its directory', async () => {
+  const hanging = bench.file(
+    'hanging.cjs',
+    `const fs = require('node:fs');
+    const { openSync } = fs;
+    fs.openSync = (path, ...rest) => {
+      if (String(path).endsWith('monitor-refused')) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      return openSync(path, ...rest);
+    };
+    require('node:module').syncBuiltinESMExports();`,
+  );
+  config = await bench.cluster(2, 'system: ironrsm\napplication: kv\nparameters: { viewTimeoutMs: 3000 }\n');
+  const options = { ...planted, execArgv: ['--require', hanging, ...(planted.execArgv ?? [])] };
+  const [a] = await Promise.all([ready(start('a', [], options)), ready(start('b'))]);
+  await client('set', 'key', 'value');
+  const reading = (async () => {
+    while ((await read(a)).startsWith('$'));
+  })();
+  await a.printed('"code":"MONITOR_REFUSED"');
+  expect(existsSync(markOf('a'))).toBe(false);
+  await end([a], 'SIGKILL');
+  await reading;
+});
+
 it('serves again after a false alarm, and reports the steps that no monitor has checked', async () => {
   // In protocol version 6 the node with the bug still leads after each restart.
   const first = await leaderOfTwo([], ['--hold-version', '6']);
