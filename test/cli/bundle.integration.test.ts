@@ -107,8 +107,9 @@ it.each([
 });
 
 it('backs up a cluster from the bundle, and the plain build accepts the backup', async () => {
-  await start(['init', '--config', config]).ended;
-  await start(['serve', '--config', config, '--node', 'a']).printed('"event":"ready"');
+  const dataDir = ['--data-dir', join(bench.folder, 'a')];
+  await start(['init', '--config', config, ...dataDir]).ended;
+  await start(['serve', '--config', config, '--node', 'a', ...dataDir]).printed('"event":"ready"');
   const backup = join(bench.folder, 'backup');
   const saved = await start(['snapshot', 'save', '--config', config, backup], { env: { NODE_DEBUG: 'esm' } }).ended;
   expect(saved.code).toBe(0);
