@@ -80,6 +80,10 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
     const cluster = await tills(engine);
     await Promise.all([cluster.serve('a', cluster.usual, '--metrics', '0'), cluster.serve('bc', cluster.usual)]);
     expect(await cluster.ask('sell bread')).toBe('100');
+    // The switch to the first build ends the retained log, and disputed replicas would supply no state instead.
+    await eventually(async () =>
+      expect((await cluster.rows()).map((row) => row.truncationPoint > 0)).not.toContain(false),
+    );
     await cluster.stop('c');
     expect(await cluster.ask('sell bread')).toBe('200');
     expect(await cluster.ask('book rare-b', 3000)).toBe('');
