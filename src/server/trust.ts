@@ -33,11 +33,8 @@ interface Exposure {
   readonly risk: string;
 }
 
-/** Parses the value of `--trust-network`, and adds it to that of an earlier such flag. */
+/** Parses the ports in `--trust-network=PORTS`, and adds it to that of an earlier such flag. */
 export const trustedPortsIn = (text: string, earlier: TrustFlags['trustNetwork']): TrustFlags['trustNetwork'] => {
-  // The values of IRONKEEL_TRUST_NETWORK as a switch.
-  if (/^(1|true|yes|on)$/i.test(text)) return true;
-  if (/^(0|false|no|off)$/i.test(text)) return false;
   const named = text.split(',').map((word) => {
     const port = ports.find((known) => known === word.trim());
     if (port !== undefined) return port;

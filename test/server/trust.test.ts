@@ -56,8 +56,8 @@ it("a key that every user can read is refused, except in a pod's Secret volume",
   expect(withMode(0o644)).toEqual([]);
 });
 
-it('--trust-network takes ports, and the values of a switch from the environment', () => {
+it('--trust-network=PORTS adds to the ports of an earlier flag, and refuses other names', () => {
   expect(trustedPortsIn('resp,etcd', ['nodes'])).toEqual(['nodes', 'resp', 'etcd']);
-  expect(['true', 'false', '0'].map((text) => trustedPortsIn(text, undefined))).toEqual([true, false, false]);
+  expect(trustedPortsIn('resp', true)).toBe(true);
   expect(() => trustedPortsIn('redis', undefined)).toThrow('takes nodes, resp or etcd');
 });
