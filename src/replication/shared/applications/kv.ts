@@ -106,15 +106,9 @@ const bytesOf = (reply: KvOperationReply): Uint8Array =>
 
 const answer = ({ state, reply, timeless }: Executed): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
 
-/** `put` lets the map apply the writes of an MSET in one batch. It gains nothing after a lookup. */
-const withValue = (values: KvState['values'], key: string, value: Uint8Array, wasRead: boolean): KvState['values'] =>
-  wasRead || value.length > draftedBytesMax
-    ? values.set(key, kept(value, values))
-    : values.put(key, kept(value, values));
-
-const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey, wasRead: boolean): KvState => {
+const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
-  const values = value === undefined ? state.values.delete(key) : withValue(state.values, key, value, wasRead);
+  const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value, state.values));
   let { ends } = state;
   if (endsAtMs !== endsBefore) ends = endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
   const addedTtls = Number(endsAtMs !== Infinity) - Number(endsBefore !== Infinity);
@@ -166,7 +160,7 @@ const applyToKey = (
   // `===` would dereference the old value, which is probably not in the CPU cache.
   const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
   let after = state;
-  if (!isSame) after = storedAt(state, key, endsAtMs, made, !isBlind(command));
+  if (!isSame) after = storedAt(state, key, endsAtMs, made);
   else if (isChange(command, made.outcome)) after = rewritten(state, key);
   return { state: after, reply: made.outcome, timeless: endsAtMs === Infinity };
 };
