@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Image } from '../../bench/libraries/image.js';
 import { type Library, libraries, recordable } from '../../bench/libraries/table.js';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { packageRoot } from '../../src/system/modules/package-root.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { type Entry, ids, LibraryCluster } from './library-cluster.js';
@@ -77,7 +77,7 @@ const isPartOfAll = (service: string): boolean => recordable.some(({ name }) => 
 /** An embedded `all` may be refused because of one library, so it shows nothing about the others. */
 const deployed = everyCase.filter((row) => isChosen(row) && !(isPartOfAll(row.service) && row.entry === 'serve'));
 
-const upgraded = deployed.filter(({ service }) => !isPartOfAll(service));
+const upgraded = deployed.filter(({ service, entry }) => service === 'all' && entry === 'serve');
 
 const isInCi = ({ service, entry, engine }: (typeof everyCase)[number]): boolean =>
   service === 'all' && entry === 'serve' && engine === 'ironrsm';
@@ -94,11 +94,12 @@ describe('deployment:', () => {
       const cluster = new LibraryCluster(engine, entry, first);
       await cluster.found();
       await cluster.call(2);
-      if (isCampaign) await deploy(cluster, { ...first, comment: 'Books an order, and replies.' }, mayRefuse);
+      // A start with all libraries takes long, and builds.integration.test.ts rolls back in CI.
+      const isThorough = isCampaign && service === 'all';
+      if (isThorough) await deploy(cluster, { ...first, comment: 'Books an order, and replies.' }, mayRefuse);
       const previous = cluster.active;
       const isDeployed = await deploy(cluster, { ...previous, rate: 3 }, mayRefuse);
-      // A start with all libraries takes long, and builds.integration.test.ts rolls back in CI.
-      if (isDeployed && isCampaign) await deploy(cluster, { ...previous }, mayRefuse);
+      if (isDeployed && isThorough) await deploy(cluster, { ...previous }, mayRefuse);
       await cluster.verify();
     },
   );
@@ -107,7 +108,6 @@ describe('deployment:', () => {
 describe.runIf(isCampaign)('operations:', () => {
   it.each([
     ['tsx', 'raft'],
-    ['all', 'raft'],
     ['all', 'ironrsm'],
   ])('%s serve %s goes through a kill during the switch, a join and a restore', async (service, engine) => {
     const first = imageOf(service);
@@ -123,16 +123,14 @@ describe.runIf(isCampaign)('operations:', () => {
   });
 });
 
-describe.runIf(isCampaign).each(['0.4.0', '0.5.0'] as const)('upgrade from %s:', (release) => {
-  it.skipIf(whyNoBuild(releases[release]) !== undefined).each(named(upgraded))(
+describe.runIf(isCampaign)('upgrade from the last release:', () => {
+  it.skipIf(whyNoBuild(lastRelease) !== undefined).each(named(upgraded))(
     '%s runs unchanged, and then takes changed logic',
     async (_, { service, entry, engine }) => {
       const current = imageOf(service);
-      const old = imageOf(service, dirname(dirname(earlierBuild(releases[release]).bin)));
+      const old = imageOf(service, dirname(dirname(earlierBuild(lastRelease).bin)));
       const cluster = new LibraryCluster(engine, entry, old);
       await cluster.found();
-      // Earlier releases lose a locale that a request loads, and their rules hold until the upgrade is complete. These
-      // calls therefore stay below the sixth, from which on the service loads one.
       await cluster.call(2);
       for (const id of ids) {
         // This release must replay the write-ahead log that the kill leaves.

@@ -18,4 +18,7 @@ const inCi: Readonly<Record<string, RefinementSuiteOptions>> = {
   wormtx: { goals: ['returned'] },
 };
 
-for (const name of systemNames()) await sizedSuite(await systemNamed(name), inCi[name]);
+/** The suite adds runs while a goal is unreached. `ironkeel simulate` is for longer searches. */
+const inCampaign: RefinementSuiteOptions = { runs: 8, lightRuns: 40, scheduleRuns: 3 };
+
+for (const name of systemNames()) await sizedSuite(await systemNamed(name), inCi[name], inCampaign);

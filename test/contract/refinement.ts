@@ -1,4 +1,4 @@
-/** Sizes the refinement suite: two short runs in CI. A campaign has the default size, and must reach every goal. */
+/** Sizes the refinement suite: two short runs in CI. A campaign has more, and must reach every goal. */
 import { fileURLToPath } from 'node:url';
 import type { ActionTypes, SystemTypes, TypedSystem } from '../../src/index.js';
 import type { System } from '../../src/system/define/define-system.js';

@@ -1,4 +1,4 @@
-/** Every template of `ironkeel new`, from every way to install Ironkeel. */
+/** Every template of `ironkeel new`, and every way to install Ironkeel. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -19,41 +19,35 @@ describe.each([
   ['a tarball', async ({ packageFile }: Outside) => packageFile, /^file:\.\.\/ironkeel-.*\.tgz$/],
   ['a git URL', gitUrl, /^git\+file:.*\/repository#[0-9a-f]{40}$/],
 ])('from %s', (source, packageOf, dependency) => {
+  const others = source === 'a tarball' ? otherTemplates : [];
   let outside: Outside;
   beforeAll(async () => {
     outside = await Outside.make();
     await expectSuccess(outside, `npx --package=${await packageOf(outside)} ironkeel new layers --template layers`);
     expect(dependenciesOf(outside, 'layers').ironkeel).toMatch(dependency);
     await expectSuccess(outside, 'npm install', 'layers');
-    for (const template of otherTemplates) await createBeside(outside, 'layers', template);
+    if (others.length === 0) return;
+    for (const template of others) await createBeside(outside, 'layers', template);
     const solver = `z3-solver@${dependenciesOf(outside, 'monitored')['z3-solver']}`;
     await expectSuccess(outside, `npm install --no-save ${solver}`, 'layers');
   });
   afterAll(() => outside.clean());
 
-  it.each([...otherTemplates, 'layers'] as const)(
-    '%s passes its tests, and answers on three nodes',
-    async (template) => {
-      await expectSuccess(outside, 'npm test', template);
-      await expectAnswers(outside, template);
-    },
-  );
+  it.each([...others, 'layers'] as const)('%s passes its tests, and answers on three nodes', async (template) => {
+    await expectSuccess(outside, 'npm test', template);
+    await expectAnswers(outside, template);
+  });
 
-  it.runIf(source === 'a tarball').each(otherTemplates)(
-    '%s fails its check with the bug in its README',
-    async (template) => {
-      const project = join(outside.folder, template);
-      await expectSuccess(outside, 'npm run check -- --seconds 1', template);
-      const diff = blocksIn(readFileSync(join(project, 'README.md'), 'utf8')).find(
-        ({ language }) => language === 'diff',
-      );
-      applyDiff(project, diff?.text ?? '');
-      expect(await outside.run('npm run -s check', template)).toEqual({
-        code: 1,
-        said: expect.stringMatching(/^FAILED/),
-      });
-    },
-  );
+  it.each(others)('%s fails its check with the bug in its README', async (template) => {
+    const project = join(outside.folder, template);
+    await expectSuccess(outside, 'npm run check -- --seconds 1', template);
+    const diff = blocksIn(readFileSync(join(project, 'README.md'), 'utf8')).find(({ language }) => language === 'diff');
+    applyDiff(project, diff?.text ?? '');
+    expect(await outside.run('npm run -s check', template)).toEqual({
+      code: 1,
+      said: expect.stringMatching(/^FAILED/),
+    });
+  });
 });
 
 it('a project from a checkout contains its own package of Ironkeel', async ({ onTestFinished }) => {

@@ -1,7 +1,7 @@
 /** Every bug and check fault, with its recorded seed. */
-import { afterEach, beforeEach, it } from 'vitest';
-import { Bench } from '../cli/command-line.js';
-import { expectReplayed, seeded } from './corpus.js';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { Bench, lastJson } from '../cli/command-line.js';
+import { seeded } from './corpus.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -9,7 +9,9 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-const run = (...args: readonly string[]) => bench.run(...args);
-
-for (const located of seeded)
-  it(`${located.system}/${located.plant.id} is caught by its seed`, () => expectReplayed(run, located));
+it.each([...new Set(seeded.map(({ system }) => system))])('each plant of %s is caught by its seed', async (name) => {
+  const ids = seeded.filter(({ system }) => system === name).map(({ plant }) => plant.id);
+  const { code, stdout, stderr } = await bench.run('plants', name, '--only', ids.join(), '--replay-only', '--json');
+  expect(code, `${stderr}${stdout}`).toBe(0);
+  expect(lastJson(stdout).rows).toHaveLength(ids.length);
+});

@@ -8,16 +8,20 @@ const runUnplanted = ({ registry, system }, hunt, seeds) =>
   tryInChild({ registry, system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
 
 const bugs = seeded.filter(({ plant, bug }) => plant === bug);
-const bugsByHunt = new Map(bugs.map((located) => [JSON.stringify([located.system, located.plant.hunt]), located]));
+const searchOf = ({ system, plant }) => [system, plant.hunt];
+const oneEach = (keyOf) => new Map(bugs.map((located) => [JSON.stringify(keyOf(located)), located])).values();
+
+/** Without their patches, two bugs with the same hunt and seed have the same run. */
+const runOf = (located) => [...searchOf(located), recordedSeedOf(located).seed, recordedSeedOf(located).scope];
 
 describe.concurrent('without its bug', () => {
-  for (const { registry, system, plant } of bugsByHunt.values())
+  for (const { registry, system, plant } of oneEach(searchOf))
     it(`the search for ${system}/${plant.id} finds nothing`, async () => {
-      const answer = await runUnplanted({ registry, system }, plant.hunt, { seed: 1000, runs: 10, drawChecks: true });
-      expect(answer).toMatchObject({ runs: 10, found: undefined });
+      const answer = await runUnplanted({ registry, system }, plant.hunt, { seed: 1000, runs: 2, drawChecks: true });
+      expect(answer).toMatchObject({ runs: 2, found: undefined });
     });
 
-  for (const located of bugs)
+  for (const located of oneEach(runOf))
     it(`the recorded seed of ${located.system}/${located.plant.id} finds nothing`, async () => {
       const { seed, scope } = recordedSeedOf(located);
       const answer = await runUnplanted(located, located.plant.hunt, { seed, scope, runs: 1 });

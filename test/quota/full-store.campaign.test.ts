@@ -3,11 +3,11 @@ import { it } from 'vitest';
 import { expectWithinContainer, type FullStore } from './full-store.js';
 
 const runs: readonly FullStore[] = [
-  ...[1024, 512].flatMap((mebibytes) =>
-    (['etcd', 'kv'] as const).flatMap((application) =>
-      ['ironrsm', 'raft'].map((system) => ({ application, system, mebibytes, hasTtls: application === 'kv' })),
-    ),
-  ),
+  // Every pair of an application, an engine and a size occurs once.
+  { application: 'etcd', system: 'ironrsm', mebibytes: 1024 },
+  { application: 'etcd', system: 'raft', mebibytes: 512 },
+  { application: 'kv', system: 'raft', mebibytes: 1024, hasTtls: true },
+  { application: 'kv', system: 'ironrsm', mebibytes: 512, hasTtls: true },
   // The shortest values that lie outside the heap exceed their charge by the most.
   { application: 'kv', system: 'wormpaxos', mebibytes: 512, valueBytes: 257 },
 ];

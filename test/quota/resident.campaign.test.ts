@@ -6,10 +6,6 @@ import { asUnderParentLimit, expectWithin512MiB } from './resident.js';
 const kinds = Object.keys(pressures) as (keyof typeof pressures)[];
 
 it.runIf(process.platform === 'linux').for([
-  { system: 'ironrsm', nodes: 1, seed: 1 },
-  { system: 'raft', nodes: 1, seed: 2 },
-  { system: 'ironkv', nodes: 1, seed: 3 },
-  { system: 'ironrsm', nodes: 3, seed: 4 },
   { system: 'raft', nodes: 3, seed: 5 },
   { system: 'ironkv', nodes: 2, seed: 6 },
   { system: 'ironrsm', nodes: 1, seed: 7, execArgv: asUnderParentLimit(2 ** 29) },

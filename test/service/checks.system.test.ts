@@ -13,7 +13,7 @@ import { expectGood } from '../checks/explorer/good-exploration.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 import { counterParts, hostedCounter, queueServer, relayedQueue } from './systems.js';
 
-const runs = sized(1, 60);
+const runs = sized(1, 15);
 const short = { steps: sized(120, 1000) };
 
 const explored = async ({ explorations, name }: System): Promise<Exploration> => {

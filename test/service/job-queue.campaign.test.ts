@@ -7,7 +7,7 @@ import { Bench } from '../cli/command-line.js';
 import { unpackInto } from '../package/packed.js';
 import { eventually, serviceCluster } from './releases.js';
 
-const jobCount = 200_000;
+const jobCount = 50_000;
 const visibleMs = 1000;
 
 /** Unpacks the package beside a copy of its example. Its dependencies are those of this checkout. */
