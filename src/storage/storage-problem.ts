@@ -7,6 +7,8 @@ export interface Damage {
   readonly finding: string;
   /** The cluster ID, if the evidence has it. It is needed if the directory is a copy from before the bootstrap. */
   readonly birth?: number;
+  /** A whole file is gone, which no torn write explains. */
+  readonly isMissing?: boolean;
 }
 
 /** A string means that the files may be intact, but are unreadable or belong to another node or build. */

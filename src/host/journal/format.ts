@@ -85,6 +85,12 @@ export const blockKinds = {
   returned: 8,
 } as const;
 
+/** The text of an `ended` mark after a refused step. It is part of the format, because recovery reads it. */
+export const refusalMark = (step: number): string => `step ${step} was refused`;
+
+/** Whether the text of an `ended` mark came from `refusalMark`. */
+export const isRefusalMark = (text: string): boolean => text === refusalMark(Number(text.split(' ')[1]));
+
 /** The kinds of records in a step. `sameSend` and `sameSelf` refer to the message of an earlier record in the step. */
 export const recordKinds = {
   receive: 1,

@@ -3,10 +3,12 @@ export { durableBlocks } from './durable-marks.js';
 export {
   commonDigest,
   type HeaderFault,
+  isRefusalMark,
   type JournalHeader,
   type JournalIdentity,
   journalFileName,
   type Recovery,
+  refusalMark,
   type WalStep,
 } from './format.js';
 export { type JournalItem, JournalReader, readJournalHeader } from './reader.js';

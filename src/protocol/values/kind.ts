@@ -25,6 +25,10 @@ export const isPlainObject = (value: object): value is PlainObject => {
   return prototype === Object.prototype || prototype === null;
 };
 
+/** Like `isPlainObject`, for any value. */
+export const isRecord = (value: unknown): value is PlainObject =>
+  typeof value === 'object' && value !== null && isPlainObject(value);
+
 /** The error for a value of no known kind. */
 export const unsupported = (value: unknown): UnsupportedValue => {
   const name = typeof value === 'object' ? (value?.constructor?.name ?? 'object') : typeof value;

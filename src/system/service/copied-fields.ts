@@ -4,7 +4,7 @@
  */
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { growthOf } from '../../protocol/values/footprint.js';
-import { isPlainObject, type PlainObject } from '../../protocol/values/kind.js';
+import { isRecord } from '../../protocol/values/kind.js';
 import { endsWithin } from '../../refinement/ends-within.js';
 import type { Request } from './api.js';
 import { type Definition, execute } from './definition.js';
@@ -30,9 +30,6 @@ interface Copy {
   readonly entriesBefore: number;
   readonly entries: number;
 }
-
-const isRecord = (value: unknown): value is PlainObject =>
-  typeof value === 'object' && value !== null && isPlainObject(value);
 
 const copiesIn = (before: unknown, after: unknown, path: string): readonly Copy[] => {
   if (before === after) return [];

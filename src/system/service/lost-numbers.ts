@@ -5,13 +5,10 @@
 
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { pathText } from '../../protocol/purity/storable.js';
-import { isPlainObject, type PlainObject } from '../../protocol/values/kind.js';
+import { isRecord } from '../../protocol/values/kind.js';
 
 type Key = string | number;
 type Path = readonly Key[];
-
-const isRecord = (value: unknown): value is PlainObject =>
-  typeof value === 'object' && value !== null && isPlainObject(value);
 
 const partsOf = (value: unknown): Iterable<unknown> => {
   if (Array.isArray(value) || value instanceof MapValue) return value.values();

@@ -5,7 +5,7 @@
  * because its counters have grown.
  */
 import { MapValue } from '../../../protocol/maps/map-value.js';
-import { isPlainObject, type PlainObject } from '../../../protocol/values/kind.js';
+import { isRecord } from '../../../protocol/values/kind.js';
 
 /** Mixes two 32-bit hashes. */
 export const mix = (a: number, b: number): number => {
@@ -71,9 +71,6 @@ const modeOf = (value: unknown): number => {
   if (typeof value === 'boolean') return abstractValues[`${value}`];
   return typeof value === 'string' && word.test(value) ? hashOf(value) : 0;
 };
-
-const isRecord = (value: unknown): value is PlainObject =>
-  typeof value === 'object' && value !== null && isPlainObject(value);
 
 /** What one step changed. The arrays are reused by the next step. */
 export interface AbstractStep {
