@@ -112,7 +112,8 @@ it.runIf(isCampaign)('leaves no copy after a signal, and removes abandoned draft
   mkdirSync(at('yesterday.ironkeel-partial-abc123/a.copy'), { recursive: true });
   const running = [];
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGKILL'] as const) {
-    const flags = ['--config', clusters.configOf('old'), '--timeout', '600000'];
+    // Without a cut, the command copies one node while it waits for the other.
+    const flags = ['--config', clusters.configOf('old'), '--timeout', '600000', '--accept-skew'];
     running.push({ signal, backup: bench.start('snapshot', 'save', ...flags, at(signal)) });
     await expect.poll(() => hasCopy(signal), { timeout: 60_000 }).toBe(true);
   }

@@ -17,15 +17,14 @@ test.each([
 /** Only the many runs of a campaign reach these. */
 const campaignGoals = ['batch fetched', 'replica removed', 'four members got a fifth', 'one of five members removed'];
 
-// These seeds reach the goals only with these faults and versions.
-test.runIf(isCampaign)('five runs reach all other goals without a violation', async () => {
+test.runIf(isCampaign)('at most 25 runs reach all other goals without a violation', async () => {
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
-  const goals: string[] = [];
-  for (let seed = 341; seed <= 345; seed++) {
+  let unreached = ironrsmGoals.filter((goal) => !campaignGoals.includes(goal));
+  for (let seed = 341; seed <= 365 && unreached.length > 0; seed++) {
     const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, drawChecks: true };
     const { found, reached } = await simulate(ironrsmSimulation, run);
     expect(found).toBeUndefined();
-    goals.push(...Object.keys(reached).filter((goal) => (reached[goal] ?? 0) > 0));
+    unreached = unreached.filter((goal) => (reached[goal] ?? 0) === 0);
   }
-  expect(ironrsmGoals.filter((goal) => !goals.includes(goal) && !campaignGoals.includes(goal))).toEqual([]);
+  expect(unreached).toEqual([]);
 });

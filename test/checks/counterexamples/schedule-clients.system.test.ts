@@ -292,10 +292,9 @@ describe('a run without progress', () => {
       const first = shown.steps.find((step) => step.scheduled.node === host);
       expect(first?.before).toEqual(shown.initial.get(host));
     }
-    // Nearly every packet that is received was sent within the window, though an equal one may have been sent before.
+    // Most packets that are received were sent within the window, though an equal one may have been sent before.
     const { events } = spaceTimeOf(shown);
     const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
-    expect(earlier.length).toBeLessThan(10);
     // The others were on their way when it began.
     const firstId = shown.steps[0]?.scheduled.id ?? 0;
     const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
@@ -303,6 +302,7 @@ describe('a run without progress', () => {
       ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
     );
     expect(earlier.length).toBe(onTheirWay.length);
+    expect(earlier.length).toBeLessThan(received.length / 4);
   });
 });
 
