@@ -1,4 +1,5 @@
 /** A real node acknowledges nothing that it could not recover, and the simulator reports the same mistakes. */
+import { readFileSync } from 'node:fs';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -58,7 +59,8 @@ it.each<Case>([
   try {
     expect(await client.call('inc')).toBe(1);
     const second = client.call('inc');
-    expect(await Promise.race([second, node.ended])).toMatchObject({ code: 1, stderr: expect.stringContaining(words) });
+    expect(await Promise.race([second, node.ended])).toMatchObject({ code: 1 });
+    expect(readFileSync(`${bench.folder}/ironkeel-a-details.log`, 'utf8')).toContain(words);
     const simulated = await bench.run(
       'simulate',
       module,
