@@ -1,6 +1,7 @@
 /** A real node acknowledges nothing that it could not recover, and the simulator reports the same mistakes. */
-import { readFileSync } from 'node:fs';
+
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { connect } from '../../src/index.js';

@@ -15,6 +15,9 @@ export interface TailOptions {
 
 const fetchMax = 1000;
 
+/** A fetch that lasts this much longer than it should is abandoned. */
+const overdueMs = 5000;
+
 /** The server removes the consumer of a reader that has gone after this long. */
 const abandonedMs = 60_000;
 
@@ -49,6 +52,8 @@ export async function* tail(
       const messages = await consumer.fetch({ max_messages: batch, expires: quietMs });
       const stop = (): void => messages.stop();
       signal.addEventListener('abort', stop);
+      // After a reconnection, the client waits forever for a consumer whose server is down.
+      const overdue = setTimeout(stop, quietMs + overdueMs);
       try {
         if (signal.aborted) return;
         for await (const message of messages) {
@@ -61,6 +66,7 @@ export async function* tail(
           yield message;
         }
       } finally {
+        clearTimeout(overdue);
         signal.removeEventListener('abort', stop);
         stop();
       }
