@@ -7,7 +7,7 @@ it('replaces a consumer whose server is down, although its fetch never ends', as
   onTestFinished(() => void vi.useRealTimers());
   const message = { seq: 1, info: { deliverySequence: 1 } };
   const endless = () => {
-    let stop;
+    let stop = () => {};
     const next = new Promise((resolve) => {
       stop = () => resolve({ done: true });
     });
