@@ -63,7 +63,8 @@ const forms: Readonly<Record<Type, readonly string[]>> = {
     '(1 :> %int) @@ %list',
     'IF %bool THEN %list ELSE %list',
   ],
-  lists: ['{%list, %list}', r`%lists \cup {%list}`, r`%lists \ {%list}`],
+  // `{} \ S` is empty for every `S`, so a monitor does not evaluate an `S` on which the evaluator would fail.
+  lists: ['{%list, %list}', r`%lists \cup {%list}`, r`%lists \ {m}`, r`(%lists \cup {<<>>}) \ {%list}`],
   book: ['Append(%book, %ints)', '<<%ints>>', r`[%book EXCEPT ![%int] = @ \cup %ints]`],
 };
 
