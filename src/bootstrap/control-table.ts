@@ -12,7 +12,7 @@ export interface ControlProtocol {
  * of the bootstrap.
  */
 const receiversOf = {
-  bootstrap: ['peers', 'outsiders', 'search'],
+  bootstrap: ['search', 'outdated', 'peers', 'outsiders'],
   voters: ['peers', 'outsiders'],
   witness: ['witness'],
   versions: ['versions'],

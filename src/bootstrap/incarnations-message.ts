@@ -6,8 +6,8 @@ import { E } from '../spec/prelude.js';
 import { membersMax } from './messages.js';
 
 /**
- * An `inquire` with this question asks for the message. Releases up to 0.6.0 answer with an ordinary status, so a
- * mixed cluster exchanges nothing that a member cannot decode.
+ * An `inquire` with this question asks for the message. A node must never answer it with an ordinary status, because
+ * its peers would take it for a release before 0.7.0 (outdated-peers.ts).
  */
 export const incarnationsQuestion = 0x7_07e5_0000_0000;
 

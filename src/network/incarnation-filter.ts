@@ -35,6 +35,8 @@ export class IncarnationFilter {
   #heads = new Map<EndPoint, FrameHead>();
   /** Members added after bootstrap whose incarnation ID is not known yet. */
   readonly #admitted = new Set<EndPoint>();
+  /** Nodes whose datagrams are dropped, because their release is too old. */
+  readonly ignored = new Set<EndPoint>();
   /** Set during shutdown, to drop new messages from clients. */
   isStopping = false;
   /** Called for each datagram of a node of this cluster that uses a protocol version below the agreed one. */
@@ -82,6 +84,7 @@ export class IncarnationFilter {
   objectionTo(source: EndPoint, datagram: Uint8Array): DatagramDrop | undefined {
     const standing = this.#standing;
     if (standing === undefined) return 'droppedBirth';
+    if (this.ignored.has(source)) return 'droppedConfiguration';
     if (this.#admitted.has(source)) this.#meet(source, datagram);
     const member = this.#heads.get(source);
     if (isSpokenBy(datagram, member ?? this.#client)) return undefined;

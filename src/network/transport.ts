@@ -442,6 +442,12 @@ export class Transport<M> {
     if (this.#membership !== undefined) this.#membership.onOlderVersion = callback;
   }
 
+  /** For members: stops or resumes all protocol messages to and from `peer`. The control channel stays open. */
+  ignore(peer: EndPoint, isIgnored: boolean): void {
+    if (isIgnored) this.#membership?.ignored.add(peer);
+    else this.#membership?.ignored.delete(peer);
+  }
+
   /** Drops further protocol messages from clients. Their acks are still handled, so replies in flight can complete. */
   turnClientsAway(): void {
     if (this.#membership !== undefined) this.#membership.isStopping = true;
@@ -459,7 +465,7 @@ export class Transport<M> {
     const { targetFor } = this.#options;
     const address = targetFor === undefined ? target : targetFor(target);
     if (this.#silent || address === null) this.counters.sendFailures++;
-    else this.#sender.send(address, bytes);
+    else if (this.#membership?.ignored.has(address) !== true) this.#sender.send(address, bytes);
   }
 
   /**

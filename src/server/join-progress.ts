@@ -94,7 +94,7 @@ export const exclusionSentence = (
     `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
   if (names.length > 0) return differs(withPlaces(names.join(', '), system));
   // A new node learns only that something differs, and that may be the snapshots that the cluster was restored from.
-  return `${differs('parameters, application or initial nodes')} If the files agree and this node or its cluster was restored from snapshots, start the node with --join on an empty data directory, once the members run release 0.5.0 or later.`;
+  return `${differs('parameters, application or initial nodes')} If the files agree and this node or its cluster was restored from snapshots, start the node with --join on an empty data directory.`;
 };
 
 /** Logs a node's progress in joining its cluster, and manages the marker file of an in-memory node. */
@@ -312,6 +312,12 @@ export class JoinProgress {
   outdatedPeer({ peer, version, agreed }: OutdatedPeer): void {
     const message = `node ${this.#idOf(peer)} is ignored: it uses protocol version ${version}, and the cluster has switched to version ${agreed}; upgrade that node`;
     this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), version, agreed, message });
+  }
+
+  /** Warns of a node that is ignored under any protocol version. */
+  oldRelease(peer: EndPoint): void {
+    const message = `node ${this.#idOf(peer)} is ignored: it runs a release before 0.7.0, which cannot share a cluster with this one; upgrade that node (docs/guides/upgrade.md)`;
+    this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), message });
   }
 
   /** They may be spare nodes, or the stalled members of the cluster that this node founded before it lost its disk. */

@@ -349,6 +349,7 @@ export class NodeServer {
       onMigrated: (versions) => this.#log('info', 'migrated', versions),
       onTooOld: (found) => this.#excluded(joinProgress.tooOld(found)),
       onOutdatedPeer: (found) => joinProgress.outdatedPeer(found),
+      onOldRelease: (peer) => joinProgress.oldRelease(peer),
     };
   }
 

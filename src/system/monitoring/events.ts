@@ -50,7 +50,7 @@ export interface EventFields {
   quotaReached: Described & { limitBytes: number; usedBytes: number };
   quorumBack: Described;
   quorumLost: Described;
-  peerOutdated: Described & { peer: string; version: number; agreed: number };
+  peerOutdated: Described & { peer: string; version?: number; agreed?: number };
   ready: {
     address: EndPoint;
     resp?: number;
