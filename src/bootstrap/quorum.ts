@@ -16,7 +16,7 @@ interface View {
 export const nonVotersIn = <A extends string>(views: readonly (readonly [A, View | undefined])[]): readonly A[] => {
   const known = views.flatMap(([, view]) => view ?? []);
   const [newest] = known.sort((a, b) => b.configuration - a.configuration);
-  // A node that reports no view, such as one of release 0.6.0, is taken for the voter.
+  // A node that reports no view is taken for the voter.
   return views.flatMap(([node, view]) =>
     view && newest?.voters.some(({ address, life }) => address === node && life !== view.life) ? [node] : [],
   );

@@ -10,10 +10,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { natMax } from '../spec/nat.js';
 import { E } from '../spec/prelude.js';
 
-/**
- * They identify these messages on the out-of-band channel. A leader of 0.3.0 reads only the first kind, and enforces it
- * whatever the store holds.
- */
+/** They identify these messages on the out-of-band channel. */
 const [fixedMagic, defaultMagic] = ['memory', 'budget'];
 
 /** A joining node asks with its limit. A member answers with the size of its store, if that is larger. */

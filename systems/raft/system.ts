@@ -2,11 +2,9 @@
 
 import { systemOf } from '../../src/index.js';
 import { serviceAudit, servicePlain } from '../../src/replication/checks/index.js';
-import { repetitionVersion } from '../../src/replication/host/index.js';
 import { serviceParts } from '../../src/replication/index.js';
 import { membershipOf, wasRemoved } from '../../src/replication/protocol/index.js';
 import { serviceNodes, withConfirmResults } from '../../src/replication/refinement/index.js';
-import { versionOf } from '../../src/replication/shared/index.js';
 import { raftProtocol } from './protocol/engine.js';
 import { configOf } from './protocol/quorum.js';
 import { raftStepInvariants } from './refinement/invariants.js';
@@ -55,7 +53,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
   // An uncommitted configuration may be lost, together with the quorum that it defined.
   sendsEveryVote: (s) => {
     const { index, members } = configOf(s.raft);
-    return versionOf(membershipOf(s)) >= repetitionVersion && members.voters.length > 1 && index <= s.raft.commit;
+    return members.voters.length > 1 && index <= s.raft.commit;
   },
   returning: {
     ...nodes.returning,

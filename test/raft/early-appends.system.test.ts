@@ -10,9 +10,9 @@ import { sized } from '../campaign-size.js';
 afterEach(() => vi.restoreAllMocks());
 
 describe.each([
-  ['raft', 3, 6],
-  ['ironkv-replicated', 1, 3],
-])('%s', (name, nodes, earlierVersion) => {
+  ['raft', 3, 6, true],
+  ['ironkv-replicated', 1, 3, false],
+])('%s', (name, nodes, earlierVersion, isEarly) => {
   const onSlowDisks = async (seed: number, options = {}) => {
     const simulation = await (await systemNamed(name)).simulation('host', undefined, { slowSyncMsMax: 25 });
     const faults = { faults: ['power', 'loss'], strengths: { power: 1, loss: 0.2 } } as const;
@@ -29,10 +29,10 @@ describe.each([
     expect(lost).toBeGreaterThan(0);
   });
 
-  it(`sends nothing early while protocol version ${earlierVersion} is held`, async () => {
+  it(`sends ${isEarly ? 'appends' : 'nothing'} early while protocol version ${earlierVersion} is held`, async () => {
     const sendsEarly = vi.spyOn(ClusterJudge.prototype, 'sendsEarly');
     expect((await onSlowDisks(1, { holdVersion: earlierVersion })).found).toBeUndefined();
-    expect(sendsEarly).not.toHaveBeenCalled();
+    expect(sendsEarly.mock.calls.length > 0).toBe(isEarly);
   });
 
   it("lets the monitor refuse a packet that rests on the leader's unsynced entry", async () => {

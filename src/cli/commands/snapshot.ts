@@ -91,7 +91,7 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
   if (E.isLeft(made)) {
     const { why, isSilent } = made.left;
     if (isSilent !== true) throw new UsageError(`Nothing was saved: ${why}.`);
-    process.stderr.write(`ironkeel: Nothing was saved: ${why}. Check that the nodes run release 0.3.0 or later.\n`);
+    process.stderr.write(`ironkeel: Nothing was saved: ${why}.\n`);
     conclude({ command: 'snapshot save', exitCode: exitCodes.inconclusive, json, fields: { cluster, why } });
     return;
   }

@@ -42,9 +42,6 @@ import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import { type Asked, askedOf } from './pending.js';
 import { batchFor, logFence } from './resp-batches.js';
 
-/** The first protocol version with `weighted`. An older build would refuse it, and diverge from the other replicas. */
-const weightedVersion = 4;
-
 const failed = (message: string, known: Known = 'unknown'): StoreFailure => ({
   tag: 'failed',
   error: { message, known },
@@ -179,9 +176,7 @@ export const rsmStoreOn = (
   activeVersion: () => number,
 ): RespStore => {
   const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
-    keys.some((key) => versionWeight(key) > 1) && activeVersion() >= weightedVersion
-      ? { tag: 'versions', keys, weighted: true }
-      : { tag: 'versions', keys };
+    keys.some((key) => versionWeight(key) > 1) ? { tag: 'versions', keys, weighted: true } : { tag: 'versions', keys };
   const canSelect = (): boolean => activeVersion() >= selectionVersion;
   const connect = shareRequests(() => gateway.session(), logFence());
   return {

@@ -10,7 +10,7 @@ export { keyOf } from './keys.js';
 export { Members } from './members.js';
 export { ownBytes } from './own-bytes.js';
 export { PositionQueue } from './position-queue.js';
-export { Repetition, repetitionVersion } from './repetition.js';
+export { Repetition } from './repetition.js';
 export { ServiceHost, type ServiceRoles, type WaitingRead } from './service-host.js';
 export { StepScope } from './step-scope.js';
 export { Ticker } from './ticker.js';

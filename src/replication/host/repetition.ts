@@ -1,8 +1,5 @@
 /** Lets an idle replica repeat a heartbeat without a sync (docs/reduction.md, "Repeated heartbeats"). */
 
-/** The first protocol version whose hosts do so. Earlier ones keep the timing of their saved simulations. */
-export const repetitionVersion = 6;
-
 /** A replica whose disk hangs must fall silent, or its peers would never replace it. Leases tick more often. */
 const repeatMsMax = 1200;
 

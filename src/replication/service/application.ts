@@ -51,7 +51,7 @@ const quota: QuotaAccess<unknown> = {
   set: (app, limitBytes) => (isManaged(app) ? { ...app, limitBytes } : app),
 };
 
-/** Serializes a state in the form that a replica of an earlier release can receive. */
+/** Serializes a state as the first protocol versions do. Their WALs hold those pieces, and must still replay. */
 export const compatiblePiece = wholeOrPieceOf(wireMax.pieceBytes);
 
 /** The service that `application` runs, if it is one. */

@@ -95,10 +95,7 @@ export type ServiceMessage =
       readonly tag: 'stateDigest';
       readonly opn: number;
       readonly digest: number;
-      /**
-       * Set if a stored copy of a build computed a part of the state. Releases before 0.6.0 drop such a message. That
-       * is intended, because they would let two copies outvote them.
-       */
+      /** Set if a stored copy of a build computed a part of the state. */
       readonly copied?: { readonly since: number; readonly until: number | null };
     }
   | {

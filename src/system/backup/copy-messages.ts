@@ -20,7 +20,7 @@ export const chunkBytes = chunkPages * pageBytes;
 /** Makes an `open` longer than any reply to it, so that a forged source address cannot amplify a flood. */
 export const paddingBytes = 300;
 
-/** As the first byte of that padding, it asks for only the log. Nodes before 0.6.0 ignore it, and send all files. */
+/** As the first byte of that padding, it asks for only the log. */
 export const prefersLog = 1;
 
 /** As that byte, it asks for `prepared`. Nodes before 0.8.0 ignore it, and answer `opened`. */

@@ -10,7 +10,7 @@ import { type CopyFailure, NodeCopy } from './node-copy.js';
 
 const periodMs = 100;
 
-/** Nodes in memory, and releases before 0.5.0, never answer. */
+/** Nodes in memory never answer. */
 const questionsMax = 100;
 
 /** A supplier may pause this long, for example for a checkpoint, before the copy starts again from another one. */

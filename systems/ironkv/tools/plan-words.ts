@@ -58,6 +58,6 @@ export const gapsIn = ({ owners, silent }: Survey): readonly string[] => {
     ...(silent.length === 0 ? [] : [`the plan leaves out ${silent.join(', ')}, which did not answer`]),
     ...(unreported.length === 0
       ? []
-      : [`only load is balanced on ${unreported.join(', ')}, because sizes need the host code of 0.6.0 or later`]),
+      : [`only load is balanced on ${unreported.join(', ')}, because only the host code reports sizes`]),
   ];
 };

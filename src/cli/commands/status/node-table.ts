@@ -40,11 +40,7 @@ const stateOf = ({ view, waitsFor }: NodeRow): string => {
   return waitsFor.length === 0 ? 'waiting for bootstrap' : `waiting for ${waitsFor.join(', ')}`;
 };
 
-const roleOf = ({ view, fields }: NodeRow): string | undefined => {
-  // All that an earlier release of a replicated system says about its role.
-  const earlier = typeof fields?.leading === 'boolean' ? (fields.leading ? 'leader' : 'follower') : undefined;
-  return shownValue(fields?.role) ?? view.role ?? (view.state === 'up' ? earlier : undefined);
-};
+const roleOf = ({ view, fields }: NodeRow): string | undefined => shownValue(fields?.role) ?? view.role;
 
 const commonColumns: readonly Column[] = [
   ['id', ({ view }) => view.id],
