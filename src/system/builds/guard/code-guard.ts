@@ -57,23 +57,27 @@ interface Description {
   readonly activeVersion: number;
   /** For a node that stores builds. */
   readonly active?: ActiveCode | undefined;
-  /** Whether its code runs by the rules of release 0.5.0, as on the nodes of that release, which leave this out. */
-  readonly isFormer?: boolean;
-  /** The build that executes requests, also if the state names none. Release 0.6.0 sends no field from here on. */
+  /** Whether its code runs by the rules of release 0.5.0. */
+  readonly isFormer: boolean;
+  /** The build that executes requests, also if the state names none. */
   readonly executing?: number | undefined;
-  readonly runtimeParts?: typeof runtimeParts;
+  readonly runtimeParts: typeof runtimeParts;
   readonly inputs?: PendingInputs | undefined;
 }
 
 /** Code to compare with. `origin` completes "the code that". */
-interface Reference extends Description {
-  readonly origin: string;
-}
+type Reference = Pick<Description, 'record' | 'activeVersion' | 'active'> & { readonly origin: string };
+
+type PeerReference = Reference & Description;
+
+/** A starting node has no description yet, and that of a release before 0.7.0 is incomplete. */
+const isComplete = (answer: Description | null): answer is Description =>
+  answer?.record?.fingerprints !== undefined && answer.runtimeParts !== undefined;
 
 const peersWaitMs = 1500;
 const switchPollMs = 200;
 
-/** How often a joining node asks the members before it takes them for nodes of a release that describes no code. */
+/** How often a joining node asks the members before it goes on without their description. */
 const joinQueriesMax = 25;
 
 const override = 'To override this check, use --accept-changed-code';
@@ -93,7 +97,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #stored: CodeRecord | undefined;
   /** Computed from the module that an earlier release ran, because that release stored no record. */
   #inherited: CodeRecord | undefined;
-  #peer: Reference | undefined;
+  #peer: PeerReference | undefined;
   #query: CodeQuery<Description> | undefined;
   readonly #survey: PeerSurvey<Description, PeerFinding>;
   readonly #warnings = new Set<string>();
@@ -216,7 +220,9 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   explain(why: string): string {
     const change = this.#stored && why.includes(editAdvice) ? this.#code.changeFrom(this.#stored, 0) : undefined;
     const input = this.#builds?.changes[0];
+    const unloadable = [...(this.#service?.store?.open.values() ?? [])].find(({ text }) => text === '');
     const found =
+      (unloadable === undefined ? '' : `The stored build could not replay it, because ${unloadable.why}. `) +
       (change === undefined ? '' : `Compared with the earlier code, ${change.words}. `) +
       (input === undefined ? '' : `Since the last start, ${input} has changed. `);
     return why.replace(editAdvice, () => found + (this.#stored ? runtimeAdvice(this.#stored) : '') + editAdvice);
@@ -237,7 +243,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
       this.#record = { ...this.#record, deployment: service.deployment.record, firstVersion: service.firstVersion };
     // Of two nodes that start together, the later one gets an answer, and warns of another Node.js.
     this.#survey.findings([...this.#peerIds.keys()], 'start', (peer, source) => {
-      if (peer?.record !== undefined) this.#warnAbout(peer, source);
+      if (isComplete(peer)) this.#warnAbout(peer, source);
       return {};
     });
     if (dataDir === undefined || this.#record === undefined) return E.right(undefined);
@@ -345,7 +351,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     await store?.loadPending(peer?.active?.build ?? unstoredBuild);
     const former = configured.origin?.former?.id;
     if (store === undefined || former === undefined) return E.right(undefined);
-    const isFormerAtPeer = peer && (peer.isFormer !== false || peer.active?.build === former);
+    const isFormerAtPeer = peer && (peer.isFormer || peer.active?.build === former);
     const isFormer = this.#stored?.deployment
       ? this.#stored.sampler === undefined
       : (isFormerAtPeer ?? (hasData || join));
@@ -388,7 +394,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #compare(peers: readonly EndPoint[], round: string): ReadonlyMap<EndPoint, PeerFinding> {
     const findings = this.#survey.findings(peers, round, (peer, source) => {
       // A node that joins only after the switch has no description yet, and checks itself then.
-      if (peer?.record?.fingerprints === undefined) return {};
+      if (!isComplete(peer)) return {};
       this.#warnAbout(peer, source);
       const words = this.#code.disagreement(peer.record, this.#record);
       // An older, unrelated change on the peer must not count as the one that is being deployed.
@@ -453,7 +459,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return !isOtherMajor(record) && (isUpgrade || this.#code.maySampleDifferently(record));
   }
 
-  #objectionToPeer(peer: Reference): string | undefined {
+  #objectionToPeer(peer: PeerReference): string | undefined {
     const [service, { active, record }] = [this.#service, peer];
     const unnamed = this.#unnamedBuildOf(peer);
     if (unnamed !== undefined)
@@ -490,7 +496,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
    * The peer's build, if its state names none and this node would run another in its place. That happens in a new or
    * restored cluster before its first switch, where a newcomer would execute the earlier requests with its own code.
    */
-  #unnamedBuildOf({ active, record, executing = record.deployment?.standIns[0] }: Description): number | undefined {
+  #unnamedBuildOf({ active, executing }: Description): number | undefined {
     // Under earlier protocol versions, the switch may never come.
     if (!this.#isNewcomer || active?.isExact !== true || active.build !== undefined) return undefined;
     const { id, origin } = this.#service?.configured ?? {};
@@ -530,13 +536,13 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     this.#peer = undefined;
     for (let i = 0; i < joinQueriesMax && !this.#peer && !this.#isClosed; i++) await this.#askAgain();
     await this.#awaitSwitch(service);
-    const [peer, active] = [this.#peer as Reference | undefined, this.#active];
+    const [peer, active] = [this.#peer as PeerReference | undefined, this.#active];
     if (peer === undefined || active === undefined || this.#isClosed) return;
     const objection = this.#lacksBuildOf(peer) ? this.#objectionToPeer(peer) : undefined;
     if (objection !== undefined) this.#parts.onLateObjection(objection);
     service.deployment.peerSwitches = peer.active?.switches ?? 0;
     // Without an answer, this node has assumed that the members run their unnamed build as release 0.5.0 did.
-    const hasMisjudged = peer.isFormer === false && peer.active?.build === undefined && this.#runsFormerRules;
+    const hasMisjudged = !peer.isFormer && peer.active?.build === undefined && this.#runsFormerRules;
     service.deployment.start(active, hasMisjudged);
   }
 
@@ -555,7 +561,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     await new Promise<void>((resolve) => {
       setTimeout(resolve, peersWaitMs).unref();
       this.#query = new CodeQuery<Description>(transport, [...peers.keys()], 'record', (answer, source) => {
-        if (answer?.record?.fingerprints !== undefined) {
+        if (isComplete(answer)) {
           // Around a switch, another peer may already have this node's build.
           const isFinal = !isWaiting || !this.#lacksBuildOf(answer);
           if (isFinal) this.#query?.stop();

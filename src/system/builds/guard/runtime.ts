@@ -10,14 +10,14 @@ export const runtimeParts: Readonly<Record<string, string | undefined>> = {
   'time zone data': process.versions.tz,
 };
 
-/** The warning about the peer `id`, if there is a reason. Release 0.6.0 reports only the version of Node.js. */
+/** The warning about the peer `id`, if there is a reason. */
 export const peerRuntimeWarning = (
   id: string,
   { runtime }: CodeRecord,
-  parts?: typeof runtimeParts,
+  parts: typeof runtimeParts,
 ): string | undefined => {
-  const others = Object.entries(parts ?? {}).filter(([name, version]) => version !== runtimeParts[name]);
-  if (parts ? others.length === 0 : runtime === undefined || runtime === process.versions.node) return undefined;
+  const others = Object.entries(parts).filter(([name, version]) => version !== runtimeParts[name]);
+  if (others.length === 0) return undefined;
   const details = others.map(([name, version]) => `, ${name} ${version} instead of ${runtimeParts[name]}`).join('');
   return `This node runs Node.js ${process.versions.node}, and node ${id} has Node.js ${runtime}${details}. They can compute different results, which stops a replica. To avoid that, ${procedure}.`;
 };
