@@ -60,12 +60,13 @@ it
     const cluster = await new OperatedCluster(bench, 'new', store).list('abc');
     const ids = [...'abc'];
     await Promise.all(ids.map((id) => cluster.restore(id, backup, [], build)));
-    const nodes = await Promise.all(ids.map((id) => cluster.start(id, [], build).serving()));
-    expect(await nodes[0]?.ask('SET', 'later', '41')).toBe('+OK');
-    for (const [i, id] of ids.entries()) {
-      await end([(nodes[i] as StoreNode).process], 'SIGTERM');
-      nodes[i] = await cluster.ready(id);
-    }
+    const old = await Promise.all(ids.map((id) => cluster.start(id, [], build).serving()));
+    expect(await old[0]?.ask('SET', 'later', '41')).toBe('+OK');
+    await end(
+      old.map(({ process }) => process),
+      'SIGTERM',
+    );
+    const nodes = await Promise.all(ids.map((id) => cluster.ready(id)));
     rmSync(backup);
     for (const [i, id] of ids.entries()) {
       await nodes[i]?.kill();

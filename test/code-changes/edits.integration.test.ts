@@ -130,20 +130,18 @@ it.each(sized(['raft'], forms))(
 
 describe.each(['0.4.0', '0.5.0'] as const)('a harmless ignored write of a service of %s', (release) => {
   it.runIf(isCampaign && whyNoBuild(releases[release]) === undefined).each(forms)(
-    'never starts to fail in a rolling upgrade of %s, and works afterwards',
+    'never starts to fail in an upgrade of %s, and works afterwards',
     async (form) => {
       const { config, serve, active } = await ordersOn(form, 3);
-      const nodes = await Promise.all(
+      const old = await Promise.all(
         [...'abc'].map((id) => serve(id, { program: earlierBuild(releases[release]).bin })),
       );
       if (release === '0.5.0') await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
       const replies = [await ask(config, 'pay')];
-      for (const [i, id] of [...'abc'].entries()) {
-        nodes[i].child.kill('SIGKILL');
-        await nodes[i].ended;
-        nodes[i] = await serve(id);
-        replies.push(await ask(config, 'pay'));
-      }
+      for (const { child } of old) child.kill('SIGKILL');
+      await Promise.all(old.map(({ ended }) => ended));
+      const nodes = await Promise.all([...'abc'].map((id) => serve(id)));
+      replies.push(await ask(config, 'pay'));
       while (!nodes.every(({ stderr }) => stderr.includes(active))) replies.push(await ask(config, 'pay'));
       expect([...new Set(replies)]).toEqual(['7']);
       await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));

@@ -4,7 +4,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
@@ -126,24 +125,3 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     expect(existsSync(join(cluster.data('a'), 'copied.json'))).toBe(false);
   },
 );
-
-it.runIf(isCampaign).for([
-  ['ironrsm', '0.5.0'],
-  ['raft', '0.5.0'],
-  ['ironrsm', '0.4.0'],
-  ['raft', '0.4.0'],
-] as const)('on %s, two stored copies do not outvote a node of %s', async ([engine, version], { skip }) => {
-  const missing = whyNoBuild(releases[version]);
-  skip(missing !== undefined, missing);
-  const cluster = await deploying(engine);
-  const words = ['serve', ...cluster.place('c', cluster.old), '--trace-dir', bench.folder];
-  cluster.nodes.c = bench.startWith({ program: earlierBuild(releases[version]).bin }, words);
-  await cluster.serve('ab', cluster.old);
-  expect(await cluster.ask('put 5')).toBe('ok');
-  await cluster.deploy('ab');
-  // A replica that lags could copy the state of c, instead of computing its own.
-  await cluster.caughtUp();
-  expect(await cluster.ask(`put ${rare}`)).toBe('ok');
-  await cluster.showUntilStopped('ab');
-  await cluster.stop('c');
-});

@@ -58,28 +58,27 @@ for (const [release, version] of [
   ['0.6.0', '6'],
 ] as const)
   it.runIf(isCampaign && whyNoBuild(releases[release]) === undefined)(
-    `a cluster of ${release} upgrades with kills and a rollback, and then takes an edit at one entry`,
+    `a cluster of ${release} is upgraded after a crash, and then takes an edit at one entry`,
     async () => {
-      const earlier = earlierBuild(releases[release]).bin;
-      const run: { program?: string } = { program: earlier };
+      const run: { program?: string } = { program: earlierBuild(releases[release]).bin };
       const cluster = await clusterOf('abc', run);
       let sum = 0;
-      const roll = async (ids: string, program: string | undefined, module: string, ...flags: string[]) => {
+      const roll = async (ids: string, module: string) => {
         for (const id of ids) {
-          await cluster.stop(id, program === earlier ? 'SIGTERM' : 'SIGKILL');
-          run.program = program;
-          await cluster.serve(id, module, ...flags);
+          await cluster.restart(id, module);
           expect(await cluster.add()).toBe(++sum);
         }
       };
       await cluster.serve('abc', cluster.old);
       await cluster.logged('versionActive');
       expect(await cluster.add()).toBe(++sum);
-      await roll('abc', undefined, cluster.old, '--hold-version', version);
-      await roll('cab', earlier, cluster.old);
-      await roll('abc', undefined, cluster.old);
+      await cluster.stop('abc');
+      run.program = undefined;
+      await cluster.serve('abc', cluster.old, '--hold-version', version);
+      expect(await cluster.add()).toBe(++sum);
+      await roll('abc', cluster.old);
       await cluster.logged('versionActive');
-      await roll('ab', undefined, cluster.next);
+      await roll('ab', cluster.next);
       await cluster.restart('c', cluster.next);
       await cluster.logged('serviceVersion');
       expect(await cluster.add()).toBe(sum + 100);

@@ -172,32 +172,24 @@ it('the setting is refused for a built-in store, and must be true or false', asy
 });
 
 it.runIf(isCampaign && whyNoBuild(releases['0.6.0']) === undefined)(
-  'a service of 0.6.0 answers throughout a rolling upgrade with a rollback, and is confirmed afterwards',
+  'a service of 0.6.0 keeps its state in an upgrade after a crash, and is confirmed afterwards',
   async () => {
-    const run = { program: earlierBuild(releases['0.6.0']).bin };
+    const run: { program?: string } = { program: earlierBuild(releases['0.6.0']).bin };
     const cluster = await serviceCluster(bench, 'ironrsm', 'test', 'abc', run);
-    const [old, module] = [run.program, bench.file('till.mjs', till)];
+    const module = bench.file('till.mjs', till);
     const ask = async (line: string) =>
       (
         await bench.run('client', '--config', cluster.config(module), '--timeout=60000', ...line.split(' '))
       ).stdout.trim();
-    let total = 0;
-    const roll = async (ids: string, program: string | undefined, ...flags: string[]) => {
-      for (const id of ids) {
-        await cluster.stop(id, id === 'b' ? 'SIGKILL' : 'SIGTERM');
-        run.program = program;
-        await cluster.serve(id, module, ...flags);
-        total += 100;
-        expect(await ask('sell bread')).toBe(`${total}`);
-      }
-    };
     await cluster.serve('abc', module);
-    await roll('abc', undefined, '--hold-version', '6');
-    await roll('ca', old);
-    await roll('abc', undefined);
+    expect(await ask('sell bread')).toBe('100');
+    await cluster.stop('abc');
+    run.program = undefined;
+    await cluster.serve('abc', module);
+    expect(await ask('sell bread')).toBe('200');
     await Promise.all([...'abc'].map((id) => cluster.nodes[id].printed('"event":"confirmResults"')));
     const leader = await cluster.leader();
-    expect(await ask(`sell rare-${leader}`)).toBe(`${total + 100}`);
+    expect(await ask(`sell rare-${leader}`)).toBe('300');
     expect((await cluster.nodes[leader].ended).stderr).toContain('STATE_DIFFERS');
   },
 );

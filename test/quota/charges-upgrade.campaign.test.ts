@@ -1,4 +1,4 @@
-/** A full store of 0.5.0 takes the same writes throughout a rolling upgrade, and has more room afterwards. */
+/** A full store of 0.5.0 takes the same writes after an upgrade, and has more room after the protocol switch. */
 import { expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { redis } from '../../src/vitest/contract/redis.js';
@@ -21,21 +21,27 @@ const started = async (options: object) => {
       patiently,
     )
     .toBe(true);
-  const upgrade = async (id: string) => {
-    await cluster.node(id).end('SIGTERM');
-    return cluster.restart(cluster.node(id), { bin: undefined });
+  const upgradeAll = async () => {
+    await Promise.all(cluster.nodes.map((node) => node.end(node.id === 'r1' ? 'SIGKILL' : 'SIGTERM')));
+    await Promise.all(cluster.nodes.map((node) => cluster.restart(node, { bin: undefined, holdVersion: 5 })));
   };
-  return { cluster, upgrade };
+  const endHold = async (id: string) => {
+    await cluster.node(id).end('SIGTERM');
+    return cluster.restart(cluster.node(id), { bin: undefined, holdVersion: undefined });
+  };
+  return { cluster, upgradeAll, endHold };
 };
 
 onRelease('kv on %s', async (system) => {
-  const { cluster, upgrade } = await started({ system, application: 'kv' });
+  const { cluster, upgradeAll, endHold } = await started({ system, application: 'kv' });
   const set = (id: string, n: number) => redis(cluster.node(id), `SET key:${n} ${value} EX 9999`);
   let count = 0;
   while ((await set('r1', count)) === '+OK') count++;
+  await upgradeAll();
+  await expect.poll(() => redis(cluster.node('r1'), 'DBSIZE'), patiently).toBe(`:${count}`);
   for (const id of ['r1', 'r2', 'r3']) {
     expect(await set('r1', count)).toMatch(/^-OOM/);
-    const node = await upgrade(id);
+    const node = await endHold(id);
     await expect.poll(() => redis(node, 'DBSIZE'), patiently).toBe(`:${count}`);
     for (const command of ['PERSIST key:0', 'EXPIRE key:0 9999', 'DEL key:1'])
       expect(await redis(node, command)).toBe(':1');
@@ -46,7 +52,7 @@ onRelease('kv on %s', async (system) => {
 });
 
 onRelease('etcd on %s', async (system) => {
-  const { cluster, upgrade } = await started({
+  const { cluster, upgradeAll, endHold } = await started({
     system,
     application: 'etcd',
     resp: false,
@@ -57,9 +63,11 @@ onRelease('etcd on %s', async (system) => {
     (await client.call('KV/Put', { key, value: value.repeat(times) })).error;
   // This leaves room for three more keys.
   for (let n = 100; n < 214; n++) expect(await put(String(n))).toBeUndefined();
+  await upgradeAll();
+  client = await connect(portOf(cluster.node('r1')));
   for (const id of ['r1', 'r2', 'r3']) {
     expect(await put('long', 100)).toContain('space exceeded');
-    client = await connect(portOf(await upgrade(id)));
+    client = await connect(portOf(await endHold(id)));
     expect(await put(id)).toBeUndefined();
   }
   await expect.poll(() => put('long', 100), patiently).toBeUndefined();

@@ -1,4 +1,4 @@
-/** A rolling upgrade with unchanged flags loses no write, and leaves the store writable. */
+/** An upgrade from a release before 0.7.0, with unchanged flags, loses no write and leaves the store writable. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
@@ -27,7 +27,7 @@ const stores = [
 ] as const;
 
 it.for(stores.flatMap((store) => ['ironrsm', 'raft', 'ironkv'].map((system) => ({ ...store, system }))))(
-  '$system stays writable through an upgrade from $release, and after its next restart',
+  '$system stays writable after an upgrade from $release, and after its next restart',
   async ({ release, values, level, system }, { skip }) => {
     const missing = whyNoBuild(releases[release]);
     skip(missing !== undefined, missing);
@@ -46,6 +46,8 @@ it.for(stores.flatMap((store) => ['ironrsm', 'raft', 'ironkv'].map((system) => (
       }
     };
     await write('old', values);
+    await Promise.all(cluster.nodes.map((node) => node.end(node.id === 'r1' ? 'SIGKILL' : 'SIGTERM')));
+    await Promise.all(cluster.nodes.map((node) => cluster.restart(node, { bin: undefined })));
 
     const replies: Value[] = [];
     let isLoading = true;
@@ -61,13 +63,12 @@ it.for(stores.flatMap((store) => ['ironrsm', 'raft', 'ironkv'].map((system) => (
     };
     const loading = Promise.all([load(), load(), load()]);
     const acknowledged = (): number[] => replies.flatMap((reply, n) => (reply === '+OK' ? [n] : []));
-    const restart = async (node: NodeProcess, signal: NodeJS.Signals): Promise<void> => {
-      await node.end(signal);
+    const restart = async (node: NodeProcess): Promise<void> => {
+      await node.end('SIGKILL');
       await cluster.restart(node, { bin: undefined });
       const before = acknowledged().length;
       await expect.poll(() => acknowledged().length, patiently).toBeGreaterThan(before + 30);
     };
-    for (const node of cluster.nodes) await restart(node, 'SIGTERM');
     // The default of `kv` rises a moment after the switch.
     const raised = level === 'info' && system !== 'ironkv' && { limitBytes: 72 * 2 ** 20 };
     await expect.poll(() => lastQuota(first()), patiently).toMatchObject({ level, ...raised });
@@ -76,7 +77,7 @@ it.for(stores.flatMap((store) => ['ironrsm', 'raft', 'ironkv'].map((system) => (
     const status = async (): Promise<{ id: string; role: string; quota: unknown }[]> =>
       JSON.parse((await ironkeel('status', '--config', cluster.configFile, '--json', '--timeout', '20000')).stdout)
         .rows;
-    await restart(cluster.node((await status()).find(({ role }) => role === 'leader')?.id ?? 'r1'), 'SIGKILL');
+    await restart(cluster.node((await status()).find(({ role }) => role === 'leader')?.id ?? 'r1'));
     await write('later', 100);
     isLoading = false;
     await loading;

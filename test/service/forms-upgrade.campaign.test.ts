@@ -1,4 +1,4 @@
-/** Unchanged services of earlier releases, in each form, in a rolling restart. */
+/** Unchanged services of earlier releases, in each form, after all their nodes were killed and upgraded. */
 import { describe, expect, it } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { clusterOf, patiently } from './forms.js';
@@ -17,12 +17,9 @@ describe.each(['0.3.0', '0.4.0'] as const)('a service of %s', (release) => {
       (await bench.startWith(old, ['client', '--config', config, '--timeout=60000', ...words]).ended).stdout.trim();
     await serve(ids, [], old);
     expect(await ask('add 1')).toBe('ok');
-    for (const id of ids) {
-      await kill(id);
-      await serve(id, ['--max-memory', '1MiB']);
-      expect(await (id === 'a' ? askOld('add', '1') : ask('add 1'))).toBe('ok');
-    }
-    expect(await ask('size')).toBe(String(size + 1));
+    await kill(ids);
+    await serve(ids, ['--max-memory', '1MiB']);
+    expect([await askOld('add', '1'), await ask('add 1'), await ask('size')]).toEqual(['ok', 'ok', '3']);
     for (const node of nodes.values())
       await expect.poll(() => node.stderr, patiently).toMatch(new RegExp(`versionActive.*"version":${version}`));
     await expect.poll(() => ask('add 400000'), patiently).toContain('OOM');

@@ -3,7 +3,6 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 
@@ -174,40 +173,19 @@ describe('a rolling upgrade to a version with new semantics', () => {
   });
 });
 
-describe('a member that runs a release without protocol versions', () => {
-  it.runIf(isCampaign)('holds the cluster on version 1, and is refused after the switch', async ({ skip }) => {
-    const missing = whyNoBuild(releases['4e1366ef']);
-    skip(missing !== undefined, missing);
-    const { bin: program } = earlierBuild(releases['4e1366ef']);
-    const released = (): Running =>
-      bench.startWith({ program }, ['serve', '--config', config('v1'), '--node', 'a', '--data-dir', dataDir('a')]);
+describe('a member that is rolled back to a copy of its data directory from before the switch', () => {
+  it.runIf(isCampaign)('is refused by the other members', async () => {
     await clusterOf(2);
-    let [a, b] = await Promise.all([ready(released()), ready(start('v2', 'b'))]);
-    await b.printed('"for":["a"]');
+    const [a, b] = await Promise.all([ready(start('v1', 'a')), ready(start('v2', 'b'))]);
     expect(await add()).toBe(1);
-    expect(logLines(a.stderr).filter(({ level }) => level !== 'info')).toEqual([]);
-    await end(a, 'SIGKILL');
-
-    // The new build keeps the data directory readable for the release, until the switch.
-    await end(await ready(start('v2', 'a', '--hold-version', '1')), 'SIGKILL');
-    a = await ready(released());
-    expect(await add()).toBe(2);
     await end(a, 'SIGKILL');
     cpSync(dataDir('a'), dataDir('before'), { recursive: true });
 
-    a = start('v2', 'a');
+    const upgraded = start('v2', 'a');
     await b.printed('"event":"versionActive"');
-    await end(a, 'SIGKILL');
-    const refused = await released().ended;
-    expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('node.json is of version 3')]);
-
-    // A copy of the data directory from before the switch gets past that check, but not past the other members.
+    await end(upgraded, 'SIGKILL');
     rmSync(dataDir('a'), { recursive: true });
     cpSync(dataDir('before'), dataDir('a'), { recursive: true });
-    a = await ready(released());
-    await add();
-    await b.printed('node a is ignored: it uses protocol version 1, and the cluster has switched to version 2');
-    await end(a, 'SIGKILL');
     const excluded = await start('v1', 'a').ended;
     expect(excluded.code).toBe(2);
     expect(excluded.stderr).toContain(

@@ -24,7 +24,8 @@ it.for(stores)('$system with the groups $groups keeps a lock', async ({ system, 
   const nodes = ids.map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}`, group: groups[i] }));
   const application = system === 'ironkv' ? undefined : 'kv';
   bench.file('store.yaml', JSON.stringify({ cluster: 'store', system, application, nodes }));
-  const start = (id: string, options = {}) => new StoreNode(bench, 'store', id, [], options).serving();
+  const start = (id: string, options = {}, ...flags: string[]) =>
+    new StoreNode(bench, 'store', id, flags, options).serving();
   const rebooted = async (node: StoreNode, options = {}): Promise<StoreNode> => {
     await node.kill();
     rmSync(`${bench.folder}/store-a/clock.json`);
@@ -38,12 +39,14 @@ it.for(stores)('$system with the groups $groups keeps a lock', async ({ system, 
   // The WAL that the new build replays has a leap.
   let node = await rebooted(first, old);
   await expectLock(node);
-  node = await rebooted(node);
-  if (other !== undefined) {
+  await other?.kill();
+  const [upgraded, held] = await Promise.all([rebooted(node), other && start('b', {}, '--hold-version', '1')]);
+  node = upgraded;
+  if (held !== undefined) {
     // A group that switched by itself would no longer hear the other one.
     await node.process.printed('"event":"versionWaiting"');
-    await expectLock(other);
-    await other.kill();
+    await expectLock(held);
+    await held.kill();
     await (await start('b')).switched();
   }
   await expectLock(await node.switched());

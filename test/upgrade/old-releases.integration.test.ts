@@ -1,0 +1,97 @@
+/** Nodes and clients of the releases before 0.7.0, beside those of this one. */
+import { afterEach, beforeEach, expect, it, onTestFailed } from 'vitest';
+import { earlierBuild, lastRelease, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { campaignOnly, sized } from '../campaign-size.js';
+import { Bench, type RunOptions } from '../cli/command-line.js';
+import { end } from '../cluster/durable-clusters.js';
+import { StoreNode } from '../cluster/store-node.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const withHistory = it.skipIf(whyNoBuild(releases['0.2.0']) !== undefined);
+const built = (commit: string): RunOptions => ({ program: earlierBuild(commit).bin });
+const systems = ['raft', ...campaignOnly('ironrsm', 'ironkv')];
+
+const clusterOf = async (system: string) => {
+  const ports = await bench.ports(3);
+  const nodes = [...'abc'].map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}` }));
+  const application = system === 'ironkv' ? undefined : 'kv';
+  const config = bench.file('store.yaml', JSON.stringify({ cluster: 'store', system, application, nodes }));
+  const start = (id: string, options: RunOptions = {}, ...flags: string[]): StoreNode => {
+    const node = new StoreNode(bench, 'store', id, flags, options);
+    onTestFailed(() => console.error(node.process.stderr.slice(-2000)));
+    return node;
+  };
+  const serve = (ids: string, options?: RunOptions): Promise<StoreNode[]> =>
+    Promise.all([...ids].map((id) => start(id, options).serving()));
+  const client = async (options: RunOptions, ...words: string[]): Promise<string> =>
+    (await bench.startWith(options, ['client', '--config', config, '--timeout=60000', ...words]).ended).stdout.trim();
+  return { start, serve, client };
+};
+
+const ignored = (id: string): string => `node ${id} is ignored: it runs a release before 0.7.0`;
+
+withHistory.each(systems)('%s ignores a node of 0.6.0 until it is upgraded, and keeps its data', async (system) => {
+  const { start, serve } = await clusterOf(system);
+  const old = built(releases['0.6.0']);
+  const before = await serve('abc', old);
+  for (const node of before) await node.switched();
+  expect(await before[0].ask('SET', 'n', '1')).toBe('+OK');
+  for (const node of before) await node.kill();
+
+  // Node a sees the old node start, and b finds it running.
+  const a = start('a');
+  await a.process.printed('"event":"access"');
+  const outdated = start('c', old);
+  await a.process.printed(ignored('c'));
+  const b = await start('b').serving();
+  await b.process.printed(ignored('c'));
+  expect(await b.ask('INCR', 'n')).toBe(':2');
+  await outdated.kill();
+
+  const [c] = await serve('c');
+  await c.switched();
+  expect(await c.ask('INCR', 'n')).toBe(':3');
+  for (const node of [a, b, c]) await node.kill();
+});
+
+withHistory.each(systems)('a node of 0.6.0 exchanges no protocol message with a new one of %s', async (system) => {
+  const { start, serve } = await clusterOf(system);
+  const [a, b, c] = await serve('abc', built(releases['0.6.0']));
+  await c.switched();
+  expect(await c.ask('SET', 'n', '1')).toBe('+OK');
+  await end([c.process], 'SIGTERM');
+  const upgraded = start('c');
+  for (const id of 'ab') await upgraded.process.printed(ignored(id));
+  for (let n = 2; n < 50; n++) expect(await b.ask('INCR', 'n')).toBe(`:${n}`);
+  await end([upgraded.process], 'SIGTERM');
+  expect(upgraded.process.stderr).toMatch(/"messagesReceived":0\b/);
+  for (const node of [a, b]) await node.kill();
+});
+
+withHistory.each(systems)('a new cluster of %s takes no node of 0.7.0 for outdated, even if held', async (system) => {
+  const { start } = await clusterOf(system);
+  const held = ['--hold-version', '1'];
+  const started = [start('a', built(lastRelease), ...held), start('b', {}, ...held), start('c')];
+  const nodes = await Promise.all(started.map((node) => node.serving()));
+  await nodes[2].process.printed('"event":"versionWaiting"');
+  for (const [i, node] of nodes.entries()) expect(await node.ask('INCR', 'n')).toBe(`:${i + 1}`);
+  for (const node of nodes) await node.kill();
+  for (const { process } of nodes) expect(process.stderr).not.toContain('peerOutdated');
+});
+
+withHistory.each(systems)('a client of an old release reads and writes correctly on %s', async (system) => {
+  const { serve, client } = await clusterOf(system);
+  const nodes = await serve('abc');
+  await nodes[0].switched();
+  for (const release of sized<readonly (keyof typeof releases)[]>(['0.6.0'], ['0.6.0', '0.2.0'])) {
+    await client(built(releases[release]), 'set', 'release', release);
+    expect(await client({}, 'get', 'release')).toBe(release);
+    expect(await client(built(releases[release]), 'get', 'release')).toBe(release);
+  }
+  for (const node of nodes) await node.kill();
+});
