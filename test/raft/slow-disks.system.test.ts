@@ -7,9 +7,21 @@ import { campaignOnly, sized } from '../campaign-size.js';
 afterEach(() => vi.restoreAllMocks());
 
 /** A fifth of the default times, so 140 ms stands for 700 ms. */
-const parameters = { electionTimeoutMs: 100, heartbeatPeriodMs: 20, receiveMax: 256 };
+const times = { electionTimeoutMs: 100, heartbeatPeriodMs: 20, receiveMax: 256 };
+
+/** With one request for each round trip, the Redis clients of some seeds would never be served within their timeout. */
+const roomy = {
+  inflightEntriesMax: 2048,
+  inflightBytesMax: 1 << 22,
+  catchUpOpsMax: 64,
+  catchUpBytesMax: 1 << 18,
+  pipelineMax: 4,
+  batchRequestsMax: 64,
+  batchBytesMax: 1 << 18,
+};
 
 const run = async (name: string, lastingSyncMs: readonly number[], seed: number) => {
+  const parameters = { ...times, ...(name === 'raft' && roomy) };
   const simulation = await (await systemNamed(name)).simulation('host', undefined, { lastingSyncMs, parameters });
   const nodes = name === 'ironkv-replicated' ? 1 : Math.max(3, lastingSyncMs.length);
   return simulation.run({ seed, nodes, steps: 300, faults: [], drawChecks: true });
