@@ -186,6 +186,10 @@ describe('a member that is rolled back to a copy of its data directory from befo
     await end(upgraded, 'SIGKILL');
     rmSync(dataDir('a'), { recursive: true });
     cpSync(dataDir('before'), dataDir('a'), { recursive: true });
+    // With its marks, b would refuse the copy as outdated before the versions are compared.
+    await end(b, 'SIGTERM');
+    rmSync(join(dataDir('b'), 'peer-marks'), { force: true });
+    start('v2', 'b');
     const excluded = await start('v1', 'a').ended;
     expect(excluded.code).toBe(2);
     expect(excluded.stderr).toContain(
