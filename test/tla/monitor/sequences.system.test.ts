@@ -30,7 +30,10 @@ const leaves: Readonly<Record<Type, readonly string[]>> = {
   book: ['book[n]'],
 };
 
-/** `%type` stands for an expression of that type, and `X` for a new bound name. */
+/**
+ * `%type` stands for an expression of that type, and `X` for a new bound name. `%!type` is never undefined: a monitor
+ * tests membership without listing the set, so it skips a part that cannot change the result, as in `<<>> \in Seq(S)`.
+ */
 const forms: Readonly<Record<Type, readonly string[]>> = {
   int: ['Len(%list)', 'Head(%list)', 'Last(%list)', '%list[%int]', 'Cardinality(%lists)', 'marks[n][%list]'],
   bool: [
@@ -38,10 +41,10 @@ const forms: Readonly<Record<Type, readonly string[]>> = {
     '%list # %list',
     '%book = %book',
     '%lists = %lists',
-    r`%list \in %lists`,
-    r`%list \in Seq(%ints)`,
-    r`%list \in %ints \X Nat`,
-    r`%list \in [%ints -> 0..1]`,
+    r`%list \in %!lists`,
+    r`%list \in Seq(%!ints)`,
+    r`%list \in %!ints \X Nat`,
+    r`%list \in [%!ints -> 0..1]`,
     r`%int \in DOMAIN %list`,
     'IsPrefix(%list, %list)',
     'IsSuffix(%list, %list)',
@@ -63,20 +66,23 @@ const forms: Readonly<Record<Type, readonly string[]>> = {
     '(1 :> %int) @@ %list',
     'IF %bool THEN %list ELSE %list',
   ],
-  // `{} \ S` is empty for every `S`, so a monitor does not evaluate an `S` on which the evaluator would fail.
-  lists: ['{%list, %list}', r`%lists \cup {%list}`, r`%lists \ {m}`, r`(%lists \cup {<<>>}) \ {%list}`],
+  lists: ['{%list, %list}', r`%lists \cup {%list}`, r`%lists \ {%!list}`],
   book: ['Append(%book, %ints)', '<<%ints>>', r`[%book EXCEPT ![%int] = @ \cup %ints]`],
 };
+
+/** The forms that can be undefined. */
+const partialForm = /^(Head|Last|Tail|Front|SubSeq)\(|\[%(int|list)\]$/;
 
 const actionCount = 10;
 
 const randomModule = (random: Choices): string => {
   let names = 0;
-  const of = (type: Type, depth: number): string => {
+  const of = (type: Type, depth: number, isTotal = false): string => {
     if (depth === 0 || random.chance(0.2)) return random.pick(leaves[type]);
     const name = `x${names++}`;
-    const form = random.pick(forms[type]).replace(/(?<!\\)\bX\b/g, name);
-    return `(${form.replace(/%([a-z]+)/g, (_, part: Type) => of(part, depth - 1))})`;
+    const allowed = forms[type].filter((form) => !(isTotal && partialForm.test(form)));
+    const form = random.pick(allowed).replace(/(?<!\\)\bX\b/g, name);
+    return `(${form.replace(/%(!?)([a-z]+)/g, (_, mark, part: Type) => of(part, depth - 1, isTotal || mark === '!'))})`;
   };
   const updates = [
     ...Object.entries(variables).map(([name, type]) => () => [name, `![n] = ${of(type, 2)}`]),
