@@ -184,6 +184,6 @@ it.each([
 ])('the comparison fails if %s', async (_, file, find, replacement) => {
   const compiler = await mutant(file, find, replacement);
   expect(() => {
-    for (let seed = 1; seed <= 60; seed++) compareOn(compiler, seed, {});
+    for (let seed = 1; seed <= 300; seed++) compareOn(compiler, seed, {});
   }).toThrow(/^seed \d+: .*the monitor returned/);
 });
