@@ -11,7 +11,7 @@ import { restoredIn } from './restoring.js';
 const systems = [
   ['the lock', async () => restoredIn(lockSimulation, [1, ...campaignOnly(2, 3)])],
   ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, ...campaignOnly(2, 3)])],
-  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, ...campaignOnly(3, 4, 5)], {})],
+  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, ...campaignOnly(3, 4, 5, 6, 7, 8)], {})],
   [
     'LockServ with numbers on its packets',
     async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, ...campaignOnly(3, 4, 5, 6, 7, 8)], {}),
