@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Counterexample, writeCounterexample } from '../../src/checks/counterexamples/counterexample.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 import { firstRelease, inCi, jsonIn, rowsOf, unpackedFixtures } from './fixtures.js';
 
@@ -72,7 +72,17 @@ describe('a counterexample', () => {
 
   const some = inCi(replayed).filter(({ file }) => !/ironkv|vard|wormpaxos|raft/.test(file));
 
-  it.each(sized(some, replayed))('is replayed by the same steps: $release, $file', async (row) => {
+  // One has only a seed. In the other, a leader now checks its quorum later, because its followers answer slowly.
+  const differing = ['4e1366ef/counterexamples/ironkv-K4.json', '0.2.0/counterexamples/ironkv-replicated-G2.json'];
+  const same = replayed.filter(({ release, file }) => !differing.includes(`${release}/${file}`));
+
+  it.runIf(isCampaign).each(differing)('still shows its violation, in other steps: %s', async (path) => {
+    const [release, ...file] = path.split('/');
+    const { code, stdout } = await bench.run('replay', pathOf(release, file.join('/')));
+    expect([code, stdout]).toEqual([4, expect.stringContaining('found the same violation with different steps')]);
+  });
+
+  it.each(sized(some, same))('is replayed by the same steps: $release, $file', async (row) => {
     const { code, stdout } = await bench.run('replay', pathOf(row.release, row.file), '--json');
     expect([code, lastJson(stdout)]).toMatchObject([1, row.replay]);
   });
