@@ -1,4 +1,5 @@
 /** Users' programs of earlier releases run unchanged, on the data directories that they left after a kill. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpack } from '../../bench/fixtures/expected.js';
@@ -22,14 +23,18 @@ const leftToCampaigns = [
   'handler-sorts-its-input',
   'raft-catches-errors',
   'service-as-application',
-  'service-catches-a-write',
   'service-on-handlers',
   'service-on-raft',
   'field-types-on-raft',
   'kept-requests',
 ];
 
-const rows = programs.flatMap((one) => (leftToCampaigns.includes(one.name) ? campaignOnly(one) : [one]));
+/** This program needs an upgrade step of the changelog. */
+const catching = programs.find(({ name }) => name === 'service-catches-a-write');
+
+const rows = programs
+  .filter((one) => one !== catching)
+  .flatMap((one) => (leftToCampaigns.includes(one.name) ? campaignOnly(one) : [one]));
 
 it.each(rows)('$name replies as under $release, also after another kill', async ({ source, release }) => {
   unpack(source, bench.folder);
@@ -46,4 +51,21 @@ it.each(rows)('$name replies as under $release, also after another kill', async 
     for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"event":"violation"');
     expect(replies).toMatchObject(expected);
   }
+});
+
+it('a service that catches a write to its state fails its requests, and has its data once the write is gone', async () => {
+  unpack(catching.source, bench.folder);
+  const { nodes, requests } = commandsOf(bench.folder);
+  const repliesOfOneStart = async () => {
+    const node = bench.start(...nodes[0]);
+    await node.printed('"event":"ready"');
+    const replies = [await bench.run(...requests[0]), await bench.run(...requests[1])];
+    node.child.kill('SIGTERM');
+    await node.ended;
+    return replies;
+  };
+  const refusal = { code: 2, stderr: expect.stringContaining('changed its state or an argument in place') };
+  expect(await repliesOfOneStart()).toMatchObject([refusal, refusal]);
+  bench.file('program.mjs', readFileSync(join(bench.folder, 'program.mjs'), 'utf8').replace('state.sum += 100;', ''));
+  expect(await repliesOfOneStart()).toMatchObject(jsonIn(join(catching.source, repliesFile))[0]);
 });
