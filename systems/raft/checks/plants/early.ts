@@ -20,6 +20,7 @@ const unsynced = (id: string, title: string, patch: Patch, hunt: Partial<Hunt> =
   seenIn: 'no known case; a risk of packets that leave during a sync',
   planted: 'the host',
   checks: ['REF'],
+  simulatedOnly: true,
   patches: [patch],
   hunt: { ...outages, monitored: true, ...hunt },
 });
@@ -60,6 +61,7 @@ export const earlyPlants: readonly Plant[] = [
     seenIn: 'no known case; a risk of one message with two purposes',
     planted: 'the host',
     checks: ['INV'],
+    simulatedOnly: true,
     patches: [inEarly('match <= this.#durableIndex(disk) && !', 'this.#durableIndex(disk) >= 0 && !')],
     hunt: outages,
   },
@@ -69,6 +71,7 @@ export const earlyPlants: readonly Plant[] = [
     seenIn: 'no known case; a risk of early appends',
     planted: 'the host',
     checks: ['INV'],
+    simulatedOnly: true,
     patches: [inEarly(', log.config.index);', ');')],
     hunt: { runs: 2000, steps: 1000, mixed: true },
   },
