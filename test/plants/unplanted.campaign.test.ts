@@ -1,11 +1,12 @@
 /** A catch says nothing about a bug if its hunt makes correct code fail too, as a timeout below the round trip does. */
 import { describe, expect, it } from 'vitest';
 import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
-import { tryInChild } from '../../src/campaign/plants/trial.js';
+import { runTrial } from '../../src/campaign/plants/trial-runs.js';
 import { seeded } from './corpus.js';
 
+/** Without patches, the trials can share this process and its compiled code. */
 const runUnplanted = ({ registry, system }, hunt, seeds) =>
-  tryInChild({ registry, system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
+  runTrial({ registry, system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
 
 const bugs = seeded.filter(({ plant, bug }) => plant === bug);
 const searchOf = ({ system, plant }) => [system, plant.hunt];
@@ -14,7 +15,7 @@ const oneEach = (keyOf) => new Map(bugs.map((located) => [JSON.stringify(keyOf(l
 /** Without their patches, two bugs with the same hunt and seed have the same run. */
 const runOf = (located) => [...searchOf(located), recordedSeedOf(located).seed, recordedSeedOf(located).scope];
 
-describe.concurrent('without its bug', () => {
+describe('without its bug', () => {
   for (const { registry, system, plant } of oneEach(searchOf))
     it(`the search for ${system}/${plant.id} finds nothing`, async () => {
       const answer = await runUnplanted({ registry, system }, plant.hunt, { seed: 1000, runs: 2, drawChecks: true });
