@@ -25,9 +25,12 @@ const simulateWith = (
   simulate({ ...ironrsmSimulation, definition: { ...ironrsmSimulation.definition, createHost } }, run);
 
 /** The first seed's run that finds something; throws where none does. */
-const firstFound = async (createHost: (configuration: Configuration, me: EndPoint) => ReplicaHost) => {
+const firstFound = async (
+  createHost: (configuration: Configuration, me: EndPoint) => ReplicaHost,
+  faults: RunOptions['faults'] = faultNames,
+) => {
   for (const seed of seeds) {
-    const { found } = await simulateWith(createHost, options(seed));
+    const { found } = await simulateWith(createHost, { ...options(seed), faults });
     if (found !== undefined) return found;
   }
   throw new Error('no seed found anything');
@@ -152,7 +155,9 @@ describe("a faulty replica is stopped before the step's packets are sent", () =>
         if (this.executor.opsComplete > 0) throw new Error('one is enough');
       }
     }
-    const found = await firstFound(made(Fragile));
+    // With an unauthorized packet at hand, the same throw is the security violation of the next test.
+    const faults = faultNames.filter((name) => name !== 'stranger');
+    const found = await firstFound(made(Fragile), faults);
     expect(found).toMatchObject({ check: 'HOST', code: 'HOST_THREW', evidence: { message: 'one is enough' } });
     expect(found.trace.length).toBeGreaterThan(0);
   });
