@@ -204,7 +204,7 @@ describe('the configuration of a cluster', () => {
   it('that does not exist is refused', () => {
     const read = readConfig('/nowhere/c.yaml');
     expect(E.isLeft(read) && read.left).toEqual([
-      '/nowhere/c.yaml: there is no such file; pass the cluster configuration file with --config',
+      '/nowhere/c.yaml: there is no such file; pass the path of the cluster configuration',
     ]);
   });
 });

@@ -66,6 +66,7 @@ export interface NeedsKeys {
 export interface Stopped {
   readonly tag: 'stopped';
   readonly message: string;
+  readonly isOutOfMemory?: true;
 }
 
 /** Asked before each attempt. Returns a result if the script should no longer start. */
@@ -112,8 +113,10 @@ export class Abort {
 export const mebibytes = (bytes: number): string => `${Number((bytes / 2 ** 20).toPrecision(3))} MiB`;
 
 /** The result of a script that needed more than `bytesMax`. */
-export const outOfMemory = (bytesMax: number): Stopped =>
-  stopped(`exceeded the memory limit of ${mebibytes(bytesMax)}`);
+export const outOfMemory = (bytesMax: number): Stopped => ({
+  ...stopped(`exceeded the memory limit of ${mebibytes(bytesMax)}`),
+  isOutOfMemory: true,
+});
 
 /** The result of a script whose commands exceeded the budget of a request. */
 export const overBudget: Stopped = stopped(`created or copied more than ${mebibytes(requestBudgetBytes)} of values`);

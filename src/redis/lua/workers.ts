@@ -6,7 +6,6 @@ import { Worker } from 'node:worker_threads';
 import {
   type Job,
   type JobResult,
-  outOfMemory,
   type Refusal,
   type ScriptLimits,
   stopped,
@@ -167,9 +166,7 @@ export class ScriptWorkers {
   #finish(thread: Thread, result: JobResult): void {
     clearTimeout(thread.timer);
     const { task } = thread;
-    const reducedBytes = task?.reducedBytesMax;
-    const needsMore =
-      reducedBytes !== undefined && result.tag === 'stopped' && result.message === outOfMemory(reducedBytes).message;
+    const needsMore = task?.reducedBytesMax !== undefined && result.tag === 'stopped' && result.isOutOfMemory;
     // A stopped script has written nothing, so it can run again once the large one has ended.
     if (task !== undefined && needsMore) this.#waiting.unshift(task);
     else task?.resolve(result);

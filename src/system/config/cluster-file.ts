@@ -1,5 +1,6 @@
 /** Parses and validates the YAML cluster configuration. Each error gives its location and how to fix it. */
 
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
 import type { MemberList } from '../../client/member-list.js';
@@ -248,5 +249,6 @@ export const locateMistake = (mistake: string, text: string, name: string, { par
 /** Reads the configuration file without parsing it. */
 export const readConfig = (path: string): E.Either<readonly string[], string> => {
   const text = attempt(path, () => readTextFile(path, fileKinds.configuration).text);
-  return E.isRight(text) ? text : E.left([`${text.left[0]}; pass the cluster configuration file with --config`]);
+  if (E.isRight(text) || existsSync(path)) return text;
+  return E.left([`${text.left[0]}; pass the path of the cluster configuration`]);
 };
