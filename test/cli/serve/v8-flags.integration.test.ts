@@ -24,7 +24,7 @@ const [set, asked] = [setFlagsFromString, []];
 v8.setFlagsFromString = (option) => { asked.push(option); set(option); };
 syncBuiltinESMExports();
 const first = tag();
-tuneEngine(Number(process.env.CORES));
+tuneEngine(Number(process.env.CORES), globalThis.memoryBytes ?? 2 ** 31);
 const told = { changed: asked.length > 0 || tag() !== first };
 if (process.versions.node.startsWith('24.')) told.asked = [...asked];
 else if (told.changed) {
@@ -64,6 +64,11 @@ describe("a node's V8 configuration", () => {
       ? { changed: true, asked: ['--external-memory-accounted-in-global-limit'] }
       : { changed: false };
     expect(toldWith(2)).toEqual(isNode20 ? { ...followed, alone: [true, true], inlinesLess: true } : other);
+  });
+
+  it.runIf(isNode24)('keeps the full collections for buffers in a small container', () => {
+    const small = '--import=data:text/javascript,globalThis.memoryBytes=2**29';
+    expect(toldWith(2, small)).toEqual({ changed: false, asked: [] });
   });
 
   it.runIf(isNode20)('keeps parallel scavenging if there are enough cores', () => {

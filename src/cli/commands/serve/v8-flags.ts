@@ -4,6 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { machineBytes } from '../../../platform/memory.js';
 
 /** The V8 of Node 20, on which the settings below were measured. They do not pay on Node 24. */
 const engineVersion = '11.3.';
@@ -55,13 +56,19 @@ const fullCollections = new FinalizationRegistry<undefined>(setGrowth);
 /**
  * Without this flag, the V8 of Node 24 starts a full collection after every 64 MB of new buffers, although a minor one
  * would free nearly all of them. With values of 1 MB, those collections take half of a node's CPU time.
+ * With less memory than `bytesMin`, a node needs them to stay within its limit.
  */
-const buffersInHeapLimit = { flag: 'external-memory-accounted-in-global-limit', engineVersion: '13.6.' };
+const buffersInHeapLimit = {
+  flag: 'external-memory-accounted-in-global-limit',
+  engineVersion: '13.6.',
+  bytesMin: 2 ** 31,
+};
 
 /** Applies the settings to this process, except those given on Node's command line. */
-export const tuneEngine = (cores = availableParallelism()): void => {
+export const tuneEngine = (cores = availableParallelism(), memoryBytes: number = machineBytes()): void => {
   const isGiven = (name: string): boolean => process.execArgv.some((arg) => arg.replaceAll('_', '-').includes(name));
-  if (process.versions.v8.startsWith(buffersInHeapLimit.engineVersion) && !isGiven(buffersInHeapLimit.flag))
+  const hasRoom = memoryBytes >= buffersInHeapLimit.bytesMin;
+  if (hasRoom && process.versions.v8.startsWith(buffersInHeapLimit.engineVersion) && !isGiven(buffersInHeapLimit.flag))
     setFlagsFromString(`--${buffersInHeapLimit.flag}`);
   if (!process.versions.v8.startsWith(engineVersion)) return;
   if (!isGiven('--interrupt-budget=')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
