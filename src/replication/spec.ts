@@ -253,7 +253,7 @@ const applied = (
   value: Uint8Array,
   c: Configuration,
   budget = new Budget(Infinity),
-): { app: unknown; reply: Uint8Array } => {
+): { app: unknown; reply: Uint8Array; isVoid?: true } => {
   let { app } = s;
   let bytes = 0;
   const replies: Uint8Array[] = [];
@@ -264,10 +264,9 @@ const applied = (
     replies.push(reply);
     bytes += lengthBytes + reply.length;
     if (bytes > wireMax.valueBytes || (budget.isExceeded && operations.length > 1))
-      return { app: s.app, reply: new Uint8Array() };
+      return { app: s.app, reply: new Uint8Array(), isVoid: true };
   }
-  const reply = replyOf(replies);
-  return { app: c.app.recorded?.(s.app, app, reply) ?? app, reply };
+  return { app, reply: replyOf(replies) };
 };
 
 const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configuration): RsmSpec | undefined => {
@@ -283,8 +282,10 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
   if (value.length > c.parameters.requestBytesMax) return undefined;
   const budget = new Budget(s.spentBytes === undefined ? Infinity : (step.allowanceBytes ?? requestBudgetBytes));
-  const { app, reply } = applied(s, value, c, budget);
+  const { app: after, reply, isVoid } = applied(s, value, c, budget);
   if (budget.isExceeded && step.allowanceBytes !== undefined) return undefined;
+  // Only a logged request extends the history of confirmed results. A read must change nothing.
+  const app = isVoid ? after : (c.app.recorded?.(s.app, after, reply) ?? after);
   const entry: Executed = { until, value, reply, gone: false };
   return {
     ...s,

@@ -39,11 +39,11 @@ const told = (held: string | undefined, command: KvCommand = { tag: 'get', key }
 /** Asked once 'b' had taken the place of 'a', before 'c' came. */
 const asked = after(service.init, open, write(1, 'a'), write(2, 'b'), ask, write(3, 'c'));
 
-const judged = (state: RsmSpec, value: Uint8Array | null, question = get, number = 1) => {
+const judged = (state: RsmSpec, value: Uint8Array | null, question = get, number = 1, spec = service) => {
   const sent = new SentPackets<RsmMessage>((m) => rsmCodec.encode(m));
   sent.add({ source: client, target: replica, message: { tag: 'read', reader: 5, number: 1, value: question } });
   const message: RsmMessage = { tag: 'answer', reader: 5, number, value };
-  return service.justifies(state, { source: replica, target: client, message }, sent);
+  return spec.justifies(state, { source: replica, target: client, message }, sent);
 };
 
 const refused = (why: string) => ({ left: { code: 'REPLY_UNJUSTIFIED', evidence: { why } } });
@@ -63,6 +63,13 @@ describe('a read', () => {
     expect(judged(asked, told('c', command), valueWith(command))).toMatchObject(
       refused('no moment since the question has this answer'),
     );
+  });
+
+  it('leaves the history of confirmed results alone, which a logged request extends', () => {
+    const app = { ...kv, recorded: (_, state) => ({ ...state, isRecorded: true }) };
+    const confirmed = rsmService({ replicas: [replica], app, parameters: defaultParameters });
+    expect(judged(asked, told('c'), get, 1, confirmed)).toEqual(E.right(undefined));
+    expect(confirmed.next(asked, write(4, 'd')).value.app.isRecorded).toBe(true);
   });
 
   it('may be referred to the log, in a reply to its sender', () => {
