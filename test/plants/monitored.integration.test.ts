@@ -50,6 +50,7 @@ it.each([
 /** These decision rules also forbid harmless steps, such as a pre-vote. A later seed must then reach the monitor. */
 const stricterRules = [
   'a server votes only for a log that is at least as up to date as its own',
+  'a server that is free to vote grants its vote to an up-to-date candidate',
   "a follower acknowledges only the entries and the round of its leader's message",
 ];
 
