@@ -122,6 +122,8 @@ it.runIf(isCampaign)(
   { timeout: timeoutMs },
   async () => {
     const config = await cluster('', 3);
+    // Two nodes send to one mailbox.
+    writeFileSync(config, readFileSync(config, 'utf8').replace('accept: [', 'accept: [global-fifo, '));
     const otherSpec = bench.file('other.tla', relay.spec.replace('sent + 1', 'sent + 2'));
     const other = bench.file('other.yaml', readFileSync(config, 'utf8').replace('relay.tla', 'other.tla'));
     const [a, c] = [bench.startNode(config, 'a'), bench.startNode(other, 'c')];
