@@ -1,6 +1,14 @@
-import { expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { servicePhase } from '../../src/cli/commands/check/service-phase.js';
 import { PersistentMap, S, service } from '../../src/index.js';
+import * as limits from '../../src/refinement/ends-within.js';
+
+// The search gives up after some seconds, which a busy machine must not decide.
+const { endsWithin } = limits;
+beforeEach(() => {
+  vi.spyOn(limits, 'endsWithin').mockImplementation((_, work) => endsWithin(Infinity, work));
+});
+afterEach(() => void vi.restoreAllMocks());
 
 const id = S.text(16);
 
@@ -20,6 +28,7 @@ test.for([
   ['array state', Array(2000).fill(''), (slots, { shelf, id }) => [slots.with(shelf, id), 'ok']],
 ] as const)('check names the large %s that a request copies', ([field, init, apply]) => {
   expect(warningsOf(init, apply)).toEqual([expect.stringContaining(`"add" copies the ${field}, which can have more`)]);
+  expect(limits.endsWithin).toHaveBeenCalledWith(5000, expect.any(Function));
 });
 
 test.for([
