@@ -41,7 +41,7 @@ const load = async (path: string, { system, keyFile }: ConnectOptions): Promise<
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     // The readers are those of the command line, whose advice names flags.
-    throw new UsageError(error.message.replace('with --config', 'to connect').replace('with --key', 'as keyFile'));
+    throw new UsageError(error.message.replace('with --key', 'as keyFile'));
   }
 };
 

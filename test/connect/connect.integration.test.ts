@@ -192,7 +192,7 @@ describe('connect', () => {
 
   it('refuses a missing file, a wrong option and the wrong system', async () => {
     const file = 'examples/three-replicas.yaml';
-    await expect(connect('absent.yaml')).rejects.toThrow(/absent\.yaml.*to connect/);
+    await expect(connect('absent.yaml')).rejects.toThrow(/absent\.yaml.*pass the path/);
     await expect(connect(file, { timeout: 1 } as never)).rejects.toThrow('no option "timeout"');
     await expect(connect(file, { timeoutMs: -1 })).rejects.toThrow('timeoutMs is -1');
     await expect(connect(file, { system: store })).rejects.toThrow('handlers-store');

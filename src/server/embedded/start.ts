@@ -58,7 +58,7 @@ const flagsOf = (config: string, options: EmbeddedOptions): ServeFlags => {
 
 /** The node's advice names flags, such as `--data-dir` for `dataDir`. A command at its end keeps its flags. */
 const reworded = (message: string): string =>
-  message.replace('with --config', 'to serve').replace(/ironkeel init .*|--([a-z-]+)/g, (flag, name = '') => {
+  message.replace(/ironkeel init .*|--([a-z-]+)/g, (flag, name = '') => {
     const option =
       name === 'key' ? 'keyFile' : name.replace(/-(.)/g, (_: string, letter: string) => letter.toUpperCase());
     return Object.hasOwn(optionTypes, option) ? `{ ${option} }` : flag;
