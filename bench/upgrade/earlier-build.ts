@@ -14,7 +14,7 @@ export const releases = {
   '0.5.0': 'fedcc7df90bf7bd0889247a7ac0205237c9e72f9',
   '0.6.0': '85131eded2d83118fb7d4f0cf9c4c9daa8afe559',
   '0.7.0': '401c2da0b3a14b047d3bc06170c60b8dc0e20e6e',
-  '0.8.0': 'e049a7870604b35d90372f029ffdf261ea41c712',
+  '0.8.0': '4e47c7d1b8f570c9a0a51bcb663fa7d580c58a64',
 } as const;
 
 /** The commit of the latest release before this package's version. */
