@@ -18,7 +18,7 @@ export const releases = {
 } as const;
 
 /** The commit of the latest release before this package's version. */
-export const lastRelease = releases['0.7.0'];
+export const lastRelease = releases['0.8.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {

@@ -20,6 +20,7 @@ const limitsVersion = 2;
 const writesVersion = 3;
 const exactVersion = 4;
 export const confirmingVersion = 5;
+const latestVersion = 6;
 
 /** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
 const writesInput = 0;
@@ -32,12 +33,15 @@ const confirmingInput = natMax - 2;
 /** The input that starts or ends the history of results. */
 export const historyInput = (isOn: boolean): number => natMax - (isOn ? 3 : 4);
 
-const firstReservedInput = historyInput(false);
+const latestInput = natMax - 5;
+
+const firstReservedInput = latestInput;
 
 const versionInputs: Readonly<Record<number, number>> = {
   [writesVersion]: writesInput,
   [exactVersion]: exactInput,
   [confirmingVersion]: confirmingInput,
+  [latestVersion]: latestInput,
 };
 
 const quotaInput = (limitBytes: number): number =>
@@ -77,7 +81,8 @@ export const withHistorySetting = (usage: Usage, state: unknown, input: number):
 export const configured = (usage: Usage | undefined, state: unknown, input: number): Usage | undefined => {
   if (input === writesInput) return { ...usage, version: usage?.version ?? writesVersion };
   if (input === exactInput) return { ...usage, version: Math.max(exactVersion, usage?.version ?? 0) };
-  if (input === confirmingInput) return { ...usage, version: confirmingVersion };
+  if (input === confirmingInput) return { ...usage, version: Math.max(confirmingVersion, usage?.version ?? 0) };
+  if (input === latestInput) return { ...usage, version: latestVersion };
   if (usage === undefined) return input === limitsVersion ? {} : undefined;
   if (input >= firstReservedInput && input < natMax) return withHistorySetting(usage, state, input);
   return input > limitsVersion
@@ -91,8 +96,8 @@ export const limitVersions = <S, M>(
   usageOf: (state: S) => Usage | undefined,
   runningService: (state: S) => RunningService<M>,
 ): Versions<unknown, S, M> => ({
-  current: confirmingVersion,
-  earlier: { 1: {}, 2: {}, 3: {}, 4: {} },
+  current: latestVersion,
+  earlier: { 1: {}, 2: {}, 3: {}, 4: {}, 5: {} },
   inGroups: { startVersion: 1 },
   switchover: {
     message: (version) => message(versionInputs[version] ?? version),

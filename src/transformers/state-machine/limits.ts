@@ -159,6 +159,7 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
 
 /** The protocol version from which a plain state machine has a usage, and replicas confirm its results. */
 const plainConfirmingVersion = 2;
+const plainLatestVersion = 3;
 
 /** The same parts for a plain state machine. */
 export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
@@ -167,18 +168,20 @@ export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
     return { state, reply, usage };
   }),
   configured: (usage, state, input) => {
+    if (input === plainLatestVersion) return { ...usage, version: plainLatestVersion };
     if (usage !== undefined) return withHistorySetting(usage, state, input) ?? usage;
     return input === plainConfirmingVersion ? {} : undefined;
   },
   screen: () => undefined,
   versions: (usageOf) => ({
-    current: plainConfirmingVersion,
-    earlier: { 1: {} },
+    current: plainLatestVersion,
+    earlier: { 1: {}, 2: {} },
     inGroups: { startVersion: 1 },
     switchover: {
       message: inputOf,
+      skipsVersions: true,
       compactFilesSince: plainConfirmingVersion,
-      active: (state) => (usageOf(state) === undefined ? 1 : plainConfirmingVersion),
+      active: (state) => (usageOf(state) === undefined ? 1 : (usageOf(state)?.version ?? plainConfirmingVersion)),
     },
   }),
   confirmedSince: plainConfirmingVersion,

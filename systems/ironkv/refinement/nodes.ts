@@ -85,7 +85,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   versions: {
     current: protocolVersion,
     // The fields of later versions are absent until the switch, so there is nothing to migrate or revert.
-    earlier: { 1: {}, 2: {}, 3: {}, 4: {} },
+    earlier: { 1: {}, 2: {}, 3: {}, 4: {}, 5: {} },
     inGroups: {
       startVersion: 2,
       clockChange: { action: 'tick', since: 3 },

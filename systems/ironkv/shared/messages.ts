@@ -500,7 +500,7 @@ export const firstKvSchema: Schema<KvMessage> = schema((S) =>
 );
 
 /** The protocol version of this build. */
-export const protocolVersion = 5;
+export const protocolVersion = 6;
 
 /** The messages of a protocol version from 2 on. */
 export const kvSchemaOf = (version: number): Schema<KvMessage> =>
