@@ -3,9 +3,7 @@
  * thread, so it fires even though the event loop is blocked.
  */
 import { createContext, Script } from 'node:vm';
-import { abandonProbe } from '../protocol/purity/ambient.js';
-import { abandonHiddenWrites } from '../protocol/purity/hidden-writes.js';
-import { backToOwnClock } from './host/other-clock.js';
+import { savePurityState } from '../protocol/purity/interruption.js';
 
 /**
  * The real time after which a host step or its check counts as hung. With sixteen processes on two cores, the longest
@@ -26,6 +24,7 @@ export const endsWithin = (msMax: number, work: () => void): boolean => {
     work();
     return true;
   }
+  const restore = savePurityState();
   place.work = work;
   try {
     const timeout = Math.ceil(Math.min(msMax, timerMsMax));
@@ -34,9 +33,7 @@ export const endsWithin = (msMax: number, work: () => void): boolean => {
     throw new Error('the work did not run, because its thread is being terminated');
   } catch (error) {
     if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-    abandonProbe();
-    abandonHiddenWrites();
-    backToOwnClock();
+    restore();
     return false;
   }
 };

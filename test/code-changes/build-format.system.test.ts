@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import {
   buildPath,
   readBuild,
@@ -16,7 +16,7 @@ import { loadCopy } from '../../src/system/builds/copy/stored-copy.js';
 import { textDigest } from '../../src/system/builds/tokens.js';
 import { configured, scratch } from './recorded.js';
 
-afterAll(() => noteCommonJs(false));
+afterAll(() => forgetUserCode());
 
 const fixture = (of: number, name = 'service'): string =>
   fileURLToPath(new URL(`./version-${of}/${name}`, import.meta.url));

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { versionSource } from '../../src/spec/version-source.js';
 import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
 import { importModule } from '../../src/system/modules/modules.js';
@@ -12,7 +12,7 @@ import { definitionOf } from '../../src/system/service/definition.js';
 import { machineOf } from '../../src/system/service/machine.js';
 import { machineLimits } from '../../src/transformers/state-machine/limits.js';
 
-afterAll(() => noteCommonJs(false));
+afterAll(() => forgetUserCode());
 
 const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
 afterAll(() => rmSync(directory, { recursive: true }));

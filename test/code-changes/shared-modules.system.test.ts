@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { applicationApart } from '../../src/replication/applications.js';
 import { BuildGuard } from '../../src/system/builds/guard/build-guard.js';
 import { LoadedCode } from '../../src/system/builds/guard/loaded-code.js';
@@ -10,7 +10,7 @@ import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
 import { editedModule, moduleDigests } from '../../src/system/builds/tokens.js';
 import { asking, configured, scratch, unpack } from './recorded.js';
 
-afterAll(() => noteCommonJs(false));
+afterAll(() => forgetUserCode());
 
 const buildOf = (files: Record<string, string>) => ({
   exported: 'default',

@@ -1,7 +1,7 @@
 /** Writes to frozen state whose error the user's code catches. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { PersistentMap } from '../../src/index.js';
-import { noteCatch } from '../../src/protocol/purity/caught-writes.js';
+import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { formsOf } from './user-code.js';
 
 const initial = () => ({ n: 0, items: [] as number[], users: PersistentMap.of([['ada', { n: 0 }]]) });
@@ -17,11 +17,11 @@ const quietly = (write: (s: State) => unknown) => (s: State) => {
 };
 
 beforeEach(() => {
-  noteCatch();
+  noteUserCode({ catches: 'system.ts' });
   vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 });
 afterEach(() => {
-  noteCatch(false);
+  forgetUserCode();
   vi.unstubAllEnvs();
   vi.restoreAllMocks();
 });

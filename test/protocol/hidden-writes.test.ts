@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { messagesOf, PersistentMap, service } from '../../src/index.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { replayAsWritten } from '../../src/protocol/purity/caught-writes.js';
-import { noteCommonJs } from '../../src/protocol/purity/ignored-writes.js';
+import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
@@ -62,11 +62,11 @@ const confirmedApplication = (change: (s: State) => unknown) => {
 };
 
 beforeEach(() => {
-  noteCommonJs();
+  noteUserCode({ commonJs: 'library.cjs' });
   vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
 });
 afterEach(() => {
-  noteCommonJs(false);
+  forgetUserCode();
   vi.restoreAllMocks();
 });
 

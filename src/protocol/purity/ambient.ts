@@ -184,12 +184,15 @@ export const withoutUsingReadings = <R>(trial: () => R): R => {
   }
 };
 
-/**
- * Deactivates the probe after a watchdog has terminated a step, which skips the `finally` of `underProbe`. The caller
- * restores the globals.
- */
-export const abandonProbe = (): void => {
-  active = undefined;
+/** Returns the function that restores the present probe, clocks and random source after a step was terminated. */
+export const saveAmbient = (): (() => void) => {
+  const outer = active;
+  const globals = currentGlobals();
+  return () => {
+    if (active !== outer) active?.secrets?.restore();
+    active = outer;
+    install(globals);
+  };
 };
 
 /**

@@ -2,6 +2,7 @@
  * Stack overflows in a service's code. Whether a call overflows depends on the depth of its caller and on what V8 has
  * compiled, so it can differ between replicas (docs/adr/0059-services-on-engines.md).
  */
+import type { Session } from 'node:inspector';
 
 export const isStackOverflow = (error: unknown): error is RangeError =>
   error instanceof RangeError && error.message.includes('call stack');
@@ -40,7 +41,22 @@ export const isRecursion = ({ stack = '' }: Error): boolean => {
   return new Set(frames).size < frames.length;
 };
 
-let isUnoptimized = false;
+/** The inspector session that keeps code unoptimized. */
+let coverage: Session | undefined;
+
+const stopCoverage = (session: Session): void => {
+  coverage = undefined;
+  session.post('Profiler.stopPreciseCoverage');
+  session.disconnect();
+};
+
+/** Returns the function that ends a later call of `unoptimized`, if that call was terminated. */
+export const saveOptimization = (): (() => void) => {
+  const outer = coverage;
+  return () => {
+    if (coverage !== undefined && coverage !== outer) stopCoverage(coverage);
+  };
+};
 
 /**
  * Calls `run` without optimized code, so that its frames have the same size in every process. To do so, it turns on
@@ -54,14 +70,12 @@ export const unoptimized = <A>(run: () => A): { readonly result: A } | undefined
   session.post('Profiler.enable');
   // A session on its own thread answers before `post` returns.
   session.post('Profiler.startPreciseCoverage', { callCount: true }, (error) => {
-    isUnoptimized = error === null;
+    coverage = error === null ? session : undefined;
   });
   try {
-    return isUnoptimized ? { result: run() } : undefined;
+    return coverage !== undefined ? { result: run() } : undefined;
   } finally {
-    isUnoptimized = false;
-    session.post('Profiler.stopPreciseCoverage');
-    session.disconnect();
+    stopCoverage(session);
   }
 };
 
@@ -81,7 +95,7 @@ export const warmedUp = <A>(run: () => A, isPatient = false): A => {
     try {
       return run();
     } catch (error) {
-      if (isUnoptimized || !isStackOverflow(error) || !isRecursion(error)) throw error;
+      if (coverage !== undefined || !isStackOverflow(error) || !isRecursion(error)) throw error;
       if (attempt === attemptsMax[isPatient ? 'patient' : 'quick']) {
         const last = isPatient ? unoptimized(run) : undefined;
         if (last === undefined) throw error;

@@ -10,6 +10,7 @@ import { keepsCaughtWrites, mayCatchWrites } from './caught-writes.js';
 import { Copies } from './copies.js';
 import { mayImportCommonJs, runsOn } from './ignored-writes.js';
 import { mayWriteState, warnOfWrite } from './in-place.js';
+import { type Conversion, inMode, stepMode } from './mode.js';
 import { reachedCopy } from './reached-copy.js';
 import { runsDiffer } from './runs-differ.js';
 import { isFreezing, mayHoldBytes } from './storable.js';
@@ -17,29 +18,14 @@ import { Views } from './views.js';
 
 type Run<A extends readonly unknown[], R = unknown> = (...args: A) => R;
 
-/** Converts the arguments of `api.apply`, and its result. */
-interface Conversion {
-  readonly inward: (value: unknown) => unknown;
-  readonly outward: (value: unknown) => unknown;
-}
-
-let conversion: Conversion | undefined;
-
-const under = <R>(given: Conversion | undefined, work: () => R): R => {
-  const outer = conversion;
-  conversion = given;
-  try {
-    return work();
-  } finally {
-    conversion = outer;
-  }
-};
+const under = <R>(conversion: Conversion | undefined, work: () => R): R => inMode({ conversion }, work);
 
 /** For `api.apply`, which checks its own writes. It cannot work on views, and would freeze a handler's copy. */
 export const asRequest = <A extends readonly unknown[]>(
   args: A,
   run: Run<A, readonly unknown[]>,
 ): readonly unknown[] => {
+  const { conversion } = stepMode();
   if (conversion === undefined) return run(...args);
   const { inward, outward } = conversion;
   return under(undefined, () => run(...(args.map(inward) as unknown as A))).map(outward);
@@ -123,24 +109,8 @@ export const runKeeping = <A extends readonly unknown[], R>(
   return result[0] as R;
 };
 
-let isSought = false;
-
 /** Runs requests under a protocol version that looks for hidden writes. Earlier logs must keep their results. */
-export const seekingHiddenWrites = <R>(work: () => R): R => {
-  const outer = isSought;
-  isSought = true;
-  try {
-    return work();
-  } finally {
-    isSought = outer;
-  }
-};
-
-/** Forgets a run that was aborted without its `finally` blocks. */
-export const abandonHiddenWrites = (): void => {
-  conversion = undefined;
-  isSought = false;
-};
+export const seekingHiddenWrites = <R>(work: () => R): R => inMode({ seeksHiddenWrites: true }, work);
 
 /** Whether such a request is running. */
-export const seeksHiddenWrites = (): boolean => isSought;
+export const seeksHiddenWrites = (): boolean => stepMode().seeksHiddenWrites;

@@ -3,6 +3,7 @@
  * choice depends only on the code and the arguments, so replicas and WAL replay make the same one.
  */
 import { caughtWritesAdvice, keepsCaughtWrites } from './caught-writes.js';
+import { inMode, stepMode } from './mode.js';
 import { isFreezing } from './storable.js';
 
 /**
@@ -11,18 +12,8 @@ import { isFreezing } from './storable.js';
  */
 export type CopyScope = 'nothing' | 'input' | 'state' | 'maps';
 
-let isInChecker = false;
-
 /** Runs the synchronous `work` of a checker, which reports a write to the state instead of copying the state. */
-export const reportingWrites = <A>(work: () => A): A => {
-  const outer = isInChecker;
-  isInChecker = true;
-  try {
-    return work();
-  } finally {
-    isInChecker = outer;
-  }
-};
+export const reportingWrites = <A>(work: () => A): A => inMode({ reportsWrites: true }, work);
 
 const wrapped = new WeakMap<object, readonly (object | undefined)[]>();
 
@@ -43,13 +34,14 @@ const catchesErrors = (step: object | undefined): boolean =>
 export const scopesFor = (step: object): (() => readonly CopyScope[]) => {
   const catches = catchesErrors(step);
   return () => {
-    if ((catches && keepsCaughtWrites()) || !isFreezing()) return isInChecker ? ['state'] : ['state', 'maps'];
-    return isInChecker ? ['nothing', 'input'] : ['nothing', 'input', 'state', 'maps'];
+    const { reportsWrites } = stepMode();
+    if ((catches && keepsCaughtWrites()) || !isFreezing()) return reportsWrites ? ['state'] : ['state', 'maps'];
+    return reportsWrites ? ['nothing', 'input'] : ['nothing', 'input', 'state', 'maps'];
   };
 };
 
 /** Whether a step may write to its copy of the state. */
-export const mayWriteState = (): boolean => !isInChecker;
+export const mayWriteState = (): boolean => !stepMode().reportsWrites;
 
 const warned = new Set<string>();
 

@@ -6,6 +6,7 @@ import { StopNode } from '../../spec/stop-node.js';
 import { Probe, type Source, underProbe } from './ambient.js';
 import { Copies } from './copies.js';
 import { type CopyScope, mayWriteState, scopesFor, warnOfWrite } from './in-place.js';
+import { inMode, setStepMode, stepMode } from './mode.js';
 import { runsDiffer } from './runs-differ.js';
 import { freeze, isFreezing, mayHoldBytes, pathText, storageMistake } from './storable.js';
 import { type WriteWatch, watchWrites } from './write-watch.js';
@@ -36,34 +37,24 @@ export interface Checked {
 
 type Step<A extends readonly unknown[], R> = (...args: A) => R;
 
-let isInMemory = false;
-
 /** Runs a node that has no data directory. It never recovers, so `unlessInMemory` skips its checks. */
 export const runInMemory = async <A>(run: () => Promise<A>): Promise<A> => {
-  isInMemory = true;
+  setStepMode({ ...stepMode(), skipsChecks: true });
   try {
     return await run();
   } finally {
-    isInMemory = false;
+    setStepMode({ ...stepMode(), skipsChecks: false });
   }
 };
 
 /** Like `runInMemory`, for the synchronous work of a search whose findings are replayed with the checks. */
-export const withoutPurityChecks = <A>(work: () => A): A => {
-  const outer = isInMemory;
-  isInMemory = true;
-  try {
-    return work();
-  } finally {
-    isInMemory = outer;
-  }
-};
+export const withoutPurityChecks = <A>(work: () => A): A => inMode({ skipsChecks: true }, work);
 
 /** `checked`, or `plain` during `runInMemory` and `withoutPurityChecks`. */
 export const unlessInMemory =
   <A extends readonly unknown[], R>(checked: (...args: A) => R, plain: (...args: A) => R) =>
   (...args: A): R =>
-    isInMemory ? plain(...args) : checked(...args);
+    stepMode().skipsChecks ? plain(...args) : checked(...args);
 
 const collectors = new Set<Checked[]>();
 

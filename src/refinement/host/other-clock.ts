@@ -40,9 +40,6 @@ const use = (date: DateConstructor, random: () => number, now: () => number): vo
   performanceMethods.now = now;
 };
 
-/** Restores the real clock and random source after `underOtherClock` was terminated, which skips its `finally`. */
-export const backToOwnClock = (): void => use(realDate, realRandom, realNow);
-
 /**
  * Calls the synchronous `run` with fake `Date`, `Math.random` and `performance.now`, and then restores them. It does
  * not affect references captured earlier (`const { now } = Date`), or the sources in `node:` modules.
@@ -52,6 +49,6 @@ export const underOtherClock = <A>(run: () => A): A => {
   try {
     return run();
   } finally {
-    backToOwnClock();
+    use(realDate, realRandom, realNow);
   }
 };

@@ -8,11 +8,10 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { noteCatch } from '../../protocol/purity/caught-writes.js';
-import { noteCommonJs } from '../../protocol/purity/ignored-writes.js';
+import { noteUserCode } from '../../protocol/purity/user-code.js';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
-import { importsCommonJs, mayCatchErrors, startHooks, urlOfCopy } from './graph.js';
+import { startHooks, urlOfCopy, userCodeOf } from './graph.js';
 import { ownDirectory } from './hooks.js';
 import { loadingApart, type ModuleCache, type RequireCalls } from './late-require.js';
 import { type Surroundings, watchSurroundings } from './shared-objects.js';
@@ -74,8 +73,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
     if (href.startsWith(ownDirectory)) return E.right((await import(href)) as Exports);
     startHooks();
     const exports = (await noticingSloppyFiles(() => importChecked(href))) as Exports;
-    if (importsCommonJs(urlOfCopy(file, copy))) noteCommonJs();
-    if (mayCatchErrors(urlOfCopy(file, copy))) noteCatch();
+    noteUserCode(userCodeOf(urlOfCopy(file, copy)));
     if (copy === '') imported.set(file, exports);
     return E.right(exports);
   } catch (error) {

@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { isModuleNamespaceObject } from 'node:util/types';
-import { noteLoadedCommonJs } from '../../protocol/purity/ignored-writes.js';
 import { stopFreezing } from '../../protocol/purity/storable.js';
+import { noteUserCode } from '../../protocol/purity/user-code.js';
 import { codeUrl } from '../../spec/bundled.js';
 
 const { cache } = createRequire(codeUrl);
@@ -28,6 +28,6 @@ export const noticingSloppyFiles = async <A>(load: () => Promise<A>): Promise<A>
   const loaded = await load();
   const added = Object.keys(cache).filter((file) => !known.has(file));
   if (added.some(isSloppy)) stopFreezing();
-  else if (added.some((file) => !ownLibraries.test(file) && lacksStrictMode(file))) noteLoadedCommonJs();
+  else noteUserCode({ nonStrict: added.find((file) => !ownLibraries.test(file) && lacksStrictMode(file)) });
   return loaded;
 };

@@ -1,6 +1,5 @@
 /** A starting node's decisions about its service's builds: whether the configured one can be stored, and may run. */
 import { Probe } from '../../../protocol/purity/ambient.js';
-import { noteCommonJs } from '../../../protocol/purity/ignored-writes.js';
 import { E } from '../../../spec/prelude.js';
 import { keepForAudit } from '../audit-builds.js';
 import type { Build } from '../build.js';
@@ -13,7 +12,7 @@ import {
   writeBuild,
   writeOpenBuild,
 } from '../build-files.js';
-import { noteCatchesIn } from '../catches.js';
+import { noteCodeIn } from '../catches.js';
 import { loadCopy } from '../copy/stored-copy.js';
 import { type ActiveCode, buildName, unstoredBuild } from '../deployment.js';
 import type { Fingerprint } from '../fingerprint.js';
@@ -63,9 +62,7 @@ export class BuildGuard {
   ): Promise<LoadedCode<C> | undefined> {
     const { source, captured, surroundings } = this.#origin;
     const { id, latest } = this.#service.configured;
-    // A program that embeds the node may have loaded these before the module hooks could see them.
-    if (source.modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
-    noteCatchesIn(source.modules);
+    noteCodeIn(source.modules);
     const stored = readBuild(this.#directory, id);
     this.#earlier = E.isRight(stored) && stored.right.recording ? stored.right : undefined;
     this.#recorded = await recordBuild(source, captured, surroundings, noteOutsideUse);

@@ -1,7 +1,6 @@
 /** Finds the module that holds a node's user code, and loads the copies on which samples run. */
 
 import { createRequire } from 'node:module';
-import { noteCommonJs } from '../../../protocol/purity/ignored-writes.js';
 import { pureApply } from '../../../protocol/purity/machine.js';
 import { stepMsMaxDefault } from '../../../refinement/ends-within.js';
 import type { UserCode, UserMachine } from '../../../refinement/user-code.js';
@@ -14,7 +13,7 @@ import { machineOf } from '../../service/machine.js';
 import { setTrialCopy } from '../../service/trial-copy.js';
 import type { Build, BuildModule } from '../build.js';
 import { captureApart, captureShared } from '../capture.js';
-import { noteCatchesIn } from '../catches.js';
+import { noteCodeIn } from '../catches.js';
 import { type Copy, loadCopy } from '../copy/stored-copy.js';
 import { changedUnkept } from '../recording/recording.js';
 import type { Sampler } from './code-file.js';
@@ -85,9 +84,7 @@ export const sampledCode = async <C>(
   if (place === undefined) return E.left('the cluster configuration does not name its module');
   const [file = '', exported = 'default'] = place.split('#');
   const { modules, gap } = await (isApplication ? captureApart(file, 'judge') : captureShared(file));
-  // A program that embeds the node may have loaded these before the module hooks could see them.
-  if (modules.some(({ format }) => format === 'commonjs')) noteCommonJs();
-  noteCatchesIn(modules);
+  noteCodeIn(modules);
   if (gap !== undefined) return E.left(gap);
   // The nodes of other systems may each read their own settings, and need not agree on their samples then.
   const load = await sealedLoader({ modules, exported }, isApplication);
