@@ -35,9 +35,12 @@ const builtPackage: Plugin = {
 const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets and processes'): ProjectConfig => ({
   name,
   include: [`test/**/*.${name}.test.ts`],
-  setupFiles: ['test/setup/engine-flags.ts', 'test/setup/fixed-seed.ts', 'test/setup/equal-bytes.ts'].concat(
-    resources === 'none' ? 'test/setup/no-sockets-or-processes.ts' : [],
-  ),
+  setupFiles: [
+    'test/setup/costs.ts',
+    'test/setup/engine-flags.ts',
+    'test/setup/fixed-seed.ts',
+    'test/setup/equal-bytes.ts',
+  ].concat(resources === 'none' ? 'test/setup/no-sockets-or-processes.ts' : []),
   server: { deps: { external: [/\/dist\//] } },
   // Tests own sockets and child processes, so workers are processes rather than threads.
   pool: 'forks',
@@ -49,13 +52,10 @@ const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets
   expect: { poll: { timeout: 60_000 } },
 });
 
-/** Unit tests run the source, so they need no build and can replace a module's exports. */
-const unit: TestProjectInlineConfiguration = {
-  test: {
-    ...optionsOf('unit', 120_000, 'none'),
-    include: ['test/**/*.test.ts'],
-    exclude: ['test/**/*.{smoke,system,integration,package,campaign}.test.ts'],
-  },
+const unit: ProjectConfig = {
+  ...optionsOf('unit', 120_000, 'none'),
+  include: ['test/**/*.test.ts'],
+  exclude: ['test/**/*.{source,smoke,system,integration,package,campaign}.test.ts'],
 };
 
 const onBuild = (options: ProjectConfig): TestProjectInlineConfiguration => ({
@@ -74,7 +74,9 @@ export default defineConfig(({ mode }) => {
       maxWorkers: 2,
       sequence: { sequencer: LongestFirst },
       projects: [
-        unit,
+        onBuild(unit),
+        // These unit tests replace a module's exports, which needs vitest's transform of the source.
+        { test: optionsOf('source', 120_000, 'none') },
         onBuild(optionsOf('smoke', 300_000, 'none')),
         onBuild(optionsOf('system', 300_000, 'none')),
         onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),

@@ -26,5 +26,7 @@ it('no test file has an unknown tier in its name, which would make it a unit tes
   const names = readdirSync(new URL('..', import.meta.url), { recursive: true, encoding: 'utf8' });
   const withTier = names.filter((name) => /\.[\w-]+\.test\.ts$/.test(name));
   expect(withTier).not.toEqual([]);
-  expect(withTier.filter((name) => !/\.(smoke|system|integration|package|campaign)\.test\.ts$/.test(name))).toEqual([]);
+  expect(
+    withTier.filter((name) => !/\.(source|smoke|system|integration|package|campaign)\.test\.ts$/.test(name)),
+  ).toEqual([]);
 });

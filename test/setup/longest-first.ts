@@ -21,7 +21,7 @@ const longest = [
   'package/tutorial.package',
   'package/new.package',
   'package/consumers.package',
-  'contract/refinement.smoke',
+  'upgrade/fixture-versions',
   'confirmation/simulation.system',
   'ironkv/gateway-simulation.system',
   'contract/refinement-examples.system',

@@ -27,7 +27,7 @@ describe.each([
   });
 
   it('resolve the package from the copy that runs', async () => {
-    expect(await urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toMatch(/src\/system\/modules\/hooks\.ts$/);
+    expect(await urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toMatch(/src\/system\/modules\/hooks\.js$/);
   });
 
   it('strip types', async () => {

@@ -8,7 +8,7 @@ import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormLog', () => {
-  // In CI, test/contract/refinement.smoke.test.ts makes such runs.
+  // In CI, test/contract/refinement-others.smoke.test.ts makes such runs.
   it.each(campaignOnly('paxos', 'chain'))('is a shared log on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
     const reached = await goodRuns(await wormlog.simulated(), 300, faultNames, options);

@@ -1,4 +1,4 @@
-/** Every registered system passes the refinement suite. */
+/** The refinement suites of the registered systems, in three parts that workers can run side by side. */
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import type { RefinementSuiteOptions } from '../../src/vitest/index.js';
 import { sizedSuite } from './refinement.js';
@@ -21,4 +21,16 @@ const inCi: Readonly<Record<string, RefinementSuiteOptions>> = {
 /** The suite adds runs while a goal is unreached. `ironkeel simulate` is for longer searches. */
 const inCampaign: RefinementSuiteOptions = { runs: 8, lightRuns: 40, scheduleRuns: 3 };
 
-for (const name of systemNames()) await sizedSuite(await systemNamed(name), inCi[name], inCampaign);
+type Part = 'paxos' | 'raft' | 'others';
+
+/** A new system belongs to the last part, so none is left out. */
+const partOf = (name: string): Part => {
+  if (['ironrsm', 'wormpaxos'].includes(name)) return 'paxos';
+  return ['raft', 'vard', 'ironkv-replicated'].includes(name) ? 'raft' : 'others';
+};
+
+/** Declares the suites of one part. */
+export const registeredSuites = async (part: Part): Promise<void> => {
+  for (const name of systemNames())
+    if (partOf(name) === part) await sizedSuite(await systemNamed(name), inCi[name], inCampaign);
+};

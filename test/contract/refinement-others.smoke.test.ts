@@ -1,0 +1,4 @@
+/** Every other registered system passes the refinement suite. */
+import { registeredSuites } from './registered-systems.js';
+
+await registeredSuites('others');

@@ -1,0 +1,4 @@
+/** The engines that are built on Paxos pass the refinement suite. */
+import { registeredSuites } from './registered-systems.js';
+
+await registeredSuites('paxos');
