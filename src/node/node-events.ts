@@ -45,6 +45,8 @@ export interface NodeEvents {
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   /** The node's storage was damaged or rolled back. It has moved the files, and rejoins as a new incarnation. */
   readonly onStorageSetAside?: (setAside: SetAside) => void;
+  /** The files that release 0.8.0 had moved to `subdirectory` are intact, and the node runs on them again. */
+  readonly onStorageTakenBack?: (subdirectory: string) => void;
   /**
    * A peer that was silent at the start has shown that the storage was rolled back. The node has stopped, and its next
    * start treats the storage as lost. Called once; the caller ends the node. Without it, `onRefused` is called.

@@ -297,6 +297,10 @@ export class NodeServer {
         const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;
         this.#log('error', 'storageSetAside', { message, cause, directory });
       },
+      onStorageTakenBack: (directory) => {
+        const message = `The files in ${directory} are intact. The node has moved them back, and runs on them.`;
+        this.#log('warn', 'storageTakenBack', { message, directory });
+      },
       onStorageRolledBack: (finding) => {
         const message = `${finding}. The node stops, and treats this storage as lost when you restart it.`;
         this.#log('error', 'storageRolledBack', { message });

@@ -41,7 +41,8 @@ export const setAsideAmong = (names: readonly string[]): readonly string[] =>
 const directoryNameFor = ({ clockSinceMs, life }: Identity): string =>
   `${prefix}${new Date(clockSinceMs).toISOString().replace(/[-:]|\.\d+/g, '')}-${life.toString(36)}`;
 
-const belongsToIncarnation = (name: string): boolean => {
+/** Whether a file is set aside with its incarnation. */
+export const belongsToIncarnation = (name: string): boolean => {
   const finalName = name.replace(/\.draft$/, '');
   const fixed: readonly string[] = [
     identityFiles.current,

@@ -142,6 +142,8 @@ export const namedEncoding = (
 
 /** Reads the blocks of a file in order. Its methods throw if they are damaged. */
 export class BlockReader {
+  /** Whether `readMaps` has met a key that made release 0.8.0 take the file for damaged. */
+  hasLongUtf16Key = false;
   readonly #disk: Disk;
   readonly #file: number;
   readonly #end: number;
@@ -174,7 +176,12 @@ export class BlockReader {
   readMaps(state: StateBuilder): void {
     const tokens = this.#tokens;
     const runs = new Uint8Array(2 * runBytes);
-    const allocateRun = (length: number): Uint8Array => runs.subarray(0, length);
+    // A key that is stored as UTF-16 arrives here too, and can be longer than any run.
+    const allocateRun = (length: number): Uint8Array => {
+      if (length <= runs.length) return runs.subarray(0, length);
+      this.hasLongUtf16Key = true;
+      return new Uint8Array(length);
+    };
     for (const [number, map] of state.maps.entries()) {
       const isKept = !state.skipped.has(number);
       let left = tokens.value(map.allocate) as number;

@@ -35,6 +35,7 @@ import { clearRefusal, markRefused, refusalIn } from './refusal-mark.js';
 import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
 import { type Damage, damaged, messageOf, type StorageProblem } from './storage-problem.js';
+import { finishTakeBack, takeBack } from './take-back.js';
 import { pinProblem } from './wal-recovery.js';
 
 /** Describes files that were set aside, and the reason. */
@@ -94,6 +95,7 @@ export class StorageGuard<T extends HostTypes> {
     const { disk, directory } = this.#parts;
     this.#identity = undefined;
     return this.#attempt<StorageProblem, NodeStore<T>>(() => {
+      finishTakeBack(disk, directory);
       const pending = pendingIdentity(disk, directory);
       if (E.isLeft(pending)) return pending;
       if (pending.right !== undefined) {
@@ -178,6 +180,11 @@ export class StorageGuard<T extends HostTypes> {
       beginSetAside(disk, directory, next);
       return this.#finish(next, problem);
     });
+  }
+
+  /** Call it only if this incarnation has never rejoined. After a subdirectory is returned, start over. */
+  takeBack(): E.Either<string, string | undefined> {
+    return this.#attempt(() => E.right(takeBack(this.#parts.disk, this.#parts.directory)));
   }
 
   /** Opens the WAL and the mark files. Call it once, before the first step, when the store has its cluster ID. */

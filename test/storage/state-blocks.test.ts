@@ -11,7 +11,13 @@ import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
-import { damagedSnapshot, encodeSnapshot, readOutline, readSnapshot } from '../../src/storage/state-file.js';
+import {
+  damagedSnapshot,
+  encodeSnapshot,
+  readBackProblem,
+  readOutline,
+  readSnapshot,
+} from '../../src/storage/state-file.js';
 import { sized } from '../campaign-size.js';
 
 const fileOf = (state: unknown): Buffer => encodeSnapshot({ nowMs: 1 }, state, Infinity) as Buffer;
@@ -40,6 +46,9 @@ const withDigest = (...parts: readonly Uint8Array[]): Buffer => {
   return Buffer.concat([bytes, Buffer.from(`${createHash('sha256').update(bytes).digest('hex')}\n`)]);
 };
 
+/** A file with the right digest is not damaged, so a node must not set it aside. */
+const readerFailed = E.left(expect.stringContaining('failed to read it'));
+
 const traps = ['__proto__', 'constructor', 'toJSON', '#bytes', '', '\ud800', 'a\udc00', `\ufeff${'x'.repeat(80)}`];
 const text = fc.oneof(fc.constantFrom(...traps), fc.string({ unit: codePoints, maxLength: 90 }));
 const { value } = fc.letrec((tie) => {
@@ -66,6 +75,25 @@ it('reads back any state, and writes the same file for it again', () => {
     expect(fileOf(found.right.state).equals(file)).toBe(true);
   };
   fc.assert(fc.property(value, roundTrips), { seed: 1, numRuns: sized(500, 20_000) });
+});
+
+it('reads back keys and values of each kind of text, at the sizes around each power of two', () => {
+  const lengths = Array.from({ length: 9 }, (_, i) => 2 ** (i + 9)).flatMap((size) => [size - 1, size, size + 1]);
+  for (const start of ['a', 'é', '€', '\ufeff', '\ud800', '😀'])
+    for (const length of lengths) {
+      const long = start.padEnd(length, 'x');
+      const entries = [[long, long] as const, ['short', Uint8Array.of(1)] as const];
+      const state = { map: PersistentMap.of(entries), ordered: OrderedMap.of(entries), fields: { [long]: [long] } };
+      expect(readsBack(state), `${JSON.stringify(start)} of ${length}`).toBe(true);
+    }
+});
+
+it('finds a snapshot that cannot be read back, whatever its size', () => {
+  const pieces = piecesIn(fileOf(store));
+  for (const bytes of [1, 2 ** 30]) {
+    expect(readBackProblem(diskWith(withDigest(...pieces)), 'state', bytes)).toBeUndefined();
+    expect(readBackProblem(diskWith(withDigest(...pieces.slice(0, -1))), 'state', bytes)).toContain('failed to read');
+  }
 });
 
 it('writes one file for equal states', () => {
@@ -140,7 +168,7 @@ it('never reads a smaller store from a file that lacks blocks, even if its diges
   expect(E.isRight(read(withDigest(...pieces)))).toBe(true);
   for (let i = 1; i < pieces.length; i++)
     for (const kept of [pieces.slice(0, i), pieces.toSpliced(i, 1), pieces.toSpliced(i, 0, pieces[i] as Buffer)])
-      expect(read(withDigest(...kept))).toEqual(E.left(damagedSnapshot));
+      expect(read(withDigest(...kept))).toEqual(readerFailed);
 });
 
 it.each<[string, unknown]>([
@@ -156,7 +184,7 @@ it.each<[string, unknown]>([
   const header = Buffer.alloc(8);
   header.writeUInt32BE(body.length);
   header.writeUInt32BE(crc32(body), 4);
-  expect(read(withDigest(piecesIn(fileOf(1))[0] as Buffer, header, body))).toEqual(E.left(damagedSnapshot));
+  expect(read(withDigest(piecesIn(fileOf(1))[0] as Buffer, header, body))).toEqual(readerFailed);
 });
 
 it('tells the encoding of a later release from damage', () => {

@@ -76,6 +76,7 @@ export class Recovering<T extends HostTypes> {
       currentState: this.#parts.currentState,
       monitor: judge.monitor,
       onSetAside: (setAside) => listener.onStorageSetAside?.(setAside),
+      onTakenBack: (subdirectory) => listener.onStorageTakenBack?.(subdirectory),
       onFailure: diskFailed,
     });
     this.#recovery.run((recovered) => writing(() => this.#recovered(start, storage, recovered, onRecovered)));

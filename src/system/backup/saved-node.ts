@@ -16,7 +16,7 @@ import { type Identity, readIdentity, versionsIn } from '../../storage/identity.
 import { replayFor } from '../../storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { editAdvice } from '../../storage/state-digests.js';
-import { writeVerifiable } from '../../storage/state-file.js';
+import { readBackProblem, writeVerifiable } from '../../storage/state-file.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
 import { noteWalExtent } from '../../storage/wal-extent.js';
@@ -60,6 +60,8 @@ interface Found<S> extends DirectoryFacts {
 }
 
 const disk = systemDisk;
+
+class UnreadableSnapshot extends Error {}
 
 const otherCodeAdvice =
   'Save with the code that the node executes, and with the files and environment variables that this code reads. During a deployment, those are the old ones until the switch';
@@ -192,7 +194,13 @@ export const saveNode = async <T extends HostTypes>(
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
     const isCompact = usesCompactFiles(definition, version, read.right.header.abridgesSends);
     const head = headWith(facts, isCompact);
-    const write = (file: string): number => writeVerifiable(disk, file, head, stored, { isCompact, isNew: true });
+    const write = (file: string): number => {
+      const size = writeVerifiable(disk, file, head, stored, { isCompact, isNew: true });
+      const problem = readBackProblem(disk, file, size);
+      if (problem === undefined) return size;
+      disk.remove(file);
+      throw new UnreadableSnapshot(problem);
+    };
     // The files of a cluster's backup are in a draft already.
     const bytes = copied === undefined ? await writeWhole(path, write) : write(path);
     disk.syncFolder(dirname(path));
@@ -200,6 +208,7 @@ export const saveNode = async <T extends HostTypes>(
     const warning = warningOf(read.right, directory);
     return E.right({ facts, bytes, ...(warning && { warning }) });
   } catch (error) {
+    if (error instanceof UnreadableSnapshot) return E.left(`${path} cannot be read back: ${error.message}`);
     return E.left(`${path} cannot be written: ${refusalWords(error)}`);
   }
 };

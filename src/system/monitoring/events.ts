@@ -88,6 +88,7 @@ export interface EventFields {
   stopping: { why: string };
   storageRolledBack: Described;
   storageSetAside: Described & { cause: string; directory: string };
+  storageTakenBack: Described & { directory: string };
   storeTooLarge: Described & { usedBytes: number; limitBytes: number };
   tls: Described;
   copyDiscarded: Described & { peer: string; reason: 'differs' | 'refused' };
