@@ -2,6 +2,7 @@
  * Guards calls into host code between steps: health, counters and hints for the gateway. The correctness of replies
  * does not depend on them, so an exception is only logged.
  */
+import { stackOf } from '../spec/error-stack.js';
 
 /** Wraps `question`, so that it returns `otherwise` instead of throwing. */
 export type HostGuard = <A extends readonly unknown[], R>(
@@ -18,7 +19,7 @@ export const hostGuard =
       try {
         return question(...args);
       } catch (error) {
-        if (!isReported) onThrown?.(error instanceof Error ? (error.stack ?? error.message) : String(error));
+        if (!isReported) onThrown?.(stackOf(error) ?? JSON.stringify(String(error)));
         isReported = true;
         return otherwise;
       }

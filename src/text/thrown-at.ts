@@ -2,7 +2,16 @@
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const frame = /^\s+at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Z]:\\).*?):(\d+):\d+\)?$/gm;
+const frame = /^ {4}at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Z]:\\).*?):(\d+):\d+\)?$/;
+
+/** Evaluated code can give itself any name, also a URL that is no path on this platform. */
+const pathOf = (name: string): string => {
+  try {
+    return name.startsWith('file:') ? fileURLToPath(name) : name;
+  } catch {
+    return name;
+  }
+};
 
 const isFramework = (file: string): boolean => {
   const build = fileURLToPath(new URL('../../', import.meta.url));
@@ -11,12 +20,17 @@ const isFramework = (file: string): boolean => {
 
 /**
  * `FILE:LINE` of the innermost frame outside the framework, preferably also outside installed packages. The path is
- * relative if it is below the working directory. There is no column, because stripping types moves columns.
+ * relative if it is below the working directory. There is no column, because stripping types moves columns. `stack` is
+ * a result of `stackOf`.
  */
 export const thrownAt = (stack: unknown): string | undefined => {
   if (typeof stack !== 'string') return undefined;
-  const frames = [...stack.matchAll(frame)]
-    .map(([, name = '', line]) => ({ file: name.startsWith('file:') ? fileURLToPath(name) : name, line }))
+  const frames = stack
+    .split('\n')
+    .flatMap((text) => {
+      const [, name, line] = frame.exec(text) ?? [];
+      return name === undefined ? [] : [{ file: pathOf(name), line }];
+    })
     .filter(({ file }) => !isFramework(file));
   const best = frames.find(({ file }) => !file.split(sep).includes('node_modules')) ?? frames[0];
   if (best === undefined) return undefined;

@@ -3,9 +3,10 @@
  * compiled, so it can differ between replicas (docs/adr/0059-services-on-engines.md).
  */
 import type { Session } from 'node:inspector';
+import { ownMessage } from '../../spec/error-stack.js';
 
 export const isStackOverflow = (error: unknown): error is RangeError =>
-  error instanceof RangeError && error.message.includes('call stack');
+  error instanceof RangeError && ownMessage(error).includes('call stack');
 
 /**
  * Calls `run` with `slots` fewer words of stack, by passing it that many unused arguments. Unlike nested calls,

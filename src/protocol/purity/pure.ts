@@ -2,6 +2,7 @@
  * A node recovers by running its steps again from a checkpoint. These checks refuse a user's step that could not be
  * recovered in that way, before any of its packets is sent (docs/pure-steps.md).
  */
+import { ownMessage } from '../../spec/error-stack.js';
 import { StopNode } from '../../spec/stop-node.js';
 import { Probe, type Source, underProbe } from './ambient.js';
 import { Copies } from './copies.js';
@@ -73,7 +74,7 @@ export const collectChecked = async <A>(load: () => Promise<A>): Promise<readonl
 
 /** Whether `error` comes from a write to a frozen object. V8 gives it no code, so this matches the message. */
 export const isWriteRefused = (error: unknown): error is TypeError =>
-  error instanceof TypeError && /not extensible|read only|Cannot (delete|redefine|remove)/.test(error.message);
+  error instanceof TypeError && /not extensible|read only|Cannot (delete|redefine|remove)/.test(ownMessage(error));
 
 class WriteRefused extends ImpureStep {
   constructor(name: string, detail: string, cause?: unknown) {

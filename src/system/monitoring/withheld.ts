@@ -3,6 +3,7 @@
  * and evidence or an exception's text can quote any stored key or value.
  */
 import type { Violation } from '../../spec/check.js';
+import { framesOf } from '../../spec/error-stack.js';
 import { thrownAt } from '../../text/thrown-at.js';
 
 /** For each code, the fields of its evidence that name only code, files or positions. */
@@ -17,27 +18,12 @@ const placeFields: Readonly<Record<string, readonly string[]>> = {
   UNKNOWN_COMPONENT: ['component'],
 };
 
-const frame = /^ {4}at .*(:\d+:\d+\)?|>\)?|\(index \d+\))$/;
+const framesText = (stack: unknown): string | undefined => framesOf(stack).join('\n') || undefined;
 
-/** The frames of an exception and its causes, without the text that precedes each run of them. */
-const framesOf = (stack: unknown): string | undefined => {
-  if (typeof stack !== 'string') return undefined;
-  const frames = stack.split('\nrethrown as ').flatMap((part) => {
-    const lines = part.split('\n');
-    return lines.slice(
-      Math.max(
-        0,
-        lines.findLastIndex((line) => !frame.test(line)),
-      ) + 1,
-    );
-  });
-  return frames.length === 0 ? undefined : frames.join('\n');
-};
-
-/** An exception's class, place and frames. */
+/** An exception's class, place and frames. `stack` is a result of `stackOf`. */
 export const exceptionWithoutData = (stack: string | undefined): { message: string; stack: string | undefined } => {
-  const frames = framesOf(stack);
-  const name = (frames && /^\w*(Error|Exception)\b/.exec(stack ?? '')?.[0]) ?? 'an exception';
+  const frames = framesText(stack);
+  const name = /^\w+(?=: )/.exec(stack ?? '')?.[0] ?? 'an exception';
   const place = thrownAt(frames);
   return { message: `${name} was thrown${place === undefined ? '' : ` at ${place}`}`, stack: frames };
 };
@@ -49,7 +35,7 @@ export const violationWithoutData = (violation: Violation): Violation => {
   const kept = [
     ['message', wordsWithoutData],
     ...fields.map((name) => [name, evidence[name]]),
-    ['stack', framesOf(evidence.stack)],
+    ['stack', framesText(evidence.stack)],
   ];
   return { code, rule, evidence: Object.fromEntries(kept.filter(([, value]) => value !== undefined)) };
 };

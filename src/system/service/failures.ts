@@ -1,5 +1,7 @@
 /** Reports a service's bugs to the node's log. A reply cannot carry the stack, which differs between replicas. */
+
 import { channel } from 'node:diagnostics_channel';
+import { framesOf, stackOf } from '../../spec/error-stack.js';
 import type { Executed } from './definition.js';
 import { isFailure } from './language.js';
 
@@ -22,7 +24,7 @@ export const stackOfFailure = (error: string): string | undefined => (last?.erro
 /** Does nothing unless `executed` is an internal error. */
 export const reportFailure = (service: string, request: string, { reply, thrown }: Omit<Executed, 'state'>): void => {
   if (!isFailure(reply)) return;
-  const stack = thrown instanceof Error ? thrown.stack : undefined;
+  const stack = stackOf(thrown);
   last = { error: reply.error, stack };
   failures.publish({ service, request, error: reply.error, stack } satisfies RequestFailure);
 };
@@ -35,7 +37,7 @@ export const onRequestFailure = (listener: (failure: RequestFailure) => void): (
   const recent = new Set<string>();
   const receive = (message: unknown): void => {
     const failure = message as RequestFailure;
-    const key = `${failure.service} ${failure.request} ${/\n +at .*(:\d+):\d+/.exec(failure.stack ?? '')?.[1]}`;
+    const key = `${failure.service} ${failure.request} ${/(:\d+):\d+\)?$/.exec(framesOf(failure.stack)[0] ?? '')?.[1]}`;
     if (recent.has(key)) return;
     recent.add(key);
     // Clocks are replaced while a step is checked for purity, so the log line is written after it.

@@ -1,9 +1,11 @@
 /** Executes a sequence of requests, timers and switches on a service that runs alone, and shrinks one that fails. */
+
 import { fewer } from '../../checks/simulator/fewer.js';
 import { ImpureStep } from '../../protocol/purity/pure.js';
 import type { Evidence } from '../../refinement/cluster/cluster.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
+import { stackOf } from '../../spec/error-stack.js';
 import { thrownAt } from '../../text/thrown-at.js';
 import type { Request } from './api.js';
 import { type Definition, type Executed, execute, thrownText } from './definition.js';
@@ -18,7 +20,7 @@ const evidenceAgainst = (predicate: Definition['invariants'][string], state: unk
   try {
     return evidenceOf(predicate(state), () => ({ state: showValue(state) }));
   } catch (thrown) {
-    const at = thrownAt((thrown as Error | undefined)?.stack);
+    const at = thrownAt(stackOf(thrown));
     return { error: `the invariant threw ${thrownText(thrown)}`, ...(at && { at }), state: showValue(state) };
   }
 };
@@ -26,7 +28,7 @@ const evidenceAgainst = (predicate: Definition['invariants'][string], state: unk
 /** The rule that the outcome of a request breaks, if any. */
 export const violationIn = ({ invariants }: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
   if (isFailure(reply)) {
-    const at = thrownAt((thrown as Error | undefined)?.stack);
+    const at = thrownAt(stackOf(thrown));
     return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
   }
   for (const [rule, predicate] of Object.entries(invariants)) {

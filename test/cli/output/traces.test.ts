@@ -53,7 +53,7 @@ it("an exception is placed in the system's own code, where its cause was thrown"
   const frame = (file: string, line: number): string =>
     `\n    at f (${pathToFileURL(join(process.cwd(), file)).href}?apart=1:${line}:3)`;
   const inLibraries = `Error: no${frame('dist/src/spec/nat.js', 1)}${frame('node_modules/a/index.js', 2)}`;
-  const cause = Object.assign(new Error(), { stack: inLibraries + frame('my (old) app/system.ts', 9) });
+  const cause = Object.assign(new Error('no'), { stack: inLibraries + frame('my (old) app/system.ts', 9) });
   expect(thrownAt(stackOf(new Error('wrapped', { cause })))).toBe('my (old) app/system.ts:9');
   expect(thrownAt(`Error: no${frame('dist/src/spec/nat.js', 1)}`)).toBeUndefined();
 });

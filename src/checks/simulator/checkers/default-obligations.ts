@@ -1,9 +1,11 @@
 /** The obligations of every host: it wakes for its timers, and its reports agree with its protocol's state. */
+
 import type { ActionProtocol } from '../../../protocol/actions.js';
 import type { SystemDefinition } from '../../../refinement/definition.js';
 import type { HostOf, HostTypes } from '../../../refinement/system-types.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
+import { stackOf } from '../../../spec/error-stack.js';
 import { E, O } from '../../../spec/prelude.js';
 import type { CheckExceptions } from '../exceptions.js';
 import type { PassedStep } from './conduct.js';
@@ -43,7 +45,7 @@ export class DefaultObligations<T extends HostTypes> {
     try {
       return this.#reports(step.state);
     } catch (error) {
-      const evidence = { message: String(error), stack: error instanceof Error ? error.stack : undefined };
+      const evidence = { message: String(error), stack: stackOf(error) };
       return violated('TOLD_WRONG', 'health, counters and version can be read after every step', evidence);
     }
   }

@@ -2,8 +2,10 @@
  * Process-wide setup of `ironkeel serve`: output streams, warnings, uncaught errors and SIGTERM. It runs before the
  * command's modules and the cluster configuration are loaded, so it imports little.
  */
+
 import { parseArgs } from 'node:util';
 import { boundOutputs, nodeEvents, startLog } from '../../../server/process-log.js';
+import { stackOf } from '../../../spec/error-stack.js';
 import { exitCodes } from '../../../system/define/tools/outcome.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import { exceptionWithoutData } from '../../../system/monitoring/withheld.js';
@@ -78,7 +80,8 @@ export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
       void Promise.all(outputs.map((output) => output.flush(flushMsMax))).then(() => process.exit(code));
     },
     fail: (error) => {
-      const { message, stack } = error instanceof Error ? error : { message: String(error), stack: undefined };
+      const message = error instanceof Error ? error.message : String(error);
+      const stack = stackOf(error);
       log('error', 'internal', exceptionWithoutData(stack), { message, stack });
       process.exit(exitCodes.internal);
     },
