@@ -3,29 +3,27 @@
  * checkpoints, however, cost CPU time and disk bandwidth.
  */
 
-/**
- * The smallest WAL that is worth an early checkpoint. It is low because replay runs before the JIT has warmed up: a
- * megabyte of small requests took 40% of the startup time.
- */
-const recordBytesMin = 128 * 1024;
-
 /** With the default WAL limit, a state up to this size is checkpointed as often as an empty one. */
-export const smallStateBytesMax = 4 * recordBytesMin;
+export const smallStateBytesMax = 512 * 1024;
 
 /** The WAL size at which a small state is checkpointed, however recent the last checkpoint is. */
 export const recordBytesDefault = 4 * 1024 * 1024;
 
-/** The minimum interval before an early checkpoint. Even a tiny state costs five syncs and two file removals. */
-const pauseMsMin = 1_000;
+/** The least work that is worth a checkpoint. Even a tiny state costs five syncs and two file removals. */
+const workMsMin = 1_000;
 
-/** The average write rate that early checkpoints may use: a fortieth of the speed measured for a 5 MB state. */
-const stateBytesPerMs = 1_600;
+/** The work between two checkpoints, in checkpoints. They thus take at most a twentieth of a node's CPU time. */
+const workInCheckpoints = 20;
 
-/** The last checkpoint's size, and the WAL bytes and time since it started. */
+/** The CPU time of a checkpoint that an earlier process wrote, at the speed that was measured for a 5 MB state. */
+export const estimatedCheckpointMs = (stateBytes: number): number => stateBytes / 64_000;
+
+/** The last checkpoint's size and CPU time, and the WAL bytes and CPU time since it started. */
 export interface SinceState {
   readonly stateBytes: number;
+  readonly checkpointMs: number;
   readonly recordBytes: number;
-  readonly passedMs: number;
+  readonly workMs: number;
   /** The store's memory quota, if the size of the files should follow it. */
   readonly quotaBytes?: number | undefined;
 }
@@ -61,15 +59,14 @@ const walBytesMax = (since: SinceState): number => {
 export const checkpointPace = ({ quotaBytes }: SinceState): number => (quotaBytes === undefined ? 0 : pace);
 
 /**
- * A checkpoint is due once the WAL reaches both `least` bytes and twice the state's size. If enough time has passed, it
- * is due early: once the WAL reaches both 128 KiB and a quarter of the state's size. A store near its quota has room
- * for less WAL.
+ * The WAL's size bounds the disk space: a checkpoint is due once it reaches both `least` bytes and twice the state's
+ * size, or less in a store near its quota. Work bounds the restart: a replay repeats every read and every computation,
+ * however few bytes they have added to the WAL.
  */
 export const isCheckpointDue = (since: SinceState, least: number): boolean => {
-  const { stateBytes, recordBytes, passedMs } = since;
+  const { recordBytes, workMs, checkpointMs } = since;
   if (recordBytes >= least && recordBytes >= walBytesMax(since)) return true;
-  const hasTime = passedMs >= Math.max(pauseMsMin, stateBytes / stateBytesPerMs);
-  return hasTime && recordBytes >= Math.max(recordBytesMin, stateBytes / 4);
+  return workMs >= Math.max(workMsMin, workInCheckpoints * checkpointMs);
 };
 
 /**

@@ -22,13 +22,14 @@ const constants = right(await definition.constantsFor(cluster, 'judge'));
 const owner = { system: 'ironrsm', cluster: 'c', node: 'a' };
 const initial = definition.refinement.protocol.init(constants, me);
 
-const recover = (disk: SimulatedDisk, onFailure: (error: Error) => void = () => undefined) => {
+const recover = (disk: SimulatedDisk, onFailure: (error: Error) => void = () => undefined, cpuMs = () => 0) => {
   const parts: DurableParts<HostTypes> = {
     ...{ definition, constants, me, disk, directory: '/node', owner, terms: [], onFailure },
     identity: { ...owner, ...cluster, configuration: 1 },
     keeper: { resume: () => undefined, state: initial },
     draw: () => 1,
     wallMs: () => 0,
+    cpuMs,
     soon: (callback) => callback(),
     afterStep: (callback) => callback(),
     waits: false,
@@ -46,10 +47,18 @@ class Run {
   readonly syncs: (() => void)[] = [];
   acknowledged = 0;
   hasFailed = false;
+  cpuMs = 0;
+  cpuMsPerReading = 0;
   #steps = 0;
 
   constructor(manners: Partial<DiskManners> = {}) {
-    this.node = right(recover(this.disk, () => this.#fail()).begin());
+    this.node = right(
+      recover(
+        this.disk,
+        () => this.#fail(),
+        () => (this.cpuMs += this.cpuMsPerReading),
+      ).begin(),
+    );
     this.node.store.take({ id: 7, lives: [1], wire: 3 });
     this.disk.manners = { ...goodManners, afterSync: (callback) => this.syncs.push(callback), ...manners };
   }
@@ -184,4 +193,20 @@ it('the node pauses once megabytes of steps wait for the next WAL file, even on 
   expect(pauses).toEqual([true]);
   run.sync();
   expect([run.node.gate.full, run.acknowledged]).toEqual([false, 3]);
+});
+
+it('steps that add almost nothing to the WAL make a checkpoint due by their CPU time', () => {
+  const run = new Run();
+  const checkpointAfter = (cpuMs: number): string | undefined => {
+    run.cpuMs += cpuMs;
+    run.step();
+    run.sync();
+    return run.files.find((name) => name.startsWith('state.'));
+  };
+  expect([checkpointAfter(5_000), checkpointAfter(900)]).toEqual([undefined, undefined]);
+  // This checkpoint takes 100 ms, so the next one waits for two seconds of work.
+  run.cpuMsPerReading = 100;
+  expect(checkpointAfter(0)).toBe('state.1.2');
+  run.cpuMsPerReading = 0;
+  expect([checkpointAfter(1_700), checkpointAfter(100)]).toEqual(['state.1.2', 'state.1.3']);
 });

@@ -9,24 +9,22 @@ import {
 const mib = 1024 * 1024;
 
 test.each([
-  ['a short WAL, however old', 0, 0.12, 1e9, false],
-  ['a small state, too soon', 0.1, 3, 900, false],
-  ['a small state, after the interval', 0.1, 0.125, 1_000, true],
-  ['a small state and a long WAL, immediately', 0.1, 4, 0, true],
-  ['a WAL of twice the state size, immediately', 10, 20, 0, true],
-  ['a WAL below twice the state size, too soon', 10, 19, 6_000, false],
-  ['a WAL of a quarter of the state size, after the interval', 10, 2.5, 7_000, true],
-  ['a large state that hardly changes', 1_000, 200, 1e9, false],
-])('whether a checkpoint is due: %s', (_, state, records, passedMs, isDue) => {
-  expect(isCheckpointDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(
-    isDue,
-  );
+  ['a small state, after little work', 0.1, 2, 3, 900, false],
+  ['a small state, after a second of reads', 0.1, 2, 0.001, 1_000, true],
+  ['a small state and a long WAL, immediately', 0.1, 2, 4, 0, true],
+  ['a WAL of twice the state size, immediately', 10, 200, 20, 0, true],
+  ['a WAL below twice the state size, after little work', 10, 200, 19, 3_900, false],
+  ['a short WAL, after the work of twenty checkpoints', 10, 200, 0.001, 4_000, true],
+  ['a large state, after the work of a few checkpoints', 1_000, 20_000, 200, 100_000, false],
+])('whether a checkpoint is due: %s', (_, state, checkpointMs, records, workMs, isDue) => {
+  const since = { stateBytes: state * mib, checkpointMs, recordBytes: records * mib, workMs };
+  expect(isCheckpointDue(since, recordBytesDefault)).toBe(isDue);
 });
 
 /** The largest directory over several checkpoints of `nextBytes`, if clients write as fast as the policy allows. */
 const peakBytes = (quotaBytes: number, nextBytes: number, isInTransfer: boolean): number => {
   const peaks = [0, 0.25, 0.5, 0.75, 1].map((share) => {
-    const since = { stateBytes: share * nextBytes, recordBytes: 0, passedMs: 0, quotaBytes };
+    const since = { stateBytes: share * nextBytes, recordBytes: 0, checkpointMs: 0, workMs: 0, quotaBytes };
     while (!isCheckpointDue(since, recordBytesDefault) || (isInTransfer && mayAwaitTransfer(since, recordBytesDefault)))
       since.recordBytes += quotaBytes / 1000;
     return since.stateBytes + since.recordBytes + nextBytes + nextBytes / checkpointPace(since);
@@ -44,5 +42,7 @@ test.each([20, 256, 4096])('the files of a full store of %i MiB keep to the disk
 });
 
 test('a checkpoint outpaces overwrites even if the disk has room', () => {
-  expect(checkpointPace({ stateBytes: mib, recordBytes: 0, passedMs: 0, quotaBytes: 200 * mib })).toBe(4);
+  expect(checkpointPace({ stateBytes: mib, recordBytes: 0, checkpointMs: 0, workMs: 0, quotaBytes: 200 * mib })).toBe(
+    4,
+  );
 });

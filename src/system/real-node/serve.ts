@@ -13,6 +13,7 @@ import type { QuotaStatus } from '../../node/memory-quota.js';
 import type { MonitorStatus } from '../../node/node-monitor.js';
 import type { VersionStatus } from '../../node/node-versions.js';
 import type { ServiceStatus } from '../../node/service-rollout.js';
+import { processCpuMs } from '../../platform/cpu-time.js';
 import type { GatewayChannel } from '../../redis/sentinel/election.js';
 import type { RespStore } from '../../redis/store.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
@@ -101,11 +102,6 @@ export interface ObservedNode {
   /** Absent for an in-memory node. */
   readonly syncs?: SyncStatus | undefined;
 }
-
-const cpuMs = (): number => {
-  const { user, system } = process.cpuUsage();
-  return Math.round((user + system) / 1000);
-};
 
 /** The parts of a node that its gateway can use. */
 export interface RespStoreParts<T extends HostTypes> {
@@ -230,7 +226,7 @@ const servedNodeOf = <T extends HostTypes>(
       stepsChecked: judge.stepsChecked,
       violations: node.violations,
       network: { ...transport.counters },
-      cpuMs: cpuMs(),
+      cpuMs: Math.round(processCpuMs()),
       host: counters(),
     }),
     observed: () => {
