@@ -84,7 +84,7 @@ export const list = (jobs: Queue['jobs'], from: number): { id: number; body: str
     return job === undefined ? [] : [{ id, body: job.body }];
   });
 
-export const invariants = {
+const invariants = {
   'exactly the jobs without a lease are ready': ({ jobs, ready }: Queue): boolean =>
     [...ready.values()].every((id) => jobs.get(id)?.leasedUntilMs === null) &&
     [...jobs.values()].filter((job) => job.leasedUntilMs === null).length === ready.size,

@@ -27,7 +27,6 @@ export const api = service({
     dead: { args: { from }, returns: v1.page, read: (queue, { from }) => v1.list(queue.dead, from) },
   },
   invariants: {
-    ...v1.invariants,
     'a dead job is never leased': ({ jobs, dead }) => [...dead.keys()].every((id) => !jobs.has(id)),
   },
 });

@@ -139,6 +139,19 @@ describe('an invariant of new code', () => {
     expect(obstacle(first, counting(isZero, { upgrade: { from: first, migrate: () => ({ n: 0 }) } }))).toBeUndefined();
   });
 
+  it('is inherited by the next version, unless that drops it or declares it again', () => {
+    const first = counting({ positive: ({ n }) => n >= 0 });
+    const upgrade = { from: first, migrate: () => ({ n: -1 }) };
+    expect(obstacle(first, counting({}, { upgrade }))).toContain('"positive" does not hold. It is inherited');
+    expect(obstacle(first, counting({ positive: () => true }, { upgrade }))).toBeUndefined();
+    const dropping = (...dropInvariants: string[]) => ({ upgrade: { ...upgrade, dropInvariants } });
+    expect(obstacle(first, counting({}, dropping('positive')))).toBeUndefined();
+    expect(() => counting({}, dropping('positiv'))).toThrow('choose from ["positive"]');
+    expect(() => counting({ positive: () => true }, dropping('positive'))).toThrow('both drops and declares');
+    const third = counting({}, { upgrade: { ...upgrade, from: counting({}, { upgrade: { from: first } }) } });
+    expect(obstacle(first, third)).toContain('inherited from version 2');
+  });
+
   it('holds back neither a repair nor a rollback', () => {
     expect(obstacle(counting(isZero), counting(isZero))).toBeUndefined();
     const node = replica(6, counting(isZero), counting({})).switch().start(2).switch();

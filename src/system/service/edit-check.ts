@@ -6,6 +6,7 @@ import { freeze, pathText } from '../../protocol/purity/storable.js';
 import type { PlainObject } from '../../protocol/values/kind.js';
 import { misfitWords } from '../../refinement/service-control.js';
 import type { Definition } from './definition.js';
+import { inheritanceAdvice } from './inherited-invariants.js';
 import { evidenceOf } from './predicates.js';
 
 type Key = string | number;
@@ -91,7 +92,7 @@ export const invariantMistake = (
   for (const rule of Object.keys(next.invariants)) {
     const found = breach(next, rule, after);
     if (found !== undefined && breach(active, rule, before) === undefined)
-      return `${misfitWords}the invariant ${JSON.stringify(rule)} ${found}. Correct the invariant, or convert the data in "migrate" of a new version`;
+      return `${misfitWords}the invariant ${JSON.stringify(rule)} ${found}. ${inheritanceAdvice(next, rule) ?? 'Correct the invariant, or convert the data in "migrate" of a new version'}`;
   }
   return undefined;
 };

@@ -9,6 +9,7 @@ import { stackOf } from '../../spec/error-stack.js';
 import { thrownAt } from '../../text/thrown-at.js';
 import type { Request } from './api.js';
 import { type Definition, type Executed, execute, thrownText } from './definition.js';
+import { inheritanceAdvice } from './inherited-invariants.js';
 import { isFailure } from './language.js';
 import { evidenceOf } from './predicates.js';
 import { ReferenceService } from './reference.js';
@@ -26,14 +27,16 @@ const evidenceAgainst = (predicate: Definition['invariants'][string], state: unk
 };
 
 /** The rule that the outcome of a request breaks, if any. */
-export const violationIn = ({ invariants }: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
+export const violationIn = (service: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
   if (isFailure(reply)) {
     const at = thrownAt(stackOf(thrown));
     return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
   }
-  for (const [rule, predicate] of Object.entries(invariants)) {
+  for (const [rule, predicate] of Object.entries(service.invariants)) {
     const evidence = evidenceAgainst(predicate, state);
-    if (evidence !== undefined) return { code: 'INVARIANT', rule, evidence };
+    if (evidence === undefined) continue;
+    const advice = inheritanceAdvice(service, rule);
+    return { code: 'INVARIANT', rule, evidence: { ...evidence, ...(advice && { advice }) } };
   }
   return undefined;
 };

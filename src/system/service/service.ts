@@ -26,6 +26,7 @@ import {
 } from './api.js';
 import { type Definition, definitionKey, definitionOf, execute, type RequestDefinition } from './definition.js';
 import { reportFailure } from './failures.js';
+import { withInherited } from './inherited-invariants.js';
 import { assertFields } from './known-fields.js';
 import { errorLengthMax, isFailure, Language } from './language.js';
 import type { Predicates } from './predicates.js';
@@ -64,6 +65,11 @@ interface Meaning<State, Args, Result, Context = never, Input = Args> {
   readonly aborts?: readonly string[];
 }
 
+/** No value has this type. It names the requests in the compiler's error, which `never` would not. */
+interface NeedsTheOldStateType<Request> {
+  readonly declareAgainInsteadOfKeeping: Request;
+}
+
 /** The argument of `service`. TypeScript infers one type per mapped type, so `requests` is an intersection of three. */
 interface ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls = unknown, Kept = never> {
   readonly name: string;
@@ -97,7 +103,9 @@ interface ServiceDeclaration<State, Args, Returns, Timed, Old, OldCalls = unknow
     /** The previous version. */
     readonly from: ServiceOver<Old> & { readonly calls?: OldCalls };
     /** Requests of that version that this one has too. They get the new state, and must preserve its new fields. */
-    readonly keep?: readonly (Kept & NoInfer<[State] extends [Old] ? keyof OldCalls : never>)[];
+    readonly keep?: readonly (Kept & NoInfer<[State] extends [Old] ? keyof OldCalls : NeedsTheOldStateType<Kept>>)[];
+    /** Invariants of that version that no longer apply. This one inherits the others, unless it declares them again. */
+    readonly dropInvariants?: readonly string[];
     /** Converts the state at the switch. It must be pure. Without it, the state stays as it is. */
     readonly migrate?: (state: Old, context: ServiceContext) => NoInfer<State>;
   };
@@ -163,7 +171,7 @@ const lineageOf = ({
   if (upgrade === undefined) return { version: version ?? 1 };
   if (!isService(upgrade?.from))
     throw new ModuleFault(`"upgrade" of ${name} needs "from": the previous version's result of service({ ... })`);
-  assertFields(`"upgrade" of ${name}`, upgrade, ['from', 'migrate', 'keep']);
+  assertFields(`"upgrade" of ${name}`, upgrade, ['from', 'migrate', 'keep', 'dropInvariants']);
   const { from, migrate = (state) => state } = upgrade;
   const previous = definitionOf(from);
   if (typeof migrate !== 'function')
@@ -263,12 +271,13 @@ export const service = <
   const requests = new Map(declared.map(([tag, request]) => [tag, requestOf(tag, request)]));
   const language = new Language(name, requests);
   for (const [tag, { examples }] of requests) for (const args of examples) language.argumentsOf({ ...args, tag });
+  const lineage = lineageOf(declaration as never);
   const definition: Definition = {
     name,
-    ...lineageOf(declaration as never),
+    ...lineage,
     init,
     requests,
-    invariants: invariants as Predicates<unknown>,
+    invariants: withInherited(lineage.previous, invariants as Predicates<unknown>, declaration.upgrade?.dropInvariants),
     linearizable,
     language,
   };
