@@ -132,3 +132,19 @@ describe.each([
     expect(Math.max(...steps)).toBeLessThanOrEqual(2);
   });
 });
+
+it('a group queues, logs and applies a large request in three steps', async () => {
+  const definition = await (await systemNamed('ironkv-replicated'))?.definition();
+  const { nodes, toAll, run, sent } = judgedNodes(definition, {}, { group: 'g' });
+  toAll(client, { tag: 'open', nonce: 1 });
+  run(1000);
+  const { session } = sent.find(({ message }) => message.tag === 'opened').message;
+  const { host, judge } = nodes.find(({ host }) => host.consensus.server.lead !== null);
+  const command = { tag: 'set', key: Buffer.from('page'), value: new Uint8Array(5 * mebibyte), when: 'always' };
+  toAll(client, { tag: 'request', session, seqno: 0, floor: 0, until: natMax, ordered: false, command });
+  const stages = Array.from({ length: 30 }, () => {
+    run();
+    return judge.state.machine.inner.table.has('page') ? 'applied' : host.intake.queue.length > 0 ? 'queued' : 'logged';
+  });
+  expect([...new Set(stages)]).toEqual(['queued', 'logged', 'applied']);
+});

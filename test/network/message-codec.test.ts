@@ -203,3 +203,18 @@ describe('the codec', () => {
     }
   });
 });
+
+test('messages with long byte strings have the bytes that msgpackr alone gives them, also while its buffer grows', () => {
+  const lists = codecOf(schema((S) => S.list(S.bytes(100_000), 5000)));
+  const packr = new Packr({ useRecords: false });
+  const lengths = fc.array(fc.constantFrom(0, 255, 1024, 1025, 65_535, 65_536), { maxLength: 20 });
+  fc.assert(
+    fc.property(lengths, fc.constantFrom(0, 3000), (some, shortOnes) => {
+      const message = [...some, ...Array<number>(shortOnes).fill(1000), ...some].map((n, i) => Buffer.alloc(n, i));
+      packr.useBuffer(Buffer.allocUnsafeSlow(8192));
+      const bytes = lists.encode(message);
+      expect(Buffer.compare(bytes, packr.pack(message))).toBe(0);
+    }),
+    { seed: 1, numRuns: 30 },
+  );
+});

@@ -3,8 +3,9 @@
  * is accepted, so messages are equal exactly if their bytes are. Network input never reaches msgpackr, which would also
  * build maps, dates and records, recurse without limit, and print the input that it rejects.
  */
-import { Packr } from 'msgpackr';
+import type { Packr } from 'msgpackr';
 import { E } from '../../spec/prelude.js';
+import { type Gap, GapPackr } from './bin.js';
 import { BytePool } from './byte-pool.js';
 import type { Codec } from './codec.js';
 import type { Schema } from './schema.js';
@@ -17,7 +18,7 @@ const reuseAndReset = 512 | 1024;
 const scratchBytes = 65_536;
 
 /**
- * All users of msgpackr in a process share one buffer, which grows to four times the largest message. Above this size
+ * All users of msgpackr in a process share one buffer, which grows to four times the longest packing. Above this size
  * it is replaced. The replacement must be new, because other code may hold views of an earlier buffer.
  */
 const packBufferBytesMax = 1024 * 1024;
@@ -40,13 +41,39 @@ const releaseBufferSoon = (packr: Packr): void => {
   });
 };
 
+/** The message in `packed`, with the contents of its gaps. */
+const filled = (packed: Packed, gaps: readonly Gap[]): Uint8Array => {
+  const length = gaps.reduce((sum, { bytes }) => sum + bytes.length, packed.end - packed.start);
+  // Every byte is written below, so the buffer need not be zeroed.
+  const message = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  let from = packed.start;
+  let at = 0;
+  for (const { bytes, position } of gaps) {
+    message.set(packed.subarray(from, position), at);
+    at += position - from;
+    message.set(bytes, at);
+    at += bytes.length;
+    from = position;
+  }
+  message.set(packed.subarray(from, packed.end), at);
+  return message;
+};
+
+const packedWithGaps = (packr: GapPackr, value: unknown): Packed => {
+  const { gaps } = packr;
+  if (gaps.length > 0) gaps.length = 0;
+  const packed = packr.pack(value, reuseAndReset) as Uint8Array as Packed;
+  // A buffer that grows moves its contents, and so the gaps. It is large enough for the next attempt.
+  return gaps.length === 0 || gaps[0]?.target === packed ? packed : packedWithGaps(packr, value);
+};
+
 const invalid = E.left('not the canonical encoding of a message of the schema');
 
 /** The codec of the messages that `schema` describes. */
 export const codecOf = <M>(schema: Schema<M>): Codec<M> => {
   const wire = wireOf(schema);
   const reader = readerOf(schema);
-  const packr = new Packr({
+  const packr = new GapPackr({
     useRecords: false,
     variableMapSize: true,
     moreTypes: false,
@@ -58,8 +85,9 @@ export const codecOf = <M>(schema: Schema<M>): Codec<M> => {
   const pool = new BytePool();
   return {
     encode: (message) => {
-      const packed = packr.pack(wire.toWire(message), reuseAndReset) as Uint8Array as Packed;
-      const bytes = pool.copy(packed, packed.start, packed.end);
+      const packed = packedWithGaps(packr, wire.toWire(message));
+      const { gaps } = packr;
+      const bytes = gaps.length === 0 ? pool.copy(packed, packed.start, packed.end) : filled(packed, gaps.splice(0));
       if (packed.length > packBufferBytesMax) releaseBufferSoon(packr);
       return bytes;
     },

@@ -43,6 +43,12 @@ const roundsMax = 32;
 /** Nor does a step apply a further entry after this much `workBytes`. The judge keeps every state until it ends. */
 const stepWorkBytesMax = 4 * 2 ** 20;
 
+/**
+ * Queuing, logging and applying an input each copy it, in the host and in the judge. Above this size, each of the three
+ * gets its own step, and the node can answer its peers in between.
+ */
+const stepInputBytesMax = 4 * 2 ** 20;
+
 /** One member. `H` is the code of the inner host. Others may read its parts, and must not change them. */
 export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMessage>>
   implements Host<ReplicatedMessage, ActionRecord>
@@ -141,11 +147,12 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     this.#peerIo.early = io.early;
     this.#peerIo.syncMs = io.syncMs;
     consensus.begin(this.#peerIo, io.clock(), io.links);
+    const queuedBytes = this.intake.queue.bytes;
     for (let i = 0; i < packets.length; i++) this.#process(io, packets[i] as Packet<ReplicatedMessage>, i);
     if (this.#referred.size > 0) this.#referred.clear();
     consensus.decide();
     this.intake.abandon();
-    this.#isUnfinished = !this.#act(io);
+    this.#isUnfinished = this.intake.queue.bytes - queuedBytes > stepInputBytesMax || !this.#act(io);
     this.membership.introduce();
     consensus.flush();
     // The leader may have stepped down just now.
@@ -171,9 +178,10 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
         return true;
       }
       const hasAnsweredAll = intake.answerReads();
+      const queuedBytes = intake.queue.bytes;
       const hasAppended = this.membership.promote() || intake.propose();
       if (hasAppended) consensus.replication.commit();
-      if (!hasAnsweredAll) return false;
+      if (!hasAnsweredAll || queuedBytes - intake.queue.bytes > stepInputBytesMax) return false;
       if (!hasApplied && !hasAppended) return true;
     }
     return false;
