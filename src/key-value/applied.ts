@@ -13,6 +13,7 @@ import {
   type CommandError,
   numberBytesMax,
   type Outcome,
+  type Read,
   rangeIn,
   textOfKey,
   type When,
@@ -163,8 +164,22 @@ export const applied = (held: Held, command: Command, bounds: Bounds, writer?: o
 };
 
 /**
+ * Executes a read without a charge, between commands that `budget` is charged. No later edit changes the outcome: a
+ * part of a value that is being edited is copied, and the whole of it is no longer overwritten.
+ */
+export const readBeside = (budget: Budget, key: string, held: Held, command: Read, bounds: Bounds): Applied => {
+  const made = applied(held, command, bounds);
+  const { outcome } = made;
+  if (outcome.tag !== 'value' || outcome.value === null || budget.writerOf(key) === undefined) return made;
+  if (outcome.value.length < (made.value?.length ?? 0))
+    return { ...made, outcome: { tag: 'value', value: new Uint8Array(outcome.value) } };
+  budget.share(key);
+  return made;
+};
+
+/**
  * Charges `command` to `budget`, and executes it unless that exceeds the budget. `key` is its key as text. The result's
- * value may be changed by the next command on that key, until the budget's run on the key ends.
+ * value may be changed by the next edit of that key, unless the caller tells the budget that it shares the value.
  */
 export const appliedWithin = (
   budget: Budget,
@@ -172,7 +187,10 @@ export const appliedWithin = (
   held: Held,
   command: Command,
   bounds: Bounds,
-): Applied | undefined =>
-  budget.charge(command, key, isOver(held, bounds.timeMs) ? undefined : held.value, bounds.valueBytesMax)
-    ? applied(held, command, bounds, budget.writerOf(key))
-    : undefined;
+): Applied | undefined => {
+  if (!budget.charge(command, key, isOver(held, bounds.timeMs) ? undefined : held.value, bounds.valueBytesMax))
+    return undefined;
+  return command.tag === 'get'
+    ? readBeside(budget, key, held, command, bounds)
+    : applied(held, command, bounds, budget.writerOf(key));
+};

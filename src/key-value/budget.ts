@@ -2,28 +2,64 @@
  * The budget of a request: the bytes that it creates, copies and reads in the store (docs/memory.md). The charges
  * decide what a log executes to, so changing one needs a protocol version.
  */
-import { type Command, numberBytesMax, textOfKey, type WriteOutcome } from './commands.js';
+import { equalBytes } from '../spec/bytes.js';
+import { partOf } from './byte-range.js';
+import { type Command, numberBytesMax, rangeIn, textOfKey, type WriteOutcome } from './commands.js';
 import { copiedBytesMax, roomFor } from './growing.js';
 
 /** The budget of one request. It holds the longest value of any store. */
 export const requestBudgetBytes = 32 * 2 ** 20;
 
-/** Consecutive `append` and `overwrite` commands on one long value. They pay for one copy with `roomBytes`. */
+/**
+ * The rules of a budget. Under `touched`, a command pays for the bytes that it touches, and a request for one copy of
+ * each value that it edits. Under `whole`, with which older logs execute, almost any command ends a run of edits.
+ */
+export type Charges = 'touched' | 'whole';
+
+/** The `append` and `overwrite` commands on one value. They share one copy of it, which has `roomBytes`. */
 interface Run {
   roomBytes: number;
+  /** The `writer` for `withPiece`. Absent while someone else may hold the current value. */
+  writer: object | undefined;
 }
 
+/**
+ * A growing value is copied again after each eighth, nine times its length in all. At this share, that is charged about
+ * twice its length, which is what Redis copies when it doubles a string.
+ */
+const regrowthShare = 1 / 4;
+
 const isDigitOrMinus = (byte: number): boolean => byte === 0x2d || (byte >= 0x30 && byte <= 0x39);
+
+/** Parsing stops at the first byte that is no digit, and a short number is free. */
+const parsedBytesOf = (value: Uint8Array | undefined): number =>
+  value !== undefined && value.length > numberBytesMax && value.subarray(0, numberBytesMax).every(isDigitOrMinus)
+    ? value.length
+    : 0;
+
+/** Whether the command removes `value`, or stores one that it carries. A sum only ever replaces a short value. */
+const replaces = (command: Command, value: Uint8Array): boolean => {
+  if (command.tag === 'set' || command.tag === 'setWithTtl') return command.when !== 'absent';
+  if (command.tag === 'compareAndSet') return command.old !== null && equalBytes(command.old, value);
+  return command.tag === 'delete';
+};
 
 /** Counts the work of one request. It is charged before the work is done. */
 export class Budget {
   readonly limitBytes: number;
+  readonly charges: Charges;
   spentBytes = 0;
+  readonly #undoesCommands: boolean;
   #runs: Map<string, Run> | undefined;
 
-  /** Before the protocol version that has budgets, the limit is `Infinity`. */
-  constructor(limitBytes = requestBudgetBytes) {
+  /**
+   * Before the protocol version that has budgets, the limit is `Infinity`. `undoesCommands` says that the quota may
+   * refuse a single command after it has executed, and not only all commands together.
+   */
+  constructor(limitBytes = requestBudgetBytes, charges: Charges = 'touched', undoesCommands = false) {
     this.limitBytes = limitBytes;
+    this.charges = charges;
+    this.#undoesCommands = undoesCommands;
   }
 
   get isExceeded(): boolean {
@@ -41,38 +77,38 @@ export class Budget {
    * command itself carries are free, because the size of a message bounds them.
    */
   charge(command: Command, key: string, value: Uint8Array | undefined, valueBytesMax: number): boolean {
-    const length = value?.length ?? 0;
-    switch (command.tag) {
-      case 'append':
-        return this.#chargeEdit(key, length, length, command.value.length, valueBytesMax);
-      case 'overwrite':
-        return (
-          command.value.length === 0 || this.#chargeEdit(key, length, command.at, command.value.length, valueBytesMax)
-        );
-      case 'length':
-      case 'ttl':
-        return true;
-      case 'get':
-        this.endRun(key);
-        return this.spend(length);
-      case 'increment':
-        this.endRun(key);
-        // Parsing stops at the first byte that is no digit.
-        return (
-          length <= numberBytesMax || !value?.subarray(0, numberBytesMax).every(isDigitOrMinus) || this.spend(length)
-        );
-      default:
-        this.endRun(key);
-        return true;
+    if (command.tag === 'length' || command.tag === 'ttl') return true;
+    const isWhole = this.charges === 'whole';
+    if (command.tag === 'append' || command.tag === 'overwrite') {
+      const length = value?.length ?? 0;
+      const at = command.tag === 'append' ? length : command.at;
+      const after = Math.max(length, at + command.value.length);
+      if (after > valueBytesMax || (command.tag === 'overwrite' && command.value.length === 0)) return true;
+      if (isWhole) return this.#chargeWholeEdit(key, length, at, after);
+      if (value === undefined) this.endRun(key);
+      return this.#chargeEdit(key, length, at, after);
     }
+    if (this.#runs !== undefined && (isWhole || value === undefined || replaces(command, value))) this.endRun(key);
+    if (command.tag === 'increment') {
+      const parsedBytes = parsedBytesOf(value);
+      return parsedBytes === 0 || this.spend(parsedBytes);
+    }
+    if (command.tag !== 'get') return true;
+    return this.spend(value === undefined ? 0 : partOf(value, isWhole ? undefined : rangeIn(command)).length);
   }
 
-  /** The `writer` for `withPiece`, after `charge`. */
+  /** The `writer` for `withPiece`, after `charge`. While there is one, a later edit may change the value in place. */
   writerOf(key: string): object | undefined {
-    return this.#runs?.get(key);
+    return this.#runs?.get(key)?.writer;
   }
 
-  /** Call it before the key's current value is handed to anyone who keeps it. */
+  /** Call it before the key's current value is handed to anyone who keeps it. An append leaves those bytes alone. */
+  share(key: string): void {
+    const run = this.#runs?.get(key);
+    if (run !== undefined) run.writer = undefined;
+  }
+
+  /** Call it when the key gets another value. */
   endRun(key: string): void {
     this.#runs?.delete(key);
   }
@@ -82,14 +118,32 @@ export class Budget {
     this.#runs = undefined;
   }
 
-  #chargeEdit(key: string, length: number, at: number, pieceBytes: number, valueBytesMax: number): boolean {
-    const after = Math.max(length, at + pieceBytes);
-    if (after > valueBytesMax) return true;
+  /** Charges an edit at the offset `at`, which takes a value from `length` bytes to `after`. */
+  #chargeEdit(key: string, length: number, at: number, after: number): boolean {
+    const run = this.#runs?.get(key);
+    if (run === undefined) return this.#chargeCopy(key, after);
+    // A short value is copied for each edit, which costs less than the rest of the command.
+    const changesBytes = at < length && length > copiedBytesMax;
+    // Only a command that lengthens the value can exceed the quota, and it must then leave the old bytes intact.
+    if (changesBytes && (run.writer === undefined || (after > length && this.#undoesCommands)))
+      return this.#chargeCopy(key, after);
+    if (after <= run.roomBytes) return true;
+    const roomBytes = roomFor(after);
+    const addedBytes = roomBytes - run.roomBytes;
+    run.roomBytes = roomBytes;
+    return this.spend(after > copiedBytesMax ? Math.max(addedBytes, Math.ceil(roomBytes * regrowthShare)) : addedBytes);
+  }
+
+  #chargeWholeEdit(key: string, length: number, at: number, after: number): boolean {
     if (after <= copiedBytesMax) return this.spend(after);
+    const fits = after <= (this.#runs?.get(key)?.roomBytes ?? 0);
+    return (fits && (at >= length || after === length)) || this.#chargeCopy(key, after);
+  }
+
+  /** Starts a run. No buffer has its writer yet, so the earlier versions of the value stay intact. */
+  #chargeCopy(key: string, length: number): boolean {
+    const run: Run = { roomBytes: roomFor(length), writer: {} };
     this.#runs ??= new Map();
-    const run = this.#runs.get(key) ?? { roomBytes: 0 };
-    if (after <= run.roomBytes && (at >= length || after === length)) return true;
-    run.roomBytes = roomFor(after);
     this.#runs.set(key, run);
     return this.spend(run.roomBytes);
   }

@@ -30,9 +30,9 @@ const inSameBuffer = (before: Uint8Array, at: number, piece: Uint8Array, writer?
   if (use === undefined || end > before.buffer.byteLength) return undefined;
   const value = new Uint8Array(before.buffer, 0, Math.max(before.length, end));
   if (at < before.length) {
-    // A write that grows the value can still be refused by the quota, and must then leave `before` intact.
-    if (writer === undefined || use.writer !== writer || end > before.length) return undefined;
+    if (writer === undefined || use.writer !== writer || use.length !== before.length) return undefined;
     value.set(piece, at);
+    use.length = value.length;
     return value;
   }
   if (use.length === before.length) {

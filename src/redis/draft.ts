@@ -1,14 +1,20 @@
 /** Runs plans on a local copy of some keys, to find out what a transaction or a script would reply and write. */
 
-import { applied, appliedWithin, type Held } from '../key-value/applied.js';
+import { appliedWithin, type Held, readBeside } from '../key-value/applied.js';
 import { Budget, overBudget } from '../key-value/budget.js';
 import { type Command, type Expected, isRead, type Outcome, textOfKey } from '../key-value/commands.js';
 import { equalBytes } from '../spec/bytes.js';
+import { asOutcomeOf, narrowed } from './partial-reads.js';
 import { type DependentPlan, type KeyState, type Plan, type Planned, replying } from './plans.js';
 import { nil, type Reply } from './resp-reply.js';
 
 const hasValue = ({ value }: KeyState, expected: Expected): boolean =>
   value === null || expected.value === null ? value === expected.value : equalBytes(value, expected.value);
+
+const keeps = (decided: Plan | Reply, value: Uint8Array | null | undefined): boolean =>
+  'tag' in decided
+    ? decided.tag === 'bulk' && decided.value === value
+    : decided.commands.some((command) => 'value' in command && command.value === value);
 
 /** The keys whose contents decide which store commands a plan executes. */
 export const dependenciesOf = (planned: Planned): readonly Uint8Array[] => {
@@ -48,7 +54,8 @@ export class Draft {
    */
   resolve(planned: Planned): Plan {
     const plan = this.#resolve(planned);
-    for (const command of plan.commands) if (this.#held.has(textOfKey(command.key))) this.#apply(command);
+    for (const command of plan.commands)
+      if (!isRead(command) && this.#held.has(textOfKey(command.key))) this.#apply(command);
     return plan;
   }
 
@@ -60,12 +67,11 @@ export class Draft {
   }
 
   #decide({ reads, decide }: DependentPlan): Plan | Reply {
-    // The plan may store a value that it reads under another key.
-    for (const key of reads) this.budget.endRun(textOfKey(key));
-    return decide(
-      reads.map((key) => this.stateOf(key)),
-      this.budget,
-    );
+    const states = reads.map((key) => this.stateOf(key));
+    const decided = decide(states, this.budget);
+    // A plan may store a value that it has read under another key, and a reply may return it.
+    for (const [i, key] of reads.entries()) if (keeps(decided, states[i]?.value)) this.budget.share(textOfKey(key));
+    return decided;
   }
 
   #heldAt(key: Uint8Array): Held {
@@ -84,11 +90,10 @@ export class Draft {
     const key = textOfKey(command.key);
     const held = this.#heldAt(command.key);
     const bounds = { timeMs: 0, valueBytesMax: this.#valueBytesMax };
-    // A read copies nothing here, and the limit on replies covers it.
-    if (command.tag === 'get') this.budget.endRun(key);
-    const result = isRead(command)
-      ? applied(held, command, bounds)
-      : appliedWithin(this.budget, key, held, command, bounds);
+    // The limit on replies covers the reads.
+    if (isRead(command))
+      return asOutcomeOf(command, readBeside(this.budget, key, held, narrowed(command), bounds).outcome);
+    const result = appliedWithin(this.budget, key, held, command, bounds);
     if (result === undefined) return overBudget;
     this.#held.set(key, result);
     return result.outcome;

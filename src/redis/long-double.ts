@@ -73,6 +73,8 @@ const freeDigits = 64;
 
 /** The charge in bytes for parsing `text` and computing with it. An exponent counts as that many digits. */
 export const floatCharge = (text: string): number => {
+  // Such a text is refused by its length alone.
+  if (text.length > floatBytesMax) return 0;
   const power = Math.min(Number(/[ep][+-]?(\d+)$/i.exec(text)?.[1] ?? 0), powerOfTenMax);
   return 8 * Math.max(0, text.length + power - freeDigits);
 };

@@ -10,7 +10,14 @@ import { aborted, refusalOf, repliesOf, storeError } from './execution.js';
 import { observeKeys, observeValues } from './observe.js';
 import type { DependentPlan, Plan, Planned } from './plans.js';
 import { array, errorReply, type Reply } from './resp-reply.js';
-import type { Condition, StoreFailure, StoreSettlement, StoreSettlements } from './store.js';
+import {
+  beyondBudget,
+  type Condition,
+  metLimit,
+  type StoreFailure,
+  type StoreSettlement,
+  type StoreSettlements,
+} from './store.js';
 
 const attemptsMax = 1000;
 
@@ -29,9 +36,10 @@ const contended = errorReply(
   `ERR CONFLICT: other clients changed the keys during each of ${attemptsMax} attempts; nothing was executed`,
 );
 
-const writesTooLarge = errorReply(
-  'ERR the transaction would copy more data than the gateway allows; nothing was executed. Split it into smaller ones',
-);
+const writesTooLarge = (bytesMax: number): Reply =>
+  errorReply(
+    `ERR the transaction would copy more data than the gateway allows (${bytesMax} bytes); nothing was executed. Split it into smaller ones`,
+  );
 
 /** Plans that are executed atomically. */
 interface Work {
@@ -52,17 +60,17 @@ const commit = (
   conditions: readonly Condition[],
 ): Promise<StoreSettlements> => new Promise((resolve) => at.session.all(commands, conditions, resolve));
 
-/** `undefined` if the plans would write too much: a few short commands can make many copies of a growing value. */
-const resolveAll = (planned: readonly Planned[], draft: Draft, at: StoreAt, bytesMax: number): Plan[] | undefined => {
+/** An error if the plans would write too much: a few short commands can make many copies of a growing value. */
+const resolveAll = (planned: readonly Planned[], draft: Draft, at: StoreAt, bytesMax: number): Plan[] | Reply => {
   const plans: Plan[] = [];
   let bytes = 0;
   for (const one of planned) {
     const plan = draft.resolve(one);
-    if (draft.budget.isExceeded) return undefined;
+    if (draft.budget.isExceeded) return storeError(beyondBudget);
     plans.push(plan);
     if (!('reads' in one)) continue;
     for (const command of plan.commands) bytes += 'value' in command ? command.value.length : 0;
-    if (bytes > bytesMax) return undefined;
+    if (bytes > bytesMax) return writesTooLarge(bytesMax);
   }
   at.reads.add(bytes);
   return plans;
@@ -76,7 +84,7 @@ const attempt = async (work: Work, keys: readonly Uint8Array[], at: StoreAt, has
   if (!hasTurn && at.queue.isBusy(keys)) return 'conflict';
   const { observations } = observed;
   const plans = resolveAll(work.plan(), new Draft(observations, at.store.valueBytesMax), at, bytesMax);
-  if (plans === undefined) return writesTooLarge;
+  if (!Array.isArray(plans)) return plans;
   const commands = plans.flatMap((plan) => plan.commands);
   // A reply that follows from one read needs no confirmation.
   if (single !== undefined && keys.length === 1 && commands.length === 0) return repliesOf(plans, [], bytesMax);
@@ -116,7 +124,7 @@ const run = async (work: Work, at: StoreAt): Promise<Reply> => {
     const result = await (fallback === undefined ? attempt(work, keys, at, hasTurn) : fallBack(fallback, at));
     if (result !== 'conflict') {
       if (hasTurn && eventLoop.random() < courtesy.share) await letOthersWin(eventLoop.nowMs() - startMs);
-      at.queue.leave(result.tag === 'failed');
+      at.queue.leave(result.tag === 'failed' && !metLimit(result));
       return result.tag === 'failed' ? storeError(result) : result;
     }
     if (!hasTurn) await at.queue.enter(keys);

@@ -1,4 +1,5 @@
 /** The interface between a Redis gateway and its store. */
+import { overBudgetError } from '../key-value/budget.js';
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
 
@@ -8,7 +9,20 @@ export interface StoreFailure {
   readonly error: { readonly message: string; readonly known?: 'unknown' | 'not executed' | 'executed' };
   /** Set if the store executed nothing, because the keys are too many or too far apart for one atomic request. */
   readonly isNotAtomic?: true;
+  /** Set if the request exceeded its budget, so that nothing was executed. */
+  readonly isOverBudget?: true;
 }
+
+/** The store refused a transaction that exceeded its budget. */
+export const beyondBudget: StoreFailure = {
+  tag: 'failed',
+  error: { message: overBudgetError.message, known: 'not executed' },
+  isOverBudget: true,
+};
+
+/** Whether the request itself met a limit. That says nothing about the store, so other requests must go on. */
+export const metLimit = ({ isNotAtomic, isOverBudget }: Partial<StoreFailure>): boolean =>
+  isNotAtomic === true || isOverBudget === true;
 
 /** The store's memory quota refused a command or a transaction. The message is Redis's. */
 export const storeIsFull: StoreFailure = {

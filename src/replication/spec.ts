@@ -3,7 +3,7 @@
  * the result of that execution. This spec is trusted, so review it. It follows IronFleet (SOSP 2015, section 5.1.1),
  * which does not require exactly-once execution.
  */
-import { Budget, requestBudgetBytes } from '../key-value/budget.js';
+import { requestBudgetBytes } from '../key-value/budget.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
 import { equalBytes } from '../spec/bytes.js';
 import { holds, violated } from '../spec/check.js';
@@ -12,7 +12,7 @@ import { O } from '../spec/prelude.js';
 import type { SentSet, Service } from '../spec/service.js';
 import { versionSource } from '../spec/version-source.js';
 import type { ServiceCommand } from './shared/application.js';
-import { budgetVersion } from './shared/budgets.js';
+import { budgetVersion, requestBudget, touchedChargesVersion } from './shared/budgets.js';
 import {
   type Configuration,
   firstLimits,
@@ -63,6 +63,8 @@ export interface RsmSpec {
   readonly pausedMs?: number;
   /** What all requests have spent since they have budgets. Absent before `budgetVersion`. */
   readonly spentBytes?: number;
+  /** The rules of the budgets. Absent before `touchedChargesVersion`, when they are `whole`. */
+  readonly charges?: 'touched';
   /** The session limits. */
   readonly limits: Limits;
   readonly app: unknown;
@@ -252,7 +254,7 @@ const applied = (
   s: Pick<RsmSpec, 'app' | 'time' | 'pausedMs'>,
   value: Uint8Array,
   c: Configuration,
-  budget = new Budget(Infinity),
+  budget = requestBudget(Infinity, 'touched'),
 ): { app: unknown; reply: Uint8Array; isVoid?: true } => {
   let { app } = s;
   let bytes = 0;
@@ -281,7 +283,8 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   // An ordered session may skip only seqnos that its client has abandoned.
   if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
   if (value.length > c.parameters.requestBytesMax) return undefined;
-  const budget = new Budget(s.spentBytes === undefined ? Infinity : (step.allowanceBytes ?? requestBudgetBytes));
+  const limitBytes = s.spentBytes === undefined ? Infinity : (step.allowanceBytes ?? requestBudgetBytes);
+  const budget = requestBudget(limitBytes, s.charges ?? 'whole');
   const { app: after, reply, isVoid } = applied(s, value, c, budget);
   if (budget.isExceeded && step.allowanceBytes !== undefined) return undefined;
   // Only a logged request extends the history of confirmed results. A read must change nothing.
@@ -340,7 +343,12 @@ const upgraded = (s: RsmSpec, step: UpgradeRequest, c: Configuration): RsmSpec =
   const app = appAfter(s, step, c) ?? s.app;
   const hasBudgets = step.version >= budgetVersion && step.command === undefined && step.quotaBytes === undefined;
   const after = { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
-  return hasBudgets ? { ...after, spentBytes: s.spentBytes ?? 0 } : after;
+  if (!hasBudgets) return after;
+  return {
+    ...after,
+    spentBytes: s.spentBytes ?? 0,
+    ...(step.version >= touchedChargesVersion && { charges: 'touched' }),
+  };
 };
 
 /** The steps that take the log's time from `time` to the stamp of a batch, under a protocol version. */

@@ -5,7 +5,7 @@
  */
 
 import { applied, appliedWithin, type Bounds, type Held } from '../../src/key-value/applied.js';
-import { Budget, overBudget, positionsByKey } from '../../src/key-value/budget.js';
+import { Budget, type Charges, overBudget, positionsByKey, requestBudgetBytes } from '../../src/key-value/budget.js';
 import { hasOwnBuffer } from '../../src/key-value/growing.js';
 import { entryBytes, outOfMemory } from '../../src/key-value/quota.js';
 import { isChange } from '../../src/key-value/versions.js';
@@ -70,8 +70,8 @@ export interface ExecuteRequest {
   readonly apart?: boolean;
   /** The write fails on the owner's memory quota, and changes nothing. Ignored unless it would grow the table. */
   readonly full?: boolean;
-  /** The owner enforces the budget of a request. Ignored unless the transaction would exceed it. */
-  readonly isBudgeted?: boolean;
+  /** The owner enforces the budget of a request by these rules. Ignored unless the transaction would exceed it. */
+  readonly charges?: Charges;
   /** For `keys`: the exclusive end of the scan, or null for the end of the key space. */
   readonly next?: string | null;
   /** For `version`: the version to issue if the key has none. */
@@ -188,8 +188,14 @@ export const executedOn = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, vers
 };
 
 /** Whether a transaction would exceed the budget of a request. */
-export const exceedsBudget = (heldAt: HeldAt, command: OnKeys, bounds: Bounds, versionAt: VersionAt): boolean => {
-  const budget = new Budget();
+export const exceedsBudget = (
+  charges: Charges,
+  heldAt: HeldAt,
+  command: OnKeys,
+  bounds: Bounds,
+  versionAt: VersionAt,
+): boolean => {
+  const budget = new Budget(requestBudgetBytes, charges);
   if (isTogether(command)) Array.from(entriesAfter(heldAt, command, bounds, versionAt, budget), () => undefined);
   return budget.isExceeded;
 };
@@ -231,7 +237,8 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
   }
   const heldAt = (key: string): Held => ({ value: state.table.get(key), endsAtMs: left.get(key) ?? Infinity });
   const execution = [heldAt, command, { timeMs: 0, valueBytesMax }, versionAt] as const;
-  if (step.isBudgeted === true && exceedsBudget(...execution)) return O.some({ held: new Map(), outcome: overBudget });
+  if (step.charges !== undefined && exceedsBudget(step.charges, ...execution))
+    return O.some({ held: new Map(), outcome: overBudget });
   const isRefused =
     step.full === true && bytesAfter(...execution) > bytesBefore(command, (key) => state.table.get(key));
   return O.some(isRefused ? { held: new Map(), outcome: outOfMemory(command) } : executedOn(...execution));

@@ -5,8 +5,9 @@ import { entriesOf, TableModel } from '../../src/checks/key-value/model.js';
 import { putRequest, txnRequest } from '../../src/etcd/api/messages.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandOf, commandReply } from '../../src/etcd/store/commands.js';
-import { Budget, overBudget, requestBudgetBytes } from '../../src/key-value/budget.js';
+import { Budget, type Charges, overBudget, requestBudgetBytes } from '../../src/key-value/budget.js';
 import { type Command, isRead, type Write } from '../../src/key-value/commands.js';
+import { copiedBytesMax } from '../../src/key-value/growing.js';
 import { outOfMemory } from '../../src/key-value/quota.js';
 import { workDone } from '../../src/platform/work.js';
 import {
@@ -16,10 +17,12 @@ import {
   operationCodec,
   operationReplyCodec,
 } from '../../src/replication/shared/applications/kv.js';
+import { requestBudget } from '../../src/replication/shared/budgets.js';
 import { versionSource } from '../../src/spec/version-source.js';
 import { KvHost } from '../../systems/ironkv/host/host.js';
 import { resultOf } from '../../systems/ironkv/protocol/contents.js';
 import { type HostState, initHost } from '../../systems/ironkv/protocol/protocol.js';
+import { chargesAt } from '../../systems/ironkv/shared/commands.js';
 import { kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
 import { sized } from '../campaign-size.js';
 import { hostAt } from '../ironkv/host-cluster.js';
@@ -31,17 +34,25 @@ const runs = { seed: 1, numRuns: sized(40, 1000) };
 /** Pools take blocks of a few kilobytes. */
 const slackBytes = 128 * 1024;
 
-const commandsUpTo = (offsetMax: number, maxLength: number): fc.Arbitrary<Command[]> => {
+/** Under `touched`, a growing value is charged a quarter of each further copy, and a short one only its first. */
+const allocatedMax = (charges: Charges, chargedBytes: number, commands: number): number =>
+  charges === 'whole' ? chargedBytes : 4 * chargedBytes + commands * copiedBytesMax;
+
+const commandsUpTo = (offsetMax: number, maxLength: number, hasRanges = false): fc.Arbitrary<Command[]> => {
   const key = fc.constantFrom('a', 'b', 'c').map((text) => Buffer.from(text));
   const value = fc.tuple(fc.constantFrom(0, 1, 30, 700), fc.nat(9)).map(([n, digit]) => Buffer.alloc(n, `${digit}`));
   const at = fc.oneof(fc.nat(3000), fc.nat(offsetMax), fc.constant(offsetMax));
+  const index = fc.integer({ min: -3000, max: 3000 });
+  const range = fc.record({ start: index, end: index });
   const tagged = <T extends string>(tag: T) => fc.constant(tag);
   const command: fc.Arbitrary<Command> = fc.oneof(
     { weight: 6, arbitrary: fc.record({ tag: tagged('overwrite'), key, at, value }) },
     { weight: 4, arbitrary: fc.record({ tag: tagged('append'), key, value }) },
     fc.record({ tag: fc.constantFrom('get' as const, 'delete' as const, 'length' as const), key }),
     fc.record({ tag: tagged('increment'), key, by: fc.constant(1) }),
-    fc.record({ tag: tagged('set'), key, value, when: tagged('always') }),
+    fc.record({ tag: tagged('set'), key, value, when: fc.constantFrom('always', 'absent', 'present') }),
+    fc.record({ tag: tagged('expire'), key, ttlMs: fc.constant(null), when: tagged('always') }),
+    { weight: hasRanges ? 3 : 0, arbitrary: fc.record({ tag: tagged('get'), key, range }) },
   );
   return fc.array(command, { maxLength, size: 'max' });
 };
@@ -61,7 +72,8 @@ const filling = (count: number): Write[] =>
     value: Uint8Array.of(1),
   }));
 
-describe('kv', () => {
+describe.each(['whole', 'touched'] as const)('kv with the charges %s', (charges) => {
+  const newBudget = (limitBytes = requestBudgetBytes): Budget => requestBudget(limitBytes, charges);
   const empty = kv.upgraded(kv.initial, 8);
 
   const checkAllocation = (apply: typeof kv.apply): void =>
@@ -70,7 +82,7 @@ describe('kv', () => {
         let state = empty;
         for (const commands of requests) {
           const operations = (isAtomic ? [all(commands)] : commands).map((one) => operationCodec.encode(one));
-          const budget = new Budget();
+          const budget = newBudget();
           const { bytes } = allocating(() => {
             for (const operation of operations)
               if (!budget.isExceeded) state = apply(state, operation, 0, budget).state;
@@ -79,7 +91,9 @@ describe('kv', () => {
           // The encoder doubles its buffer for a long reply.
           const replyFactor = commands.some(({ tag }) => tag === 'get') ? 4 : 1;
           const chargedBytes = Math.min(budget.spentBytes, requestBudgetBytes);
-          expect(bytes).toBeLessThanOrEqual(replyFactor * chargedBytes + 2 * wireBytes + slackBytes);
+          expect(bytes).toBeLessThanOrEqual(
+            replyFactor * allocatedMax(charges, chargedBytes, commands.length) + 2 * wireBytes + slackBytes,
+          );
         }
       }),
       { ...runs, endOnFailure: true },
@@ -92,33 +106,36 @@ describe('kv', () => {
 
   it('edits long values as the model does, and leaves the states before each request intact', () =>
     fc.assert(
-      fc.property(fc.array(fc.array(commandsUpTo(6000, 6), { maxLength: 8 }), { maxLength: 4 }), (requests) => {
-        let state = kv.quota.set(empty, 12_000);
-        const history: [KvState, ReturnType<typeof contentsOf>][] = [];
-        for (const request of requests) {
-          history.push([state, contentsOf(state)]);
-          const budget = new Budget();
-          for (const commands of request) {
-            const operation = commands.length === 1 ? (commands[0] as Command) : all(commands);
-            const before = contentsOf(state);
-            const model = new TableModel(before, 0, mebibyte);
-            const replies = commands.map((command) => model.execute(command));
-            const applied = kv.apply(state, operationCodec.encode(operation), 0, budget);
-            state = applied.state;
-            const isFull = Buffer.compare(applied.reply, operationReplyCodec.encode(outOfMemory(operation))) === 0;
-            const expected = operationReplyCodec.encode(commands.length === 1 ? replies[0] : { tag: 'all', replies });
-            if (!isFull) expect(Buffer.compare(applied.reply, expected)).toBe(0);
-            expect(contentsOf(state)).toEqual(isFull ? before : model.entries);
+      fc.property(
+        fc.array(fc.array(commandsUpTo(6000, 6, charges === 'touched'), { maxLength: 8 }), { maxLength: 4 }),
+        (requests) => {
+          let state = kv.quota.set(empty, 12_000);
+          const history: [KvState, ReturnType<typeof contentsOf>][] = [];
+          for (const request of requests) {
+            history.push([state, contentsOf(state)]);
+            const budget = newBudget();
+            for (const commands of request) {
+              const operation = commands.length === 1 ? (commands[0] as Command) : all(commands);
+              const before = contentsOf(state);
+              const model = new TableModel(before, 0, mebibyte);
+              const replies = commands.map((command) => model.execute(command));
+              const applied = kv.apply(state, operationCodec.encode(operation), 0, budget);
+              state = applied.state;
+              const isFull = Buffer.compare(applied.reply, operationReplyCodec.encode(outOfMemory(operation))) === 0;
+              const expected = operationReplyCodec.encode(commands.length === 1 ? replies[0] : { tag: 'all', replies });
+              if (!isFull) expect(Buffer.compare(applied.reply, expected)).toBe(0);
+              expect(contentsOf(state)).toEqual(isFull ? before : model.entries);
+            }
           }
-        }
-        for (const [earlier, contents] of history) expect(contentsOf(earlier)).toEqual(contents);
-      }),
+          for (const [earlier, contents] of history) expect(contentsOf(earlier)).toEqual(contents);
+        },
+      ),
       { ...runs, numRuns: 10 * runs.numRuns },
     ));
 
   it('refuses a transaction at the first command beyond its budget, and changes nothing', () => {
     const { result, bytes } = allocating(() =>
-      kv.apply(empty, operationCodec.encode(all(filling(1000))), 0, new Budget()),
+      kv.apply(empty, operationCodec.encode(all(filling(1000))), 0, newBudget()),
     );
     expect(replyIn(result.reply)).toEqual(overBudget);
     expect(result.state).toBe(empty);
@@ -147,8 +164,8 @@ describe('kv', () => {
     const reading: Command = { tag: 'length', key: Buffer.from('key0') };
     const operation = operationCodec.encode(all([reading, ...filling(30), reading]));
     const full = kv.quota.set(old, 29 * mebibyte);
-    expect(replyIn(kv.apply(full, operation, 0, new Budget(Infinity)).reply)).toEqual(outOfMemory({ tag: 'all' }));
-    const { state, reply } = kv.apply(old, operation, 0, new Budget(Infinity));
+    expect(replyIn(kv.apply(full, operation, 0, newBudget(Infinity)).reply)).toEqual(outOfMemory({ tag: 'all' }));
+    const { state, reply } = kv.apply(old, operation, 0, newBudget(Infinity));
     const written = filling(30).map(() => ({ tag: 'number', number: mebibyte }));
     const replies = [{ tag: 'length', length: null }, ...written, { tag: 'length', length: mebibyte }];
     expect(replyIn(reply)).toEqual({ tag: 'all', replies });
@@ -182,20 +199,38 @@ describe('IronKV', () => {
     };
   };
 
-  it('allocates no more than a transaction is charged, and as much again for the trial of the host', () =>
-    fc.assert(
-      fc.property(fc.array(commandsUpTo(8 * mebibyte, 30), { maxLength: 3 }), (requests) => {
-        const execute = pairAt(5);
-        for (const commands of requests) {
-          const { outcome, chargedBytes, hostBytes, protocolBytes } = execute(
-            commands.filter((one) => !isRead(one)) as Write[],
-          );
-          expect(protocolBytes).toBeLessThanOrEqual(chargedBytes + slackBytes);
-          expect(hostBytes).toBeLessThanOrEqual((outcome.tag === 'done' ? 2 : 1) * chargedBytes + slackBytes);
-        }
-      }),
-      { ...runs, numRuns: runs.numRuns / 2 },
-    ));
+  it.each([5, 6])(
+    'allocates no more than a transaction is charged, and as much again for the trial of the host: version %i',
+    (version) =>
+      fc.assert(
+        fc.property(fc.array(commandsUpTo(8 * mebibyte, 30), { maxLength: 3 }), (requests) => {
+          const execute = pairAt(version);
+          for (const commands of requests) {
+            const { outcome, chargedBytes, hostBytes, protocolBytes } = execute(
+              commands.filter((one) => !isRead(one)) as Write[],
+            );
+            const bytesMax = allocatedMax(chargesAt(version), chargedBytes, commands.length);
+            expect(protocolBytes).toBeLessThanOrEqual(bytesMax + slackBytes);
+            expect(hostBytes).toBeLessThanOrEqual((outcome.tag === 'done' ? 2 : 1) * bytesMax + slackBytes);
+          }
+        }),
+        { ...runs, numRuns: runs.numRuns / 2 },
+      ),
+  );
+
+  it('refuses edits that alternate with TTLs in a log of protocol version 5, and executes them from version 6 on', () => {
+    const key = Buffer.from('a');
+    const round: Write[] = [
+      { tag: 'append', key, value: Buffer.from('line') },
+      { tag: 'expire', key, ttlMs: 1000, when: 'always' },
+    ];
+    const commands = [
+      { tag: 'set', key, value: new Uint8Array(100_000), when: 'always' },
+      ...Array(400).fill(round).flat(),
+    ];
+    expect(pairAt(5)(commands).outcome).toEqual(overBudget);
+    expect(pairAt(6)(commands).outcome).toEqual({ tag: 'done', done: true });
+  });
 
   it('refuses a costly transaction from protocol version 5 on, and executes it as before until then', () => {
     expect(pairAt(5)(filling(30)).outcome).toEqual(overBudget);

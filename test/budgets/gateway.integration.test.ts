@@ -23,7 +23,7 @@ const exec = async (node: NodeProcess, commands: readonly string[]) =>
 
 it.each([
   [{ system: 'ironrsm', application: 'kv' }, /^-ERR OVER_BUDGET: /],
-  [{ system: 'ironkv' }, /^-ERR the commands and the values of their keys exceed the limits/],
+  [{ system: 'ironkv' }, /^-ERR OVER_BUDGET: /],
 ])('%o limits the work of a request', async (options, refusal) => {
   const cluster = await startStore({ ...options, nodes: 1 });
   const [node] = cluster.nodes as [NodeProcess];
@@ -36,6 +36,8 @@ it.each([
   expect(new Set(await pipeline(node, costly))).toEqual(new Set([`:${2 ** 20}`, ':1']));
   const bitmap = Array.from({ length: 500 }, (_, i) => `SETRANGE bitmap ${lastOffset - 1000 * i} x`);
   expect(await exec(node, bitmap)).toBe('*500');
+  const round = ['APPEND log line', 'EXPIRE log 3600', 'SETRANGE log 5 y', 'GETRANGE log -4 -1'];
+  expect(await exec(node, ['SETRANGE log 500000 x', ...Array<string[]>(200).fill(round).flat()])).toBe('*801');
   expectHealthy([node]);
 });
 
@@ -52,7 +54,7 @@ it('limits the computations that a gateway makes itself', async () => {
     ...Array.from({ length: count }, () => `INCRBYFLOAT sum ${increment}`),
     'DEL sum',
   ];
-  expect(await exec(node, sums('1e-4900', 1000))).toMatch(/^-ERR the transaction would copy more/);
+  expect(await exec(node, sums('1e-4900', 1000))).toMatch(/^-ERR OVER_BUDGET: /);
   expect(await exec(node, sums('1e-4900', 10))).toBe('*11');
   expect(await exec(node, sums('0.1', 1000))).toBe('*1001');
   expectHealthy([node]);

@@ -8,21 +8,21 @@ export type Words = readonly string[];
 /** A reply. A string starts with its type byte, such as `:1` or `$text`. Nulls are `_`, `null $` and `null *`. */
 export type Value = string | { readonly type: string; readonly items: readonly Value[] };
 
-/** The reply that starts at `from`, and its end; `undefined` if it is incomplete. */
-const parse = (text: string, from: number): readonly [Value, number] | undefined => {
+/** The reply that starts at `from`, and its end. If it is incomplete, the length that `text` needs at least. */
+const parse = (text: string, from: number): readonly [Value, number] | number => {
   const lineEnd = text.indexOf('\r\n', from);
-  if (lineEnd < 0) return undefined;
+  if (lineEnd < 0) return text.length + 1;
   const type = text[from] as string;
   let end = lineEnd + 2;
   if (!'$=*~%'.includes(type)) return [text.slice(from, lineEnd), end];
   const length = Number(text.slice(from + 1, lineEnd));
   if (length < 0) return [`null ${type}`, end];
   if (type === '$' || type === '=')
-    return end + length + 2 > text.length ? undefined : [type + text.slice(end, end + length), end + length + 2];
+    return end + length + 2 > text.length ? end + length + 2 : [type + text.slice(end, end + length), end + length + 2];
   const items: Value[] = [];
   while (items.length < (type === '%' ? 2 * length : length)) {
     const item = parse(text, end);
-    if (item === undefined) return undefined;
+    if (typeof item === 'number') return item;
     items.push(item[0]);
     end = item[1];
   }
@@ -47,10 +47,12 @@ export class PipelinedClient {
     const replies: Value[] = [];
     while (replies.length < commands.length) {
       const parsed = parse(this.#text, 0);
-      if (parsed === undefined) {
-        const chunk = await this.#chunks.next();
-        if (chunk.done === true) throw new Error(`disconnected before the reply to ${commands[replies.length]}`);
-        this.#text += chunk.value;
+      if (typeof parsed === 'number') {
+        while (this.#text.length < parsed) {
+          const chunk = await this.#chunks.next();
+          if (chunk.done === true) throw new Error(`disconnected before the reply to ${commands[replies.length]}`);
+          this.#text += chunk.value;
+        }
       } else {
         replies.push(parsed[0]);
         this.#text = this.#text.slice(parsed[1]);

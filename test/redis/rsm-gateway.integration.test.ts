@@ -311,7 +311,10 @@ describe('the IronRSM gateway', () => {
     expect(refused).toBeGreaterThan(0);
     await raw.says(command('APPEND', 'k', 'x'), '-ERR VALUE_TOO_LARGE: string exceeds maximum allowed size\r\n');
     const nine = command('MGET', ...Array.from({ length: 9 }, () => 'k'));
-    await raw.says(nine, '-ERR the reply would be larger than the store allows\r\n');
+    await raw.says(
+      nine,
+      '-ERR the reply would be larger than the store allows (8 MiB of values); nothing was executed\r\n',
+    );
     raw.socket.write(command('MGET', 'k', 'k'));
     expect(await raw.line()).toBe('*2');
   });

@@ -77,9 +77,9 @@ describe('a transaction', () => {
 
   it('is not executed by IronKV if it would read too many versions of a long value', async () => {
     const { raw } = await connected();
-    const round = [command('APPEND', 'k', 'x'), command('GETRANGE', 'k', '0', '0')];
+    const round = [command('APPEND', 'k', 'x'), command('GET', 'k')];
     await transact(raw, [command('SETRANGE', 'k', '1000000', 'x'), ...Array(70).fill(round).flat()]);
-    expect(await raw.line()).toMatch(/^-ERR .* exceed the limits of one request/);
+    expect(await raw.line()).toMatch(/^-ERR .* exceed the limits of one request \(64 MiB of values read\)/);
     await raw.says(command('EXISTS', 'k'), ':0\r\n');
   });
 });

@@ -6,7 +6,7 @@
 import type { Command, Outcome } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
 import type { Gate } from '../../ports/memory/gate.js';
-import { type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
+import { metLimit, type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
 import { ValueSizes } from './value-sizes.js';
 
 /** The memory overhead of a command, beyond its key and value. */
@@ -74,7 +74,7 @@ export class Pacer {
   }
 
   note(ended: StoreFailure | Settled): void {
-    this.isFailing = ended.tag === 'failed' && ended !== storeIsFull && !('isNotAtomic' in ended);
+    this.isFailing = ended.tag === 'failed' && ended !== storeIsFull && !metLimit(ended as StoreFailure);
     if ('outcomes' in ended)
       for (const one of ended.outcomes ?? []) if (one.tag === 'value') this.#sizes.read(one.value?.length ?? 0);
     if ('outcome' in ended && ended.outcome?.tag === 'value') this.#sizes.read(ended.outcome.value?.length ?? 0);

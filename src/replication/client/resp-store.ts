@@ -3,14 +3,15 @@
 import type { Known } from '../../client/failure.js';
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
-import { isOverBudget, overBudgetError } from '../../key-value/budget.js';
+import { isOverBudget } from '../../key-value/budget.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
 import { versionWeight } from '../../key-value/versions.js';
 import { eventLoop } from '../../network/event-loop.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
-import { asPart, rangedGetOf } from '../../redis/partial-reads.js';
+import { asOutcomeOf, asPart, narrowed, rangedGetOf } from '../../redis/partial-reads.js';
 import {
+  beyondBudget,
   type RespStore,
   type StoreFailure,
   type StoreSession,
@@ -24,6 +25,7 @@ import type { RespStoreParts } from '../../system/real-node/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import {
+  allValuesBytesMax,
   editBytesMax,
   isReading,
   type KvOperation,
@@ -37,6 +39,7 @@ import {
   stateKey,
   valueBytesMax,
 } from '../shared/applications/kv.js';
+import { touchedChargesVersion } from '../shared/budgets.js';
 import { openRsmGateway } from './gateway.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import { type Asked, askedOf } from './pending.js';
@@ -55,7 +58,7 @@ const replyGone = failed('REPLY_GONE: the reply is no longer stored; whether the
 
 const sentences = {
   MALFORMED: 'the replicas could not decode the command',
-  REPLY_TOO_LARGE: 'the reply would be larger than the store allows',
+  REPLY_TOO_LARGE: `the reply would be larger than the store allows (${allValuesBytesMax / 2 ** 20} MiB of values); nothing was executed`,
 } as const;
 
 const strange = (reply: KvOperationReply): StoreFailure =>
@@ -83,8 +86,9 @@ const rsmSession = (
   requestBytesMax: number,
   sizeOf: RespStore['sizeOf'],
   versionsOf: (keys: readonly Uint8Array[]) => KvOperation,
-  canSelect: () => boolean,
+  activeVersion: () => number,
 ): StoreSession => {
+  const canSelect = (): boolean => activeVersion() >= selectionVersion;
   const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
     const operation = operationCodec.encode(command);
     const refused = refusedAsTooLarge(operation, requestBytesMax);
@@ -97,7 +101,7 @@ const rsmSession = (
       else {
         const reply = operationReplyCodec.decode(ended.value);
         if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));
-        else if (isOverBudget(command, reply.right)) settled(E.left(failed(overBudgetError.message, 'not executed')));
+        else if (isOverBudget(command, reply.right)) settled(E.left(beyondBudget));
         else settled(isOutOfMemory(command, reply.right) ? E.left(storeIsFull) : reply);
       }
     };
@@ -114,20 +118,24 @@ const rsmSession = (
   };
   return {
     request: (command, settled) => {
-      const ranged = rangedGetOf(command, sizeOf);
+      const ranged = rangedGetOf(command, sizeOf, Infinity);
       if (ranged === undefined || !canSelect()) return ask(command, (reply) => settled(settlementOf(reply)));
       ask(ranged, (reply) => {
         const told = replyOf(reply, 'value');
         settled(told.tag === 'failed' ? told : { tag: 'outcome', outcome: asPart(told) });
       });
     },
-    all: (commands, conditions, settled) => {
+    all: (asked, conditions, settled) => {
+      const narrows = activeVersion() >= touchedChargesVersion;
+      const commands = narrows ? asked.map(narrowed) : asked;
       const { versions, expected } = splitConditions(conditions);
       const operation: KvOperation =
         versions.length === 0 ? { tag: 'all', expected, commands } : { tag: 'allIf', versions, expected, commands };
       ask(operation, (reply) => {
         const told = replyOf(reply, 'all');
-        settled(told.tag === 'failed' ? told : { tag: 'outcomes', outcomes: told.replies });
+        if (told.tag === 'failed') return settled(told);
+        const parts = narrows ? told.replies?.map((outcome, i) => asOutcomeOf(asked[i], outcome)) : undefined;
+        settled({ tag: 'outcomes', outcomes: parts ?? told.replies });
       });
     },
     // Send the command even if the local replica is still at protocol version 1, because it may lag. A refusal means
@@ -177,12 +185,11 @@ export const rsmStoreOn = (
 ): RespStore => {
   const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
     keys.some((key) => versionWeight(key) > 1) ? { tag: 'versions', keys, weighted: true } : { tag: 'versions', keys };
-  const canSelect = (): boolean => activeVersion() >= selectionVersion;
   const connect = shareRequests(() => gateway.session(), logFence());
   return {
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf, canSelect),
+    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf, activeVersion),
     sizeOf,
     close: () => gateway.close(),
   };

@@ -13,7 +13,7 @@ import { type Check, holds, violated } from '../../spec/check.js';
 import { E, O } from '../../spec/prelude.js';
 import type { ServiceReplica } from '../protocol/state.js';
 import type { AnyApplication } from '../shared/application.js';
-import { budgetVersion, limitAfter } from '../shared/budgets.js';
+import { budgetVersion, limitAfter, touchedChargesVersion } from '../shared/budgets.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
   applicationTime,
@@ -73,7 +73,8 @@ const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: B
   const { time, app, membership } = machine;
   const { limits, pausedMs = 0 } = membership;
   const spent = versionOf(membership) >= budgetVersion && { spentBytes: 0 };
-  return { ...init, ...spent, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
+  const charges = versionOf(membership) >= touchedChargesVersion && ({ charges: 'touched' } as const);
+  return { ...init, ...spent, ...charges, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
 };
 
 /** Runs the batch on the spec, skipping disabled steps. Returns the state, the executions and the replies. */

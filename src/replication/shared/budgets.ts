@@ -1,8 +1,17 @@
 /** The budgets of the requests in a batch (README.md, "Budgets"). */
-import { Budget, requestBudgetBytes } from '../../key-value/budget.js';
+import { Budget, type Charges, requestBudgetBytes } from '../../key-value/budget.js';
 
 /** The first protocol version in which a request has a budget. */
 export const budgetVersion = 8;
+
+/** The first protocol version with the charges `touched`, and with ranges in the `get` commands of a transaction. */
+export const touchedChargesVersion = 9;
+
+/** The rules of the budgets of a protocol version. */
+export const chargesAt = (version: number): Charges => (version < touchedChargesVersion ? 'whole' : 'touched');
+
+/** A budget for the operations of one request. The quota refuses each of them on its own. */
+export const requestBudget = (limitBytes: number, charges: Charges): Budget => new Budget(limitBytes, charges, true);
 
 /** A batch executes in one step. Once its requests have spent this much, each further one gets only the allowance. */
 const batchBudgetBytes = 16 * 2 ** 20;
@@ -17,7 +26,8 @@ export const limitAfter = (spentBytes: number, version: number): number => {
 };
 
 /** A new budget with that limit. */
-export const budgetAfter = (spentBytes: number, version: number): Budget => new Budget(limitAfter(spentBytes, version));
+export const budgetAfter = (spentBytes: number, version: number): Budget =>
+  requestBudget(limitAfter(spentBytes, version), chargesAt(version));
 
 /** What an answered read counts toward the bytes that end one action. Host and protocol must stop at the same read. */
 export const chargeOfRead = (budget: Budget, value: Uint8Array | null, version: number): number =>

@@ -3,6 +3,7 @@
  * clients, and may be larger than other transactions.
  */
 import type * as kv from '../../../src/key-value/commands.js';
+import { asOutcomeOf, narrowed } from '../../../src/redis/partial-reads.js';
 import type { AllOptions, Condition } from '../../../src/redis/store.js';
 import { type Command, type Outcome, type ValueRead, wireMax } from '../shared/commands.js';
 
@@ -22,7 +23,8 @@ export const bulkRequestOf = (
 ): Command | undefined => {
   const key = commands[0]?.key;
   if (key === undefined) return undefined;
-  if (conditions.length === 0 && commands.every(isValueRead)) return { tag: 'readAll', key, reads: commands };
+  if (conditions.length === 0 && commands.every(isValueRead))
+    return { tag: 'readAll', key, reads: commands.map(narrowed) };
   if (conditions.length === 0 && isCounted && commands.every(isDelete))
     return { tag: 'togetherCounted', key, expected: [], commands };
   if (
@@ -36,6 +38,6 @@ export const bulkRequestOf = (
 
 /** One outcome for each command, or null if a condition failed. A count becomes that many `done` outcomes. */
 export const outcomesOfBulk = (commands: readonly kv.Command[], outcome: Outcome): readonly kv.Outcome[] | null => {
-  if (outcome.tag === 'all') return outcome.outcomes;
+  if (outcome.tag === 'all') return outcome.outcomes.map((one, i) => asOutcomeOf(commands[i], one));
   return outcome.tag === 'number' ? commands.map((_, i) => ({ tag: 'done', done: i < outcome.number })) : null;
 };

@@ -1,8 +1,9 @@
 /** Computes a Redis transaction in the gateway, and the request that commits it. */
 
-import { applied, appliedWithin, type Held } from '../../../src/key-value/applied.js';
+import { appliedWithin, type Held, readBeside } from '../../../src/key-value/applied.js';
 import { Budget } from '../../../src/key-value/budget.js';
 import * as kv from '../../../src/key-value/commands.js';
+import { asOutcomeOf, narrowed } from '../../../src/redis/partial-reads.js';
 import { guessedBytesMax, keysToKnow } from '../../../src/redis/sharded/predictable.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { type Together, textOfKey, wireMax } from '../shared/commands.js';
@@ -56,13 +57,13 @@ export const commitOf = (
 export const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
   found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);
 
-/** Executes the commands locally on `held`. Returns `undefined` if they or their replies are too large. */
+/** Executes the commands locally on `held`. Returns the limit instead if they or their replies exceed one. */
 export const draftOf = (
   held: ReadonlyMap<string, Held>,
   keys: ReadonlyMap<string, Uint8Array>,
   commands: readonly kv.Command[],
   valueBytesMax: number,
-): Draft | undefined => {
+): Draft | 'budget' | 'values' => {
   const now = new Map(held);
   const writes: kv.Write[] = [];
   const outcomes: kv.Outcome[] = [];
@@ -72,22 +73,21 @@ export const draftOf = (
   for (const command of commands) {
     const key = textOfKey(command.key);
     const before = now.get(key) as Held;
-    // The reply keeps the value. Reads are not sent to the host, so they are free.
-    if (command.tag === 'get') budget.endRun(key);
+    // Reads are not sent to the host, so they are free.
     const made = kv.isRead(command)
-      ? applied(before, command, bounds)
+      ? readBeside(budget, key, before, narrowed(command), bounds)
       : appliedWithin(budget, key, before, command, bounds);
-    if (made === undefined) return undefined;
+    if (made === undefined) return 'budget';
     now.set(key, made);
     const { outcome } = made;
     answerPayloadBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
-    if (answerPayloadBytes > valuesBytesMax) return undefined;
+    if (answerPayloadBytes > valuesBytesMax) return 'values';
     const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
     // Send an `expire` without its condition. The reply is already computed, and by commit time the remaining TTL is
     // shorter, so the host could evaluate the condition differently.
     if (!kv.isRead(command) && tookPlace)
       writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
-    outcomes.push(outcome);
+    outcomes.push(asOutcomeOf(command, outcome));
   }
   const expected = [...keys].map(([text, key]) => ({ key, value: held.get(text)?.value ?? null }));
   return { expected, writes, outcomes, usesTtl: commands.some(({ tag }) => tag === 'ttl' || tag === 'expire') };
@@ -110,7 +110,7 @@ export const commitOfKnown = (
     [...keys.keys()].map((key) => [key, { value: values.get(key) ?? undefined, endsAtMs: Infinity }]),
   );
   const draft = draftOf(held, keys, commands, valueBytesMax);
-  if (draft === undefined) return undefined;
+  if (typeof draft === 'string') return undefined;
   const command: Together = { tag: 'together', key: first.key, expected, commands: draft.writes };
   // The owner logs the request. Reading the versions costs less than a large expected value.
   const expectedBytes = expected.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);

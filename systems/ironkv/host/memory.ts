@@ -1,5 +1,5 @@
 /** Decides whether writes and pieces fit into their budget and the memory quota (README.md, "Memory quota"). */
-import { Budget, positionsByKey, requestBudgetBytes } from '../../../src/key-value/budget.js';
+import { Budget, type Charges, positionsByKey, requestBudgetBytes } from '../../../src/key-value/budget.js';
 import { numberBytesMax } from '../../../src/key-value/commands.js';
 import { roomFor } from '../../../src/key-value/growing.js';
 import { entryBytes, type Quota } from '../../../src/key-value/quota.js';
@@ -24,12 +24,6 @@ const growthBytesMax = (write: KeyWrite): number => {
 };
 
 const isEdit = ({ tag }: KeyWrite): boolean => tag === 'append' || tag === 'overwrite' || tag === 'increment';
-
-/** The result of trying writes. `growthBytes` is incomplete if they exceeded their limit. */
-interface Trial {
-  readonly spentBytes: number;
-  readonly growthBytes: number;
-}
 
 /** The memory quota of one host. */
 export class Memory {
@@ -60,17 +54,19 @@ export class Memory {
   allows(writes: readonly KeyWrite[]): boolean {
     let bound = 0;
     for (const write of writes) bound += growthBytesMax(write);
-    return this.#fits(bound) || this.#fits(this.#try(writes, Infinity).growthBytes);
+    return this.#fits(bound) || this.#fits(this.#try(writes, new Budget(Infinity)));
   }
 
   /** Whether `writes` would exceed the budget of a request. It has the side effect of `allows`. */
-  exceedBudget(writes: readonly KeyWrite[]): boolean {
+  exceedBudget(writes: readonly KeyWrite[], charges: Charges): boolean {
     const edits = writes.filter(isEdit).length;
     if (edits === 0) return false;
     let longest = this.#contents.table.longest;
     for (const write of writes) longest += growthBytesMax(write);
     if (edits * roomFor(longest) <= requestBudgetBytes) return false;
-    return this.#try(writes, requestBudgetBytes).spentBytes > requestBudgetBytes;
+    const budget = new Budget(requestBudgetBytes, charges);
+    this.#try(writes, budget);
+    return budget.isExceeded;
   }
 
   /** Whether the host could take in all of `pieces`. */
@@ -86,9 +82,9 @@ export class Memory {
 
   /**
    * Tries the writes on a scratch table, because a write cannot be undone. It holds one key at a time, and stops once
-   * they have spent more than `limitBytes`.
+   * they exceed `budget`. Returns the growth of the quota usage until then.
    */
-  #try(writes: readonly KeyWrite[], limitBytes: number): Trial {
+  #try(writes: readonly KeyWrite[], budget: Budget): number {
     const { sizes, parameters } = this.#cluster;
     const scope = new StepScope();
     scope.begin(unobserved, 0);
@@ -96,7 +92,6 @@ export class Memory {
     const versions = new KeyVersions(this.#cluster, scope);
     const ttls = new Ttls(table, versions, scope, sizes);
     const executor = new Executor({ table, ttls, versions }, new ValueStore(sizes), parameters.valueBytesMax, scope);
-    const budget = new Budget(limitBytes);
     let growthBytes = 0;
     for (const [key, positions] of positionsByKey(writes)) {
       this.#contents.ttls.settle(key);
@@ -117,6 +112,6 @@ export class Memory {
       ttls.remove(key);
     }
     this.triedBytes += executor.workBytes;
-    return { spentBytes: budget.spentBytes, growthBytes };
+    return growthBytes;
   }
 }

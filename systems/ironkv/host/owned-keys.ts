@@ -5,6 +5,7 @@ import { outOfMemory } from '../../../src/key-value/quota.js';
 import {
   budgetVersion,
   bytesOfKey,
+  chargesAt,
   isTogether,
   type KeyWrite,
   type Outcome,
@@ -118,7 +119,7 @@ export class OwnedKeys {
       expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value)) &&
       versionsIn(command).every(({ key, version }) => versions.entries.get(textOfKey(key)) === version);
     if (!done) return { tag: 'done', done };
-    const isCostly = memory.exceedBudget(commands);
+    const isCostly = memory.exceedBudget(commands, chargesAt(version));
     if (isCostly && version >= budgetVersion) return overBudget;
     if (!memory.allows(commands)) return outOfMemory(command);
     // Without a budget, a transaction could build many times the quota before it deletes those values again.

@@ -1,7 +1,7 @@
 /** Executes commands on a host's stored keys (README.md, "Commands"). */
 
 import { appliedWithin, type Bounds, isOver } from '../../../src/key-value/applied.js';
-import { Budget, overBudget, positionsByKey } from '../../../src/key-value/budget.js';
+import { Budget, overBudget, positionsByKey, requestBudgetBytes } from '../../../src/key-value/budget.js';
 import { partOf } from '../../../src/key-value/byte-range.js';
 import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
 import { hasOwnBuffer } from '../../../src/key-value/growing.js';
@@ -14,6 +14,7 @@ import {
   budgetVersion,
   bytesOfKey,
   type Command,
+  chargesAt,
   type KeyCommand,
   type Outcome,
   partsOf,
@@ -201,7 +202,7 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
     versions.every(({ key, version }) => isCurrent(textOfKey(key), version));
   if (!done) return withoutEffect(s, command, timeMs, { tag: 'done', done });
   const removals = read.filter(hasEnded).map((key): KeyCommand => ({ tag: 'length', key: bytesOfKey(key) }));
-  const budget = new Budget();
+  const budget = new Budget(requestBudgetBytes, chargesAt(versionOf(s)));
   const result = onKeys(s, [...removals, ...commands], timeMs, budget);
   if (!budget.isExceeded)
     return command.tag === 'togetherCounted'

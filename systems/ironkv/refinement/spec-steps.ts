@@ -1,7 +1,7 @@
 /** Maps a host's step to spec steps: key expiries, dropped versions, and the execution of a request. */
 
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
-import { budgetVersion, isTogether, partsOf, textOfKey } from '../shared/commands.js';
+import { budgetVersion, chargesAt, isTogether, partsOf, textOfKey } from '../shared/commands.js';
 import type { Message } from '../shared/messages.js';
 import type { ExecuteRequest, KvSpecStep } from '../spec.js';
 import { executedIn, type KvChange, replyIn } from './history/history.js';
@@ -39,8 +39,9 @@ const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Mes
     else left.set(key, Math.max(1, endsAtMs - time));
   }
   const issues = packet.message.command.tag === 'version' && outcome.tag === 'number';
-  const isBudgeted = isTogether(packet.message.command) && (change.before?.protocolVersion ?? 1) >= budgetVersion;
-  const limits = { ...(full && { full }), ...(isBudgeted && { isBudgeted }) };
+  const version = change.before?.protocolVersion ?? 1;
+  const isBudgeted = isTogether(packet.message.command) && version >= budgetVersion;
+  const limits = { ...(full && { full }), ...(isBudgeted && { charges: chargesAt(version) }) };
   return {
     keys,
     steps: [...ended, { packet, left, apart, next, ...limits, ...(issues && { version: outcome.number }) }],

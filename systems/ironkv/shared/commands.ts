@@ -2,6 +2,7 @@
  * IronKV's commands and outcomes (README.md, "Commands"): those of `src/key-value`, plus transactions, key scans and
  * key versions. `spec.ts` defines their semantics.
  */
+import type { Charges } from '../../../src/key-value/budget.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../src/key-value/versions.js';
 import { type IronSchemable, type Schema, schema } from '../../../src/network/codec/schema.js';
@@ -109,6 +110,12 @@ export const protocolVersionOf = ({ tag }: Command): number => {
 
 /** The first protocol version in which a transaction has a budget (`src/key-value/budget.ts`). */
 export const budgetVersion = 5;
+
+/** The first protocol version with the charges `touched`. */
+const touchedChargesVersion = 6;
+
+/** The rules of the budgets of a protocol version. */
+export const chargesAt = (version: number): Charges => (version < touchedChargesVersion ? 'whole' : 'touched');
 
 /** One operation. */
 export type Command = Read | Write;

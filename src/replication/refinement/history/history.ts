@@ -7,7 +7,7 @@ import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Change, Cluster, Tagged } from '../../../refinement/cluster/cluster.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { ServiceReplica } from '../../protocol/state.js';
-import { budgetVersion } from '../../shared/budgets.js';
+import { budgetVersion, touchedChargesVersion } from '../../shared/budgets.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { Membership, Message, ServiceMessage } from '../../shared/messages.js';
 import { type Executed, type RsmSpec, readName, requestName, type SpecSession } from '../../spec.js';
@@ -165,6 +165,7 @@ export const specOf = (history: ServiceHistory): RsmSpec => {
     time,
     ...(membership.pausedMs !== undefined && { pausedMs: membership.pausedMs }),
     ...((membership.version ?? 1) >= budgetVersion && { spentBytes }),
+    ...((membership.version ?? 1) >= touchedChargesVersion && { charges: 'touched' }),
     limits: membership.limits,
     app,
     nextSession,

@@ -116,7 +116,7 @@ export type KvVersionCommand =
 /** A `keys` command whose reply leaves out the scanned keys that do not begin with `prefix`. */
 type KvScan = Extract<KvCommand, { tag: 'keys' }> & { readonly prefix?: Uint8Array };
 
-/** Everything that the application executes. Its `get` may be a `RangedGet`. */
+/** Everything that the application executes. Each `get` in it may be a `RangedGet`. */
 export type KvOperation = Exclude<KvCommand, { tag: 'keys' }> | KvScan | KvVersionCommand;
 
 /** The reply to a `KvOperation`. */
@@ -130,6 +130,14 @@ const keysFields = <S>(S: IronSchemable<S>) => ({
 
 /** The first protocol version in which a `get` may have a range, and a `keys` a prefix. */
 export const selectionVersion = 8;
+
+const rangedTransactionFields = <S>(S: IronSchemable<S>) => ({
+  expected: S.list<Expected>(expectedSchemaOf(bounds)(S), allCommandsMax),
+  commands: S.list<Command>(
+    S.sum('tag')({ ...commandSchemas(S, bounds), get: rangedGetSchema(S, bounds) }),
+    allCommandsMax,
+  ),
+});
 
 // The commands of version 1. A kind is encoded by its index, so later versions add theirs after these.
 const firstCommands = <S>(S: IronSchemable<S>) => ({
@@ -170,6 +178,7 @@ export const kvOperation: Schema<KvOperation> = schema((S) =>
   S.sum('tag')({
     ...firstCommands(S),
     get: rangedGetSchema(S, bounds),
+    all: S.struct({ tag: S.literal('all'), ...rangedTransactionFields(S) }),
     keys: withOptional(S, keysFields(S), 'prefix', S.bytes(keyBytesMax)),
     versions: withOptional(
       S,
@@ -180,8 +189,7 @@ export const kvOperation: Schema<KvOperation> = schema((S) =>
     allIf: S.struct({
       tag: S.literal('allIf'),
       versions: S.list<ExpectedVersion>(expectedVersionSchemaOf(bounds)(S), allCommandsMax),
-      expected: S.list<Expected>(expectedSchemaOf(bounds)(S), allCommandsMax),
-      commands: S.list<Command>(commandSchemaOf(bounds)(S), allCommandsMax),
+      ...rangedTransactionFields(S),
     }),
   }),
 );

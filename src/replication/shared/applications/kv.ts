@@ -2,7 +2,7 @@
 
 import { type Applied as AppliedToKey, appliedWithin, isOver } from '../../../key-value/applied.js';
 import { Budget, overBudget, positionsByKey, requestBudgetBytes } from '../../../key-value/budget.js';
-import { textOfKey } from '../../../key-value/commands.js';
+import { rangeIn, textOfKey } from '../../../key-value/commands.js';
 import { outOfMemory, packedChargesVersion, type Quota, withLimit } from '../../../key-value/quota.js';
 import { isChange, versionsKept, versionWeight } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
@@ -311,7 +311,7 @@ const applyAll = (before: KvState, command: Transaction, timeMs: number, budget:
     if (!isSo) return { state: before, reply: { tag: 'all', replies: null }, timeless };
   }
   // A budget of its own lets the transaction overwrite only values that it has built, so that it can be undone.
-  const own = new Budget(Math.min(requestBudgetBytes, budget.limitBytes - budget.spentBytes));
+  const own = new Budget(Math.min(requestBudgetBytes, budget.limitBytes - budget.spentBytes), budget.charges);
   const part = applyEach(before, command.commands, timeMs, own);
   budget.endRuns();
   if (!budget.spend(own.spentBytes)) return beyondBudget(before);
@@ -390,6 +390,9 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number, budg
       return applyToKey(state, command, timeMs, budget);
   }
 };
+
+const readsRanges = (command: KvOperation): boolean =>
+  'commands' in command && command.commands.some((one) => one.tag === 'get' && rangeIn(one) !== undefined);
 
 /** Refuses a command that would exceed the quota. For a transaction, only the net growth of all its commands counts. */
 const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number, budget: Budget): Executed => {
@@ -576,6 +579,8 @@ export const kv = {
     // sweep, and all replicas must reach the same state.
     if (state.watched === undefined && (right.tag === 'versions' || right.tag === 'allIf'))
       return answer(malformed(state));
+    // Likewise, a build from before these charges cannot decode a range in a transaction.
+    if (budget.charges === 'whole' && readsRanges(right)) return answer(malformed(state));
     const after = afterPlainSet(state, right);
     if (after !== undefined) {
       if (budget.spentBytes > 0 && right.tag === 'set') budget.endRun(stateKey(right.key));

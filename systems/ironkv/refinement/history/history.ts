@@ -12,7 +12,7 @@ import { equalValues } from '../../../../src/refinement/values/index.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { HostState } from '../../protocol/protocol.js';
-import { budgetVersion, partsOf, textOfKey, type WriteOutcome } from '../../shared/commands.js';
+import { budgetVersion, chargesAt, partsOf, textOfKey, type WriteOutcome } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Body, type KvMessage, type Message, type Roster, textOfSession } from '../../shared/messages.js';
 import { bytesAfter, bytesBefore, exceedsBudget, executedOn, isWrite } from '../../spec.js';
@@ -162,7 +162,8 @@ const outcomeOf = (before: HostState, { command }: Message<'request'>, change: K
   const timeMs = (replyIn(change)?.time ?? 0) - (before.pausedMs ?? 0);
   const versionAt = (key: string) => (heldAt(key).endsAtMs > timeMs ? before.watched?.versions.get(key) : undefined);
   const execution = [heldAt, command, { timeMs, valueBytesMax }, versionAt] as const;
-  if ((before.protocolVersion ?? 1) >= budgetVersion && exceedsBudget(...execution)) return overBudget;
+  const version = before.protocolVersion ?? 1;
+  if (version >= budgetVersion && exceedsBudget(chargesAt(version), ...execution)) return overBudget;
   const after = bytesAfter(...execution);
   const isRefused =
     quota !== undefined &&
