@@ -16,6 +16,7 @@ import { groupWarnings } from '../system/config/groups.js';
 import type { Runner } from '../system/define/define-system.js';
 import { type ExitCode, exitCodes, UsageError } from '../system/define/tools/outcome.js';
 import { packageVersion } from '../system/modules/package-root.js';
+import { logAborts } from '../system/monitoring/abort-watch.js';
 import type { Log, NodeEvents } from '../system/monitoring/events.js';
 import { monitorWords } from '../system/monitoring/monitor-words.js';
 import { NodeObserver } from '../system/monitoring/node-observer.js';
@@ -283,6 +284,7 @@ export class NodeServer {
   #storageOptions(): Pick<ServeOptions, 'onStateNotWritten'> & Partial<ServeOptions> {
     return {
       ...this.#monitorOptions(),
+      ...logAborts(this.#log),
       onHostThrew: (message) => this.#log('error', 'hostThrew', exceptionWithoutData(message), { message }),
       onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       onNoRestore: () => {

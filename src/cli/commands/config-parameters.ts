@@ -3,12 +3,13 @@
 import type { Command } from 'commander';
 import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
 import { choicesOf, isRolledOut, servedDefaultOf } from '../../spec/constants.js';
+import { configurableParameters } from '../../system/config/runtime-parameters.js';
 import { conclude, exitCodes } from '../../system/define/tools/outcome.js';
 import { table } from '../../system/define/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
 
 const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {
-  const parameters = Object.entries((await systemNamed(system)).parameters).map(([name, parameter]) => {
+  const parameters = Object.entries(configurableParameters(await systemNamed(system))).map(([name, parameter]) => {
     const [value, min, max, meaning, whose] = parameter;
     const choices = choicesOf(parameter);
     const scope = whose === 'own' && !isRolledOut(parameter) ? 'node' : 'cluster';

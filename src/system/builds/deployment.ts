@@ -1,4 +1,5 @@
 /** Which build a node executes, and which builds it must keep (docs/adr/0060-stored-builds.md). It does no I/O. */
+import type { CallLimiter } from '../../refinement/call-limiter.js';
 import type { ServiceBuilds } from '../../refinement/service-control.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 
@@ -70,6 +71,8 @@ export class Deployment {
   needsLeader = false;
   /** Absent in the simulator, which replays a host's steps from its inputs alone. */
   onNeedsLeader: ServiceBuilds['onNeedsLeader'];
+  /** Absent unless the process runs a node. */
+  limiter: CallLimiter | undefined;
   /** Called before a build executes for the first time after a start or a switch. */
   onExecuting: ((id: number) => void) | undefined;
   /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */

@@ -17,6 +17,7 @@ import { placeIn, TextError } from '../../text/text-error.js';
 import { type Path, parseYaml, type YamlDocument } from '../../text/yaml.js';
 import { groupMistakes, replicatedName } from './groups.js';
 import { keyRingOf } from './keys.js';
+import { splitParameters } from './runtime-parameters.js';
 import { clusterFileOf, isPath, oneOf, type SchemaError, type SystemShape } from './schema.js';
 
 export type { SystemShape } from './schema.js';
@@ -36,6 +37,8 @@ export interface ClusterConfig extends ClusterDescription {
   /** The name in the system's datagrams, if that is not `system`. */
   readonly wireName?: string;
   readonly network: NetworkLimits;
+  /** As under `parameters` in the file. */
+  readonly requestCpuMsMax?: number;
   /** If `false`, a node without state never helps to found a cluster. If `true`, it needs no `ironkeel init`. */
   readonly bootstrap?: boolean;
   /** Absent if the nodes trust the network. `own` is the key pair of the program that read the file. */
@@ -218,7 +221,7 @@ export const parseConfig = (
     ...(file.bootstrap !== undefined && { bootstrap: file.bootstrap }),
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),
     ...(file.users && { users: new Map(Object.entries(file.users)) }),
-    parameters: (file.parameters ?? {}) as Readonly<Record<string, number>>,
+    ...splitParameters(shape, (file.parameters ?? {}) as Readonly<Record<string, number>>),
     network: {
       datagramBytesMax: file.network?.datagramBytesMax ?? datagramBytesMaxOf({ nodes }),
       inboxMessagesMax: file.network?.inboxMessagesMax ?? inboxMessagesMaxDefault,

@@ -1,4 +1,5 @@
 /** The schema of the cluster configuration, as io-ts types that reject unknown keys and explain each error. */
+
 import * as t from 'io-ts';
 import { choicesOf, type Parameter, type ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
@@ -7,6 +8,7 @@ import { E } from '../../spec/prelude.js';
 import type { RoleTable } from '../../spec/roles.js';
 import { excerpt } from '../../text/text-error.js';
 import { nearest } from './nearest.js';
+import { configurableParameters } from './runtime-parameters.js';
 import { quantityIn } from './units.js';
 
 /** The type of each field, by name. */
@@ -351,7 +353,10 @@ const parametersOf = (shape: SystemShape) =>
     'parameters',
     {},
     Object.fromEntries(
-      Object.entries(shape.parameters).map(([key, parameter]): [string, t.Mixed] => [key, parameterOf(key, parameter)]),
+      Object.entries(configurableParameters(shape)).map(([key, parameter]): [string, t.Mixed] => [
+        key,
+        parameterOf(key, parameter),
+      ]),
     ),
     {},
   );

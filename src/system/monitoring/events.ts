@@ -68,6 +68,7 @@ export interface EventFields {
   };
   reloaded: Described;
   reloadRefused: Described;
+  requestAborted: Described & { request: string; kind: string; cause: string; position: number | undefined };
   requestFailed: Described & { request: string; stack: string | undefined };
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };

@@ -11,6 +11,7 @@ import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ReportSource } from '../admin/reports/report-server.js';
 import type { GuardOptions } from '../builds/guard/guard-options.js';
+import type { LimiterEvents } from './limiter/process-limiter.js';
 
 /** The operator's consent to found a new cluster. */
 export interface FoundingConsent {
@@ -21,7 +22,7 @@ export interface FoundingConsent {
 }
 
 /** A node's settings and event callbacks. */
-export interface ServeOptions extends NodeEvents, GuardOptions {
+export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
   readonly check: CheckLevel;
   /** What the node does if its monitor refuses a step; `stop` by default. Unchecked host code has no monitor. */
   readonly monitor?: MonitorMode | undefined;

@@ -33,6 +33,14 @@ export const onTerminate = (handler: () => void): void => {
   if (startupHandler !== undefined) process.off('SIGTERM', startupHandler);
 };
 
+/** Ends a node whose event loop has stayed blocked after SIGTERM. That is as safe as a crash. */
+export const endHungNode = (): void => {
+  if (startupHandler !== undefined && process.listeners('SIGTERM').includes(startupHandler)) startupHandler();
+  nodeEvents.log('info', 'stopping', { why: 'SIGTERM, while the node hangs' });
+  nodeEvents.log('error', 'stopped', { exitCode: exitCodes.internal });
+  process.exit(exitCodes.internal);
+};
+
 /** Sets the SIGHUP handler, and calls it if the signal arrived while the node was starting. */
 export const onHangUp = (handler: () => void): void => {
   hangUpHandler = handler;

@@ -30,7 +30,8 @@ const unguarded: Promise<unknown>[] = [];
 let stopHooks: (() => void) | undefined;
 let loads = 0;
 
-const leaveEnclosure = (): void => current?.leave();
+/** Gives the process its own globals back, if a copy has replaced them. */
+export const leaveEnclosure = (): void => current?.leave();
 
 /** A copy has no timers or I/O, so its promises have all settled at the next turn of the event loop, or never do. */
 const stopHooksSoon = (): void =>

@@ -1,0 +1,101 @@
+/**
+ * Looks into calls that block the main thread, and terminates them on request. The timeout of `node:vm` could do less,
+ * and starts a thread for each call, which costs 170 µs. Here a fast call costs two writes to shared memory.
+ */
+import { runInThisContext } from 'node:vm';
+import { isMainThread, Worker } from 'node:worker_threads';
+import type { Decision, WatchdogHooks, WatchdogSettings } from './settings.js';
+
+/** The owner of a running call. Its methods run in the middle of that call. */
+export interface Watched {
+  /** Called about every 20 ms. After `terminate`, the call must not leave its `terminable`. */
+  inspect(): Decision;
+  /** Ends the process. */
+  end(): void;
+}
+
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
+
+/** Blocks until the termination that `inspect` has requested arrives. */
+export const awaitTermination = (): never => {
+  for (;;) Atomics.wait(sleeper, 0, 0, 10);
+};
+
+/** The inspector reaches only the main thread, and the permission model forbids it. */
+export const canWatch = (): boolean =>
+  isMainThread && process.features.inspector && !Reflect.has(process, 'permission');
+
+export class Watchdog {
+  readonly #running = new Int32Array(new SharedArrayBuffer(4));
+  readonly #session = new (process.getBuiltinModule('node:inspector').Session)();
+  readonly #call: { readonly expression: string };
+  readonly #worker: Worker;
+  #calls = 0;
+  #watched: Watched | undefined;
+  #work: (() => void) | undefined;
+
+  /** `onSigtermIgnored` must end the process. It is called if the event loop stays blocked after SIGTERM. */
+  constructor(onSigtermIgnored?: () => void) {
+    // A declared variable is no property of the global object, whose properties the checks of users' code replace.
+    const hooksName = `ironkeelWatchdog${Math.random().toString(36).slice(2)}`;
+    const hooks: WatchdogHooks & { work(): void } = {
+      inspect: () => this.#watched?.inspect() ?? 'continue',
+      end: () => this.#watched?.end(),
+      endAfterSigterm: () => onSigtermIgnored?.(),
+      work: () => this.#work?.(),
+    };
+    Object.assign(runInThisContext(`const ${hooksName} = {}; ${hooksName}`), hooks);
+    this.#call = { expression: `${hooksName}.work()` };
+    this.#session.connect();
+    const watchesSigterm = onSigtermIgnored !== undefined;
+    const workerData: WatchdogSettings = { running: this.#running, hooksName, watchesSigterm };
+    const execArgv = watchesSigterm ? ['--expose-internals', '--no-warnings'] : [];
+    this.#worker = new Worker(new URL('./worker.js', import.meta.url), { workerData, execArgv, env: {} });
+    this.#worker.on('message', () => this.#worker.postMessage('yes'));
+    this.#worker.on('error', (error) => process.emitWarning(`the watchdog of users' code has failed: ${error}`));
+    this.#worker.unref();
+  }
+
+  /** Announces the start of a call, or with `undefined` its end. */
+  watch(watched: Watched | undefined): void {
+    this.#watched = watched;
+    this.#calls = (this.#calls % 2 ** 30) + 1;
+    this.#running[0] = watched === undefined ? 0 : this.#calls;
+  }
+
+  /**
+   * Calls `work`, which must not throw. If it is terminated, this returns without having run its `finally` blocks. No
+   * JavaScript can catch a termination, but an evaluation by the inspector does.
+   */
+  terminable(work: () => void): void {
+    this.#work = work;
+    this.#session.post('Runtime.evaluate', this.#call);
+    this.#work = undefined;
+  }
+
+  close(): void {
+    this.#session.disconnect();
+    void this.#worker.terminate();
+  }
+}
+
+let shared: { readonly watchdog: Watchdog; users: number } | undefined;
+let onSigtermIgnored: (() => void) | undefined;
+
+/** For a program that owns its process. It takes effect once the watchdog starts. `end` must end the process. */
+export const endHangsOnSigterm = (end: () => void): void => {
+  onSigtermIgnored = end;
+};
+
+/** The watchdog of this process, and the function to call once when it is no longer needed. */
+export const useWatchdog = (): readonly [Watchdog, () => void] => {
+  shared ??= { watchdog: new Watchdog(onSigtermIgnored), users: 0 };
+  const used = shared;
+  used.users++;
+  const release = (): void => {
+    if (--used.users > 0) return;
+    used.watchdog.close();
+    shared = undefined;
+  };
+  return [used.watchdog, release];
+};

@@ -1,0 +1,207 @@
+/** The `CallLimiter` of a node in this process. */
+import Module from 'node:module';
+import type { Decision } from '../../../platform/watchdog/settings.js';
+import { awaitTermination, canWatch, useWatchdog, type Watchdog } from '../../../platform/watchdog/watchdog.js';
+import { savePurityState } from '../../../protocol/purity/interruption.js';
+import type { AbortCause, AbortedCall, CallLimiter, LastCrash, UserCall } from '../../../refinement/call-limiter.js';
+import { endsWithin } from '../../../refinement/ends-within.js';
+import { isBundled } from '../../../spec/bundled.js';
+import { E } from '../../../spec/prelude.js';
+import { leaveEnclosure } from '../../builds/copy/enclosure.js';
+import { CallMeter, cpuMs, processGauges } from './call-meter.js';
+import { CrashNote } from './crash-note.js';
+import { trapExits } from './exit-trap.js';
+
+export interface LimiterEvents {
+  /** With `endsProcess`, the process exits as soon as this returns. */
+  readonly onCallAborted?: ((aborted: AbortedCall, endsProcess: boolean) => void) | undefined;
+  /** The last process ended during a call. */
+  readonly onCrashFound?: ((crash: LastCrash) => void) | undefined;
+}
+
+export interface LimiterSettings extends LimiterEvents {
+  readonly cpuMsMax: number;
+  /** Where the crash note is kept. */
+  readonly directory: string | undefined;
+  /** Whether an earlier process has used the directory. */
+  readonly isRestart: boolean;
+}
+
+/**
+ * Most calls are too short for the watchdog to see, and noting them would cost two system calls each. For this long
+ * after a restart all are noted, so that one that crashes the process at once is found too.
+ */
+const notesAllMs = 60_000;
+
+/** The exit code of an internal error, after which a supervisor restarts the node. */
+const restartExitCode = 3;
+
+/** Saves all that a call changes in the process, and that a termination would leave changed. */
+const saveProcessState = (): (() => void) => {
+  const restorePurity = savePurityState();
+  const { require } = Module.prototype;
+  return () => {
+    leaveEnclosure();
+    Module.prototype.require = require;
+    restorePurity();
+  };
+};
+
+export class ProcessLimiter implements CallLimiter {
+  readonly #settings: LimiterSettings;
+  readonly #note: CrashNote;
+  readonly #gauges = processGauges();
+  readonly #restoreProcess = saveProcessState();
+  readonly #watchdog: Watchdog | undefined;
+  readonly #stops: (() => void)[] = [];
+  readonly #watched = { inspect: () => this.#inspect(), end: () => this.#endProcess() };
+  #call: UserCall | undefined;
+  #meter: CallMeter | undefined;
+  #attempts = 0;
+  #aborted: AbortedCall | undefined;
+  #isInterruptDue = false;
+  #notesAll: boolean;
+  #isNoted = false;
+
+  constructor(settings: LimiterSettings) {
+    this.#settings = settings;
+    this.#note = new CrashNote(settings.directory);
+    this.#notesAll = settings.isRestart;
+    const timer = setTimeout(() => {
+      this.#notesAll = false;
+    }, notesAllMs).unref();
+    const [watchdog, release] = canWatch() && !isBundled ? useWatchdog() : [undefined, () => undefined];
+    this.#watchdog = watchdog;
+    const stopTrap = trapExits(() => this.#preventExit());
+    // Code that took a reference to `process.exit` while it loaded gets past the trap.
+    const noteExit = (): void => this.#call && this.#note.write(this.#call, 'exit');
+    process.on('exit', noteExit);
+    this.#stops.push(
+      release,
+      stopTrap,
+      () => clearTimeout(timer),
+      () => process.off('exit', noteExit),
+    );
+    if (this.lastCrash !== undefined) settings.onCrashFound?.(this.lastCrash);
+  }
+
+  get lastCrash(): LastCrash | undefined {
+    return this.#note.lastCrash;
+  }
+
+  get isRunning(): boolean {
+    return this.#call !== undefined;
+  }
+
+  crashOf(key: string): AbortCause | undefined {
+    return this.#note.causeOf(key);
+  }
+
+  run<A>(call: UserCall, work: () => A): A {
+    const outer = this.#call;
+    this.#enter(call);
+    try {
+      return work();
+    } finally {
+      this.#leave(call, outer);
+    }
+  }
+
+  attempt<A>(work: () => A): E.Either<AbortedCall, A> {
+    const outer = this.#call;
+    const attempts = this.#attempts;
+    const restore = saveProcessState();
+    let outcome: E.Either<unknown, A> | undefined;
+    const caught = (): void => {
+      this.#attempts = attempts + 1;
+      outcome = E.tryCatch(work, (error) => error);
+    };
+    if (this.#watchdog === undefined) this.#withTimeout(caught, restore);
+    else this.#watchdog.terminable(caught);
+    this.#attempts = attempts;
+    const aborted = this.#aborted;
+    if (aborted !== undefined) {
+      restore();
+      this.#aborted = undefined;
+      this.#isInterruptDue = false;
+      this.#enter(outer);
+      this.#settings.onCallAborted?.(aborted, false);
+      return E.left(aborted);
+    }
+    if (outcome === undefined) throw new Error("the inspector did not run the call of the user's code");
+    if (E.isLeft(outcome)) throw outcome.left;
+    return outcome;
+  }
+
+  close(): void {
+    for (const stop of this.#stops.splice(0)) stop();
+    this.#note.close();
+  }
+
+  #enter(call: UserCall | undefined): void {
+    this.#call = call;
+    this.#meter = undefined;
+    this.#watchdog?.watch(call && this.#watched);
+    const needsNote = call !== undefined && (this.#notesAll || this.#note.isSuspect(call.key));
+    if (needsNote || this.#isNoted) this.#note.write(needsNote ? call : undefined);
+    this.#isNoted = needsNote;
+  }
+
+  #leave(call: UserCall, outer: UserCall | undefined): void {
+    // From here on, the watchdog starts no termination. One that it has started would hit the node's own code.
+    this.#call = undefined;
+    if (this.#isInterruptDue) awaitTermination();
+    if (this.#aborted !== undefined) throw new Error('the call was aborted');
+    if (this.#isNoted) this.#note.clear(call.key);
+    this.#enter(outer);
+  }
+
+  #inspect(): Decision {
+    const call = this.#call;
+    if (call === undefined || this.#isInterruptDue) return 'continue';
+    this.#meter ??= new CallMeter(this.#gauges, this.#cpuMsMaxOf(call));
+    const cause = this.#aborted?.cause ?? this.#meter.exceeded();
+    // If the heap runs out before the next look or the termination, the next process knows why.
+    this.#note.write(call, cause ?? (this.#meter.isRisky ? 'memory' : undefined));
+    this.#isNoted = true;
+    if (cause === undefined) return 'continue';
+    this.#aborted = { call, cause };
+    this.#isInterruptDue = true;
+    return this.#attempts > 0 ? 'terminate' : 'end';
+  }
+
+  #cpuMsMaxOf(call: UserCall | undefined): number {
+    return this.#settings.cpuMsMax * (call?.scale ?? 1);
+  }
+
+  #preventExit(): void {
+    const call = this.#call;
+    if (call === undefined) return;
+    this.#aborted ??= { call, cause: 'exit' };
+    if (this.#attempts === 0) this.#endProcess();
+    throw new Error('a service must not end the process');
+  }
+
+  #endProcess(): void {
+    const aborted = this.#aborted as AbortedCall;
+    this.#call = undefined;
+    this.#note.write(aborted.call, aborted.cause);
+    this.#restoreProcess();
+    this.#settings.onCallAborted?.(aborted, true);
+    process.exit(restartExitCode);
+  }
+
+  /** Without a watchdog, only elapsed time can end a call. One that had too little of the CPU is repeated. */
+  #withTimeout(work: () => void, restore: () => void): void {
+    for (let ms = this.#settings.cpuMsMax * 1.25; ; ms *= 2) {
+      const startMs = cpuMs();
+      if (endsWithin(ms, work) || this.#aborted !== undefined) return;
+      restore();
+      const call = this.#call;
+      this.#call = undefined;
+      if (call === undefined || cpuMs() - startMs <= this.#cpuMsMaxOf(call)) continue;
+      this.#aborted = { call, cause: 'time' };
+      return;
+    }
+  }
+}
