@@ -2,18 +2,20 @@
  * Protocols as tables of named actions. Everything else is derived from the table: the candidate steps, the packet and
  * clock reading that each needs, the next wake-up time, and which packets may be ignored.
  */
+
 import { type Boot, bootSource } from '../spec/boot.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
 import type { EnabledSteps } from './behavior.js';
 import type { ProtocolHost, Successor } from './protocol.js';
-import { acceptsHiddenWrite } from './purity/caught-writes.js';
+import { acceptsHiddenWrite, acceptsReloads } from './purity/caught-writes.js';
 import { hiddenWriteOf, runKeeping } from './purity/hidden-writes.js';
 import { wrapping } from './purity/in-place.js';
 import { fixedFieldsOf, pureInit } from './purity/initial-state.js';
 import { withPlainBytes } from './purity/plain-bytes.js';
 import { pureStep, type StepWords, unlessInMemory } from './purity/pure.js';
+import { withReloadedState } from './purity/reloaded.js';
 
 interface Tagged {
   readonly tag: string;
@@ -357,15 +359,17 @@ const keepingWrites = <S>(name: string, action: Action<S, Tagged>): Action<S, Ta
   return { ...action, act: wrapping(unlessInMemory(checked, act), action.act) };
 };
 
-/** `action`, which gets a state without Buffers if that `applies`. `fixedOf` selects the fields that keep theirs. */
-export const onPlainBytes = <S>(
-  action: Action<S, Tagged>,
-  applies: (state: S) => boolean,
-  fixedOf?: (state: S) => unknown,
-): Action<S, Tagged> => {
+/** Runs `step` of the function `name` on a state in the form that the active rules give it. */
+export type StateRule<S> = (
+  name: string,
+  state: S,
+  step: (state: S) => Successor<S, Tagged> | undefined,
+) => Successor<S, Tagged> | undefined;
+
+/** `action`, under `rule` unless the node never recovers. */
+export const underStateRule = <S>(name: string, action: Action<S, Tagged>, rule: StateRule<S>): Action<S, Tagged> => {
   const act = action.act.bind(action);
-  const checked: typeof act = (state, ...rest) =>
-    applies(state) ? withPlainBytes(state, (plain) => act(plain, ...rest), fixedOf) : act(state, ...rest);
+  const checked: typeof act = (state, ...rest) => rule(name, state, (own) => act(own, ...rest));
   return { ...action, act: unlessInMemory(checked, act) };
 };
 
@@ -391,9 +395,14 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
   if (table === undefined)
     throw new Error('protocolOf needs three arguments: a name, the initial state and a table of actions');
   const first = pureInit(init);
+  const fixedOf = (state: S): object => fixedFieldsOf(first, state);
+  const rule: StateRule<S> = (action, state, step) => {
+    if (acceptsReloads()) return withReloadedState(action, state, step, { fixedOf });
+    return acceptsHiddenWrite() ? withPlainBytes(state, step, fixedOf) : step(state);
+  };
   const checked = Object.entries(table).map(([tag, action]) => {
     const pure = pureAction({ name: `the action ${tag}`, ...advice }, keepingWrites(`the action ${tag}`, action));
-    return [tag, onPlainBytes(pure, acceptsHiddenWrite, (state) => fixedFieldsOf(first, state))];
+    return [tag, underStateRule(`the action ${tag}`, pure, rule)];
   });
   return uncheckedProtocolOf<C, S, T, M>(name, first, Object.fromEntries(checked));
 };

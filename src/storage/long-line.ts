@@ -2,9 +2,11 @@
  * Writes and reads one line of JSON in parts. A large map inside an array or another map is a single line of a state
  * file. As one string, that line would stall the node, and could exceed V8's limit of 512 MB.
  */
+
 import { fieldAt } from '../platform/field.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
+import { isStoredBare, itemsToStore } from '../protocol/values/exact-forms.js';
 import { isPlainObject, type PlainObject, unsupported } from '../protocol/values/kind.js';
 import { plainText } from '../protocol/values/plain.js';
 
@@ -61,7 +63,7 @@ export function* objectParts(value: object, partsOf: (field: unknown) => Iterabl
 /** Strings whose concatenation is `plainText(value)`. */
 export function* plainTextParts(value: unknown): Generator<string> {
   if (!isLong(value)) yield plainText(value);
-  else if (Array.isArray(value)) yield* listParts('[', value, ']');
+  else if (Array.isArray(value)) yield* listParts('[', itemsToStore(value), ']');
   else if (value instanceof MapValue)
     yield* listParts(value instanceof OrderedMap ? '{"#ordered":[' : '{"#map":[', value, ']}');
   else if (value instanceof Uint8Array) {
@@ -70,6 +72,7 @@ export function* plainTextParts(value: unknown): Generator<string> {
     for (let at = 0; at < bytes.length; at += base64PartBytes) yield bytes.toString('base64', at, at + base64PartBytes);
     yield '"}';
   } else if (!isPlainObject(value)) throw unsupported(value);
+  else if (isStoredBare(value)) yield* listParts('{"#bare":[', Object.entries(value), ']}');
   else if (Object.keys(value).some((name) => name.startsWith('#')))
     yield* listParts('{"#object":[', Object.entries(value), ']}');
   else yield* objectParts(value, plainTextParts);

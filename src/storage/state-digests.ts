@@ -53,8 +53,17 @@ export const editIn = <T extends HostTypes>(
   const unnamed = typeof stateDigest === 'number' ? 'a request, its declaration or a handler' : 'the initial state';
   const cause = names.length === 0 ? unnamed : `the request ${names.join(' or ')}`;
   const found = after === undefined ? 'gives other messages' : 'gives another state';
-  return `${found} than when it was written, because ${cause} has changed under the same version`;
+  return `${found} than when it was written, because ${cause} ${editVerdict}`;
 };
+
+const editVerdict = 'has changed under the same version';
 
 /** What to do about a result of `editIn`. */
 export const editAdvice = `Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`;
+
+/** The refusal `why` of a WAL, for a node that runs the `build` that has written it. */
+export const withoutBlame = (why: string, build: string): string =>
+  why.replace(
+    `${editVerdict}. ${editAdvice}`,
+    `depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The build ${build} is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
+  );

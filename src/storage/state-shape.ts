@@ -2,6 +2,7 @@
  * The structure that both encodings of a state file share. A file has the state's shape first, and then the entries of
  * each map, so that it can be streamed.
  */
+
 import { BytePool } from '../network/codec/byte-pool.js';
 import { latin1Of } from '../platform/byte-text.js';
 import { BytesMap, stringBytesMax } from '../protocol/maps/bytes-map.js';
@@ -9,6 +10,7 @@ import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../protocol/maps/shared-ordered-map.js';
+import { isStoredBare } from '../protocol/values/exact-forms.js';
 import { isPlainObject, type PlainObject } from '../protocol/values/kind.js';
 import { withStoreCopies } from './store-models.js';
 
@@ -33,7 +35,8 @@ export type Allocate = (length: number) => Uint8Array;
 /** Appends the maps of `value` to `maps`. */
 export const shapeOf = (value: unknown, maps: AnyMap[]): Shape => {
   if (value instanceof MapValue) return { map: maps.push(value) - 1, ordered: value instanceof OrderedMap };
-  if (typeof value !== 'object' || value === null || !isPlainObject(value)) return { plain: value };
+  if (typeof value !== 'object' || value === null || !isPlainObject(value) || isStoredBare(value))
+    return { plain: value };
   return { fields: Object.fromEntries(Object.entries(value).map(([name, field]) => [name, shapeOf(field, maps)])) };
 };
 

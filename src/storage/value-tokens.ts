@@ -3,12 +3,21 @@
  * msgpackr sees only scalars and short lists of numbers. It would change a field named `__proto__` or a lone surrogate,
  * and it recurses.
  */
+
 import { Bin } from '../network/codec/bin.js';
 import { isText } from '../network/codec/schema.js';
 import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
+import {
+  hole,
+  isStoredBare,
+  isStoredSparse,
+  itemsToStore,
+  madeBare,
+  withHoles,
+} from '../protocol/values/exact-forms.js';
 import { isPlainObject, unsupported } from '../protocol/values/kind.js';
 import type { Allocate } from './state-shape.js';
 
@@ -31,6 +40,11 @@ const kinds = {
   /** One string of digits. */
   bigint: 8,
   undefined: 9,
+  /** The names and values, in turn, of an object without a prototype. */
+  bare: 10,
+  /** An `array` that has holes. */
+  sparse: 11,
+  hole: 12,
 } as const;
 
 /** The longest string or byte string in one token. */
@@ -141,6 +155,7 @@ export class TokenWriter {
     else if (typeof value === 'object') this.#addObject(value);
     else if (typeof value === 'bigint') this.#start(kinds.bigint, 1, [String(value)]);
     else if (value === undefined) this.#push([kinds.undefined, 0]);
+    else if (value === hole) this.#push([kinds.hole, 0]);
     else throw unsupported(value);
   }
 
@@ -156,7 +171,8 @@ export class TokenWriter {
     if (value instanceof Uint8Array) {
       if (value.length > partLengthMax) this.#start(kinds.bytes, value.length, none, partsOf(value));
       else this.#push(new Bin(value), value.length);
-    } else if (Array.isArray(value)) this.#start(kinds.array, value.length, value);
+    } else if (Array.isArray(value))
+      this.#start(isStoredSparse(value) ? kinds.sparse : kinds.array, value.length, itemsToStore(value));
     else if (value instanceof MapValue)
       this.#start(
         value instanceof OrderedMap ? kinds.ordered : kinds.map,
@@ -164,7 +180,10 @@ export class TokenWriter {
         none,
         BytesMap.borrowed(value)[Symbol.iterator](),
       );
-    else if (isPlainObject(value)) {
+    else if (isStoredBare(value)) {
+      const items = Object.entries(value).flat();
+      this.#start(kinds.bare, items.length, items);
+    } else if (isPlainObject(value)) {
       const names = Object.keys(value);
       const values = Object.values(value);
       const slot = this.#slots.find(names);
@@ -203,12 +222,18 @@ interface Frame {
   readonly outer: Frame | undefined;
 }
 
-const closed = ({ kind, items, names }: Frame): unknown => {
+const closed = ({ kind, items, names, outer }: Frame): unknown => {
   if (names !== undefined) return objectOf(names, items);
   switch (kind) {
     case kinds.array:
       // The copy has no spare capacity.
       return items.slice();
+    case kinds.sparse:
+      return withHoles(items.slice());
+    case kinds.hole:
+      return outer?.kind === kinds.sparse ? hole : invalid('hole');
+    case kinds.bare:
+      return madeBare(Object.fromEntries(pairsIn(items)));
     case kinds.map:
       return PersistentMap.of(pairsIn(items));
     case kinds.ordered:

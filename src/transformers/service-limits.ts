@@ -2,13 +2,15 @@
  * The limits on a service under `raft`, `primaryBackup` and `handlers`, which start with their protocol version 2: a
  * memory quota, and a margin on the call stack (docs/memory.md). From version 3 on, every execution of a request fails
  * on an ignored write, and not only its trial on arrival. Version 4 brings the rules of the engines'
- * `recordingVersion`. From version 5 on, replicas confirm results, and no write in place goes unnoticed.
+ * `recordingVersion`. From version 5 on, replicas confirm results, and no write in place goes unnoticed. From
+ * version 6 on, a user's code sees only what a reload would give it.
  */
 
 import { firstHistory } from '../protocol/maps/history-digest.js';
 import { withLessStack } from '../protocol/purity/call-stack.js';
 import { seekingHiddenWrites } from '../protocol/purity/hidden-writes.js';
 import { mayIgnoreWrites, screeningWrites } from '../protocol/purity/ignored-writes.js';
+import { reloading } from '../protocol/purity/reloaded.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
@@ -20,6 +22,7 @@ const limitsVersion = 2;
 const writesVersion = 3;
 const exactVersion = 4;
 export const confirmingVersion = 5;
+export const reloadsVersion = 6;
 const latestVersion = 6;
 
 /** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
@@ -63,6 +66,7 @@ export const checksWrites = (usage: Usage | undefined): boolean => usage?.versio
 /** Runs a user's code under the rules of the active version. */
 export const underVersion = <A>(usage: Usage | undefined, run: () => A): A => {
   if (!checksWrites(usage)) return run();
+  if ((usage?.version ?? 0) >= reloadsVersion) return reloading(() => screeningWrites(run));
   if ((usage?.version ?? 0) >= confirmingVersion) return seekingHiddenWrites(() => screeningWrites(run));
   return screeningWrites(run, usage?.version === writesVersion ? 'any' : 'lost');
 };

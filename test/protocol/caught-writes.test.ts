@@ -42,7 +42,7 @@ describe.each<[string, (s: State) => unknown, (s: State) => number]>([
   it("fails a service's request from the version on that looks for it", () => {
     for (const form of ['service', 'service on an engine']) {
       const now = formsOf(initial, change)[form];
-      const earlier = formsOf(initial, change, true)[form];
+      const earlier = formsOf(initial, change, '0.7.0')[form];
       expect(now.next(now.first).reply).toContain('in place');
       expect(earlier.next(earlier.first).reply).toBe('"ok"');
     }

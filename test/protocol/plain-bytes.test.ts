@@ -47,7 +47,7 @@ describe.each(Object.keys(formsOf(initial, change)))('%s', (form) => {
   });
 
   it('keeps its Buffers in the log of an earlier version', () => {
-    const { first, next } = formsOf(initial, change, true)[form];
+    const { first, next } = formsOf(initial, change, '0.7.0')[form];
     expect(ignoringHiddenWrites(() => next(next(first)).own.seen)).toBe('hi hi hi hi');
   });
 });

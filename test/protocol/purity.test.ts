@@ -1,4 +1,5 @@
 /** Steps that a node could not recover are refused at their first execution, however the system is written. */
+
 import nodeCrypto from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { Watchdog } from '../../src/checks/simulator/watchdog.js';
@@ -6,6 +7,7 @@ import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/a
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
 import { runInMemory } from '../../src/protocol/purity/pure.js';
+import { asReloaded } from '../../src/protocol/purity/reloaded.js';
 import { fromPlain, toPlain } from '../../src/protocol/values/plain.js';
 import { underOtherClock } from '../../src/refinement/host/other-clock.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
@@ -204,7 +206,7 @@ describe.each(forms.slice(0, -1))('on a node, a step of %s that writes to its st
   });
 
   it('shares the parts that it leaves alone', () => {
-    const before = initial();
+    const before = asReloaded(initial());
     const after = checked((state) => Object.assign(state, { n: 1 }))(before);
     for (const part of ['list', 'bytes', 'table'] as const) expect(after[part]).toBe(before[part]);
   });

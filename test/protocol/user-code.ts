@@ -43,9 +43,22 @@ const ofApply = <S>(initial: unknown, apply, ownIn = (state): S => state): Form<
   },
 });
 
-/** With `isEarlier`, the forms that have protocol versions run under the last one of release 0.7.0. */
-export const formsOf = <S>(init: () => S, change: (s: S) => S, isEarlier = false): Record<string, Form<S>> => {
-  const usage = { version: isEarlier ? 4 : 5 };
+/** The last protocol versions of each release. */
+const versionsIn = {
+  '0.7.0': { service: 4, machine: 1, engine: 7 },
+  '0.8.0': { service: 5, machine: 2, engine: 8 },
+  current: { service: 6, machine: 3, engine: 9 },
+};
+
+/** The forms that have protocol versions run under the last one of `release`. */
+export const formsOf = <S>(
+  init: () => S,
+  change: (s: S) => S,
+  release: keyof typeof versionsIn = 'current',
+): Record<string, Form<S>> => {
+  const versions = versionsIn[release];
+  const isEarlier = release === '0.7.0';
+  const usage = { version: versions.service };
   const api = service({ name: 's', init: init(), requests: { go: { apply: (s: S) => [change(s), 'ok'] } } });
   const handling = (more = {}) =>
     handlers({ name: 'h', nodes: [1, 1], messages: messagesOf({ go: {} }), init, onMessage: change, ...more }).parts
@@ -62,16 +75,18 @@ export const formsOf = <S>(init: () => S, change: (s: S) => S, isEarlier = false
     action: ofProtocol(protocolOf('p', init, { go: action }), 'go', (state) => state),
     'state machine': ofApply(
       given.initial,
-      isEarlier ? machine.apply : (...all) => machine.serviceLimits.apply({}, ...all),
+      isEarlier
+        ? machine.apply
+        : (...all) => machine.serviceLimits.apply(versions.machine > 2 ? { version: versions.machine } : {}, ...all),
     ),
     application: ofApply(
-      bytes.command(bytes.initial, historyCommand(!isEarlier), 0),
+      bytes.command(bytes.upgraded(bytes.initial, versions.engine), historyCommand(!isEarlier), 0),
       bytes.apply,
       (app) => bytes.restoredService(app).right,
     ),
     service: ofApply(served.initial, (...all) => served.serviceLimits.apply(usage, ...all)),
     'service on an engine': ofApply(
-      engine.upgraded(engine.initial, isEarlier ? 7 : 8),
+      engine.upgraded(engine.initial, versions.engine),
       engine.apply,
       ({ state }) => state,
     ),

@@ -19,10 +19,7 @@ const forms = {
 
 export type Form = keyof typeof forms;
 
-const moduleOf = (form: Form): string => `import { OrderedMap, S, service } from 'ironkeel';
-import { raft } from 'ironkeel/systems/raft';
-import { handlers, primaryBackup } from 'ironkeel/transformers';
-export const api = service({ name: 'pages', init: OrderedMap.empty(), requests: {
+const pages = `export const api = service({ name: 'pages', init: OrderedMap.empty(), requests: {
   add: { args: { bytes: S.int(0, 1e6) }, apply: (all, { bytes }) => [all.set('p' + all.size, 'x'.repeat(bytes)), 'ok'] },
   clear: { apply: () => [OrderedMap.empty(), 'ok'] },
   size: { returns: S.nat, read: (all) => all.size },
@@ -30,14 +27,19 @@ export const api = service({ name: 'pages', init: OrderedMap.empty(), requests: 
   wait: { apply: async () => { throw new Error('no such page'); } },
   fail: { apply: () => { throw new Error('no such page'); } },
   mark: { args: { n: S.nat }, apply: (all, { n }) => [n === 4711 ? all.set('site', process.env.SITE ?? '') : all, 'ok'] },
-} });
+} });`;
+
+const moduleOf = (form: Form, source: string): string => `import { OrderedMap, S, service } from 'ironkeel';
+import { raft } from 'ironkeel/systems/raft';
+import { handlers, primaryBackup } from 'ironkeel/transformers';
+${source}
 export default ${forms[form]};`;
 
-/** A cluster of `size` nodes, none of which runs yet. It ends with the test. */
-export const clusterOf = async (form: Form, size: number, settings = '') => {
+/** A cluster of `size` nodes, none of which runs yet. It ends with the test. `source` declares `api`. */
+export const clusterOf = async (form: Form, size: number, settings = '', source = pages) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
-  const module = bench.file('pages.mjs', moduleOf(form));
+  const module = bench.file('pages.mjs', moduleOf(form, source));
   const engine = form.split('application on ')[1];
   const system = engine === undefined ? module : `${engine}\napplication: ${module}`;
   const config = await bench.cluster(size, `system: ${system}\n${settings}`);

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { campaignOnly } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
+import { clusterOf } from './forms.js';
 
 const notes = `import { S, service } from 'ironkeel';
 import { raft } from 'ironkeel/systems/raft';
@@ -40,3 +41,16 @@ it.each([['api', 'system: ironrsm\napplication: '], ...campaignOnly(['raft(api)'
     expect(await ask('get')).toBe(before);
   },
 );
+
+it('a node whose build is unchanged does not blame an edit for a WAL that it cannot replay', async () => {
+  const source = `export const api = service({ name: 'marks', init: 0, requests: {
+  mark: { args: { n: S.nat }, apply: (_, { n }) => [n === 4711 ? process.pid : n, 'ok'] },
+} });`;
+  const { bench, config, dataOf, serve, kill, ask } = await clusterOf('application on ironrsm', 1, '', source);
+  await serve('a');
+  expect([await ask('mark 4711'), await ask('mark 1')]).toEqual(['ok', 'ok']);
+  await kill('a');
+  const { stderr } = await bench.start('serve', '--node', 'a', '--config', config, '--data-dir', dataOf('a')).ended;
+  expect(stderr).toMatch(/"mark.?" depends on something that a restart does not keep.*The build \w+ is unchanged/);
+  expect(stderr).not.toContain('has changed');
+});

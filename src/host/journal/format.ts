@@ -170,6 +170,8 @@ export interface JournalIdentity {
   readonly followsStep?: number;
   /** Only in a WAL whose steps have state digests. Releases that do not know this field ignore it. */
   readonly hasStateDigests?: boolean;
+  /** Only in a WAL whose steps without a protocol version have seen only what a reload would give them. */
+  readonly reloads?: boolean;
   /** The version of the system's protocol whose rules the steps follow; absent: 1. */
   readonly protocolVersion?: number;
   /** Counts the journals that this node has started, from 1. */

@@ -34,6 +34,9 @@ export const acceptsHiddenWrite = (): boolean => {
   return !ignoresHiddenWrites;
 };
 
+/** Whether the rule of reloaded.ts holds for a step that has no protocol version. */
+export const acceptsReloads = (): boolean => acceptsHiddenWrite() && !stepMode().ignoresReloads;
+
 const emptyTrace = (): ReplayTrace => ({ keptCaughtWrite: false, soughtHiddenWrite: false });
 
 const replayTraced = <L, A>(replay: () => E.Either<L, A>, trace: ReplayTrace): E.Either<L, A> => {

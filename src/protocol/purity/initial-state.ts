@@ -1,4 +1,5 @@
 /** The checks of a protocol's initial state. */
+import { exactFormsIn, keepingForm } from '../values/exact-forms.js';
 import { assertStorable, copying, deterministic, unlessInMemory } from './pure.js';
 import { freeze } from './storable.js';
 
@@ -21,8 +22,14 @@ export const fixedFieldsOf = (init: object, state: unknown): object => {
   return Object.fromEntries(Object.entries(state as object).filter(([key]) => !Object.hasOwn(stored, key)));
 };
 
-/** Wraps `init` to throw an `ImpureStep` unless it is deterministic and its result can be stored. */
-export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => S): ((...args: A) => S) => {
+/**
+ * Wraps `init` to throw an `ImpureStep` unless it is deterministic and its result can be stored. With `hasVersions`,
+ * the first checkpoints must stay readable for an earlier release, and so keep no exact forms.
+ */
+export const pureInit = <A extends readonly unknown[], S>(
+  init: (...args: A) => S,
+  hasVersions = false,
+): ((...args: A) => S) => {
   const advice = 'Start from a constant, and set the field in onStart or in an onBoot action';
   // `init` gets a copy of the constants. It may modify them, for example by sorting the nodes, and any part of them
   // that it puts in the state is frozen below.
@@ -33,6 +40,7 @@ export const pureInit = <A extends readonly unknown[], S>(init: (...args: A) => 
         const stored = storedForms.get(checked)?.(state as never);
         freeze(state);
         assertStorable('init', undefined, stored);
+        if (!hasVersions) for (const part of exactFormsIn(stored ?? state)) keepingForm(part);
       }),
     init,
   );

@@ -1,9 +1,11 @@
 /** The checks of a replicated state machine's `apply`. */
+
 import { equalBytes } from '../../spec/bytes.js';
 import { hiddenWriteOf, runKeeping, seeksHiddenWrites } from './hidden-writes.js';
 import { wrapping } from './in-place.js';
 import { withPlainBytes } from './plain-bytes.js';
 import { assertStorable, deterministic, ImpureStep, type OnWrite, pureStep, type StepWords } from './pure.js';
+import { isReloading, withReloadedState } from './reloaded.js';
 
 interface Applied<S> {
   readonly state: S;
@@ -54,10 +56,13 @@ export const pureApply = <S, R extends Applied<S>>(
   // The initial state may depend on a clock or a random number that the module read while loading. Only a second copy
   // of the module can reveal that. The copy is loaded later, so the check waits for the first request.
   const checkInitial = deterministic(applyWords('the initial state'), () => machine.initial);
+  const origin = { initial: machine.initial };
   let isChecked = false;
   return (state, request, timeMs) => {
     if (!isChecked) assertStorable('initialization', undefined, checkInitial([]));
     isChecked = true;
+    if (!isService && isReloading())
+      return withReloadedState('apply', state, (own) => apply(own, request, timeMs), origin);
     if (isService || !seeksHiddenWrites()) return apply(state, request, timeMs);
     return withPlainBytes(state, (plain) => apply(plain, request, timeMs));
   };

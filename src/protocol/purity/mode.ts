@@ -32,6 +32,10 @@ export interface StepMode {
   readonly ignoresHiddenWrites: boolean;
   /** The protocol version of the running request looks for hidden writes. */
   readonly seeksHiddenWrites: boolean;
+  /** The protocol version of the running request has the rule of reloaded.ts. */
+  readonly reloads: boolean;
+  /** Steps without a protocol version run as in release 0.8.0, without that rule. */
+  readonly ignoresReloads: boolean;
   /** The rule under which an ignored write fails the running request. */
   readonly writeRule: WriteRule | undefined;
   /** Set while a handler runs on views or on copies. */
@@ -45,6 +49,8 @@ let mode: StepMode = {
   refusesCaughtWrites: false,
   ignoresHiddenWrites: false,
   seeksHiddenWrites: false,
+  reloads: false,
+  ignoresReloads: false,
   writeRule: undefined,
   conversion: undefined,
   replay: undefined,

@@ -1,12 +1,13 @@
 /**
- * A checkpoint and a state transfer turn a `Buffer` into a plain `Uint8Array`, whose `toString` and `slice` differ. A
- * user's code therefore gets plain bytes from its state always, and not only after a restart. That is part of
- * executing a log, so a change of it needs a protocol version.
+ * The rule of release 0.8.0, which only its logs still need: a user's code gets a `Buffer` back as the plain
+ * `Uint8Array` that a reload gives. Later protocol versions have the general rule of reloaded.ts.
  */
+
 import { MapValue } from '../maps/map-value.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { PersistentMap } from '../maps/persistent-map.js';
 import { isPlainObject, type PlainObject } from '../values/kind.js';
+import { warnOfLoss } from './reloaded.js';
 import { freeze, mayHoldBuffers, storageMistake } from './storable.js';
 
 type AnyMap = MapValue<string | number, unknown>;
@@ -57,18 +58,6 @@ const plain = (known: unknown, value: unknown, depth = 0): unknown => {
   return Object.setPrototypeOf(Object.fromEntries(fields), Object.getPrototypeOf(value));
 };
 
-let hasWarned = false;
-
-const warnOfBuffer = (): void => {
-  if (!hasWarned)
-    process.emitWarning(
-      'the state holds a Buffer, which your code gets back as a plain Uint8Array, as after a restart. Store new Uint8Array(buffer), and call Buffer.from(bytes) for the methods of a Buffer',
-      'Warning',
-      'IRONKEEL_BUFFER',
-    );
-  hasWarned = true;
-};
-
 const plainBeside = <S>(knownOf: ((state: S) => unknown) | undefined, state: S): S => {
   if (!mayHoldBuffers() || !isObject(state)) return state;
   return remembered(state, () => {
@@ -76,7 +65,7 @@ const plainBeside = <S>(knownOf: ((state: S) => unknown) | undefined, state: S):
     if (result === state) return state;
     // This freezes only the copied parts, whereas `freeze` would visit every value of a changed map.
     storageMistake(state, result);
-    warnOfBuffer();
+    warnOfLoss('Buffer');
     return result;
   }) as S;
 };

@@ -2,12 +2,15 @@
  * Splits any storable value into pieces of a bounded size, and joins them again. A piece has the shape of the value,
  * with a run of its entries. An entry that is too large is split in the same way, so a cursor is a path of positions.
  */
+
 import { E } from '../../spec/prelude.js';
 import { MapValue } from '../maps/map-value.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
+import { hole, isStoredBare, isStoredSparse, keepingForm, madeBare, withHoles } from './exact-forms.js';
 import { bytesOfValue } from './footprint.js';
 import { kindOf, type PlainObject } from './kind.js';
+import { isLoaded, noteLoaded } from './loaded.js';
 import { fromPlain, plainText } from './plain.js';
 
 type Cursor = readonly number[];
@@ -47,10 +50,15 @@ function* entriesFrom(container: object, position: number): Generator<Entry> {
   }
 }
 
+const fieldsLike = (model: object, fields: object): object => (isStoredBare(model) ? madeBare(fields) : fields);
+
 const containerLike = (model: object, entries: readonly Entry[]): unknown => {
-  if (Array.isArray(model)) return entries.map(([, item]) => item);
+  if (Array.isArray(model)) {
+    const isSparse = isStoredSparse(model);
+    return withHoles(entries.map(([i, item]) => (isSparse && !(i in model) ? hole : item)));
+  }
   if (model instanceof OrderedMap) return OrderedMap.of(entries as readonly [string, unknown][]);
-  return model instanceof MapValue ? PersistentMap.of(entries) : Object.fromEntries(entries);
+  return model instanceof MapValue ? PersistentMap.of(entries) : fieldsLike(model, Object.fromEntries(entries));
 };
 
 /** The part of `value` that starts at the cursor, and the next cursor. It always makes progress. */
@@ -81,8 +89,10 @@ const merge = (into: unknown, part: unknown, depth: number): unknown => {
   if (depth <= 0) return part;
   if (typeof into === 'string' && typeof part === 'string') return into + part;
   if (into instanceof Uint8Array && part instanceof Uint8Array) return new Uint8Array(Buffer.concat([into, part]));
-  if (Array.isArray(into) && Array.isArray(part))
-    return depth === 1 ? into.concat(part) : into.with(-1, merge(into.at(-1), part[0], depth - 1));
+  if (Array.isArray(into) && Array.isArray(part)) {
+    const items = depth === 1 ? into.concat(part) : into.slice(0, -1).concat([merge(into.at(-1), part[0], depth - 1)]);
+    return isStoredSparse(into) || isStoredSparse(part) ? keepingForm(items) : items;
+  }
   if ((into instanceof OrderedMap || into instanceof PersistentMap) && part instanceof MapValue)
     return (into as OrderedMap<unknown>).withMutations((draft) => {
       for (const [key, item] of part) draft.set(key, depth === 1 ? item : merge(into.get(key), item, depth - 1));
@@ -91,7 +101,7 @@ const merge = (into: unknown, part: unknown, depth: number): unknown => {
     throw new TypeError('the piece does not continue the state');
   const fields = Object.entries(part as PlainObject);
   const merged = fields.map(([key, item]) => [key, merge((into as PlainObject)[key], item, depth - 1)]);
-  return { ...(into as PlainObject), ...Object.fromEntries(merged) };
+  return fieldsLike(part as object, { ...(into as PlainObject), ...Object.fromEntries(merged) });
 };
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
@@ -121,7 +131,11 @@ export const joinPiece = (state: unknown, bytes: Uint8Array): E.Either<string, u
   const decoded = E.chain(fromPlain)(E.tryCatch(() => JSON.parse(isPiece ? text.slice(1) : text), String));
   if (!isPiece || E.isLeft(decoded)) return decoded;
   const [depth, part] = Array.isArray(decoded.right) ? decoded.right : [];
-  return Number.isInteger(depth) ? E.tryCatch(() => merge(state, part, depth), String) : E.left('not a piece');
+  if (!Number.isInteger(depth)) return E.left('not a piece');
+  const merged = E.tryCatch(() => merge(state, part, depth), String);
+  // A service's own state is a field of the value.
+  if (E.isRight(merged) && (depth <= 0 || isLoaded(state))) noteLoaded(merged.right, 1);
+  return merged;
 };
 
 /**

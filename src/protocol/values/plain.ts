@@ -1,20 +1,25 @@
 /**
  * A JSON form of protocol values, for traces and journals. As in the ITF format of Apalache and Quint, types that JSON
  * lacks become objects with one tagged key: `{"#map": [[key, value], ...]}`, `{"#ordered": ...}` for an `OrderedMap`,
- * `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}` and `{"#undefined": true}`. An object with a key
+ * `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}` and `{"#undefined": true}`. Exact forms add `{"#bare": pairs}` and
+ * `{"#hole": true}`. An object with a key
  * that starts with `#` becomes `{"#object": [[key, value], ...]}`. -0 is written as 0, which equals it.
  */
 
 import { E } from '../../spec/prelude.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
+import { hole, isStoredBare, itemsToStore, madeBare, withHoles } from './exact-forms.js';
 import { kindOf, type PlainObject, type Primitive } from './kind.js';
 
 /**
  * Converts `value` to a JSON-compatible form that shares no memory with it.
  * `fromPlain(JSON.parse(JSON.stringify(toPlain(v))))` restores a value equal to `v`.
  */
-export const toPlain = (value: unknown): unknown => plainOf(value, toPlain, plainObject);
+export const toPlain = (value: unknown): unknown => {
+  if (value === hole) return { '#hole': true };
+  return plainOf(Array.isArray(value) ? itemsToStore(value) : value, toPlain, storedObject);
+};
 
 /** `toPlain` with sorted fields and without `undefined` ones, unless an object needs the tag `#object`. */
 export const toSortedPlain = (value: unknown): unknown =>
@@ -26,6 +31,11 @@ const plainObject = (object: PlainObject, convert: Convert): unknown => {
   const fields = Object.entries(object).map(([key, item]): [string, unknown] => [key, convert(item)]);
   return fields.some(([key]) => key.startsWith('#')) ? { '#object': fields } : Object.fromEntries(fields);
 };
+
+const storedObject = (object: PlainObject, convert: Convert): unknown =>
+  isStoredBare(object)
+    ? { '#bare': Object.entries(object).map(([key, item]) => [key, convert(item)]) }
+    : plainObject(object, convert);
 
 /** The names of the last record's fields, as they came and sorted. The records of a list usually have the same ones. */
 let lastNames: { readonly given: readonly string[]; readonly sorted: readonly string[] } = { given: [], sorted: [] };
@@ -82,25 +92,28 @@ const plainPrimitive = (value: Primitive): unknown => {
 };
 
 /** The inverse of `toPlain`. Safe for untrusted JSON: it never throws, and `Left` describes the problem. */
-export const fromPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax);
+export const fromPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax, true);
+
+/** The inverse of `toSortedPlain`. It refuses the tags of exact forms, as the replicas of earlier releases do. */
+export const fromSortedPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax, false);
 
 /** Deeper nesting is refused, so that untrusted JSON cannot exhaust the stack. */
 const depthMax = 200;
 
 type Result = E.Either<string, unknown>;
 
-const read = (plain: unknown, depth: number): Result => {
+const read = (plain: unknown, depth: number, isExact: boolean): Result => {
   if (depth === 0) return E.left(`nested deeper than ${depthMax}`);
   if (typeof plain !== 'object' || plain === null) return readPrimitive(plain);
-  if (Array.isArray(plain)) return readAll(plain, depth);
+  if (Array.isArray(plain)) return readArray(plain, depth, isExact);
   const keys = Object.keys(plain);
   const key = keys.find((k) => k.startsWith('#'));
   if (key === undefined) {
-    const items = readAll(Object.values(plain), depth);
+    const items = readAll(Object.values(plain), depth, isExact);
     return E.isLeft(items) ? items : E.right(Object.fromEntries(keys.map((k, i) => [k, items.right[i]])));
   }
   if (keys.length > 1) return E.left(`${JSON.stringify(key)} together with other keys`);
-  return readTagged(key, (plain as Readonly<Record<string, unknown>>)[key], depth);
+  return readTagged(key, (plain as Readonly<Record<string, unknown>>)[key], depth, isExact);
 };
 
 const readPrimitive = (plain: unknown): Result =>
@@ -108,17 +121,35 @@ const readPrimitive = (plain: unknown): Result =>
     ? E.right(plain)
     : E.left(`a ${typeof plain}, which JSON cannot represent`);
 
-const readAll = (items: readonly unknown[], depth: number): E.Either<string, unknown[]> => {
+const readAll = (items: readonly unknown[], depth: number, isExact: boolean): E.Either<string, unknown[]> => {
   const values: unknown[] = [];
   for (const item of items) {
-    const value = read(item, depth - 1);
+    const value = read(item, depth - 1, isExact);
     if (E.isLeft(value)) return value;
     values.push(value.right);
   }
   return E.right(values);
 };
 
-const readTagged = (tag: string, body: unknown, depth: number): Result => {
+const isHole = (plain: unknown): boolean => (plain as PlainObject | null)?.['#hole'] === true;
+
+const readArray = (items: readonly unknown[], depth: number, isExact: boolean): Result => {
+  if (!isExact || !items.some(isHole)) return readAll(items, depth, isExact);
+  const values = readAll(
+    items.map((item) => (isHole(item) ? null : item)),
+    depth,
+    isExact,
+  );
+  return E.isLeft(values)
+    ? values
+    : E.right(withHoles(values.right.map((value, i) => (isHole(items[i]) ? hole : value))));
+};
+
+const readTagged = (tag: string, body: unknown, depth: number, isExact: boolean): Result => {
+  if (tag === '#bare' && isExact) {
+    const fields = readPairs(body, depth, isExact, isText);
+    return E.isLeft(fields) ? fields : E.right(madeBare(Object.fromEntries(fields.right)));
+  }
   switch (tag) {
     case '#undefined':
       return body === true ? E.right(undefined) : E.left('"#undefined" without true');
@@ -133,15 +164,15 @@ const readTagged = (tag: string, body: unknown, depth: number): Result => {
     case '#bytes':
       return readBytes(body);
     case '#map': {
-      const entries = readEntries(body, depth, isMapKey);
+      const entries = readEntries(body, depth, isExact, isMapKey);
       return E.isLeft(entries) ? entries : E.right(PersistentMap.of(entries.right));
     }
     case '#ordered': {
-      const entries = readEntries(body, depth, isText);
+      const entries = readEntries(body, depth, isExact, isText);
       return E.isLeft(entries) ? entries : E.right(OrderedMap.of(entries.right as readonly [string, unknown][]));
     }
     case '#object': {
-      const fields = readPairs(body, depth, isText);
+      const fields = readPairs(body, depth, isExact, isText);
       return E.isLeft(fields) ? fields : E.right(Object.fromEntries(fields.right));
     }
     default:
@@ -164,8 +195,13 @@ const isText = (key: unknown): boolean => typeof key === 'string';
 const isMapKey = (key: unknown): boolean =>
   isText(key) || (Number.isSafeInteger(key) && (key as number) >= 0 && !Object.is(key, -0));
 
-const readEntries = (body: unknown, depth: number, isKey: (key: unknown) => boolean): ReturnType<typeof readPairs> => {
-  const entries = readPairs(body, depth, isKey);
+const readEntries = (
+  body: unknown,
+  depth: number,
+  isExact: boolean,
+  isKey: (key: unknown) => boolean,
+): ReturnType<typeof readPairs> => {
+  const entries = readPairs(body, depth, isExact, isKey);
   const lacksValue = E.isRight(entries) && entries.right.some(([, value]) => value === undefined);
   return lacksValue ? E.left('a map with an undefined value') : entries;
 };
@@ -174,6 +210,7 @@ const readEntries = (body: unknown, depth: number, isKey: (key: unknown) => bool
 const readPairs = (
   body: unknown,
   depth: number,
+  isExact: boolean,
   isKey: (key: unknown) => boolean,
 ): E.Either<string, readonly [MapKey, unknown][]> => {
   if (!Array.isArray(body)) return E.left('a tag that needs a list of pairs');
@@ -183,7 +220,7 @@ const readPairs = (
     if (!Array.isArray(pair) || pair.length !== 2 || !isKey(pair[0])) return E.left('a pair with an invalid key');
     if (seen.has(pair[0])) return E.left('a key that occurs twice');
     seen.add(pair[0]);
-    const value = read(pair[1], depth - 1);
+    const value = read(pair[1], depth - 1, isExact);
     if (E.isLeft(value)) return value;
     pairs.push([pair[0] as MapKey, value.right]);
   }

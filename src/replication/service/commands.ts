@@ -55,12 +55,13 @@ const overflowsIn = (
   before: unknown,
   operations: readonly Uint8Array[],
   nowMs: number,
+  reloads: boolean,
 ): readonly Overflow[] => {
   let state = before;
   return operations.flatMap((operation) => {
     const request = requestOf(service, operation);
     if (E.isLeft(request)) return [];
-    const { state: next, thrown } = execute(service, state, request.right, { nowMs });
+    const { state: next, thrown } = execute(service, state, request.right, { nowMs, reloads });
     state = next;
     return isStackOverflow(thrown) ? [{ digest: requestDigest(operation), tag: request.right.tag, thrown }] : [];
   });
@@ -106,7 +107,10 @@ export const overflowCommand = (
   stackSlots: number,
 ): ServiceCommand | undefined => {
   const service = activeDefinition(code, app);
-  const found = possibleOverflows(() => overflowsIn(service, app.state, operations, nowMs), stackSlots);
+  const found = possibleOverflows(
+    () => overflowsIn(service, app.state, operations, nowMs, app.reloads === true),
+    stackSlots,
+  );
   for (const { tag, thrown } of found) reportFailure(service.name, tag, { reply: overflowFailure(tag), thrown });
   const overflows = new Set(found.map(({ digest }) => digest));
   if ([...overflows].some((digest) => !app.overflows.includes(digest)))

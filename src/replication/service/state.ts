@@ -1,10 +1,11 @@
 /** The replicated state of a service: its own state, and the bookkeeping around it. */
 
+import { asReloaded } from '../../protocol/purity/reloaded.js';
 import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { recordingVersion } from '../../refinement/service-control.js';
 import type { ResultHistory } from '../../spec/result-history.js';
 import type { ActiveCode } from '../../system/builds/deployment.js';
-import { managedVersion } from '../shared/requests.js';
+import { managedVersion, reloadsVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';
 
 /** The first protocol version in which a request fails if it writes to any bytes of its state in place. */
@@ -23,6 +24,8 @@ export interface ManagedState extends Omit<ActiveCode, 'isExact'> {
   readonly isExact?: true;
   /** From `bytesVersion` on. */
   readonly checksBytes?: true;
+  /** From `reloadsVersion` on. */
+  readonly reloads?: true;
   /** The editions of the code that have run this version since `recordingVersion`, with the active one last. */
   readonly editions?: readonly number[];
   /** Present while the cluster confirms results. */
@@ -60,7 +63,12 @@ export const managed = (app: unknown, version: number): ManagedState =>
 export const upgraded = (app: unknown, version: number, protocolVersion: number): unknown => {
   if (protocolVersion < managedVersion) return app;
   if (protocolVersion < recordingVersion) return managed(app, version);
-  return { ...managed(app, version), isExact: true, ...(protocolVersion >= bytesVersion && { checksBytes: true }) };
+  return {
+    ...managed(app, version),
+    isExact: true,
+    ...(protocolVersion >= bytesVersion && { checksBytes: true }),
+    ...(protocolVersion >= reloadsVersion && { reloads: true }),
+  };
 };
 
 /** What `app` says about its code. */
@@ -74,3 +82,7 @@ export const codeIn = ({ version, build, switches, earlier, isExact }: ManagedSt
 
 /** The state that the service's code sees. */
 export const ownStateOf = (app: unknown): unknown => (isManaged(app) ? app.state : app);
+
+/** `ownStateOf`, in the form in which a request gets it. The first call after the switch to `reloadsVersion` copies it. */
+export const seenStateOf = (app: unknown): unknown =>
+  isManaged(app) && app.reloads ? asReloaded(app.state) : ownStateOf(app);

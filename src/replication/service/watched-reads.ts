@@ -6,7 +6,7 @@ import { jsonOf } from '../../system/service/language.js';
 import { bytesOf } from '../../system/service/machine.js';
 import { type Holds, tracked } from '../../system/service/watch/dependencies.js';
 import { activeDefinition, requestOf } from './execution.js';
-import { ownStateOf } from './state.js';
+import { seenStateOf } from './state.js';
 
 /** An application that has `dependenciesOf` for its own code. */
 export interface TracksReads {
@@ -16,7 +16,7 @@ export interface TracksReads {
 const holdsIn =
   (code: ServiceCode, service: unknown, holds: Holds): Holds =>
   (app) =>
-    holds(ownStateOf(app)) && activeDefinition(code, app) === service;
+    holds(seenStateOf(app)) && activeDefinition(code, app) === service;
 
 /**
  * Repeats a read that gave `reply`, on a view of the state. Returns a test for the application states in which the
@@ -32,7 +32,7 @@ export const dependenciesOf = (
   const request = requestOf(service, operation);
   const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
   if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
-  const { view, finish } = tracked(ownStateOf(app));
+  const { view, finish } = tracked(seenStateOf(app));
   // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
   const isAlike = E.tryCatch(() => {
     const returned = definition.apply(view, service.language.argumentsOf(request.right));

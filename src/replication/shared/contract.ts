@@ -21,8 +21,8 @@ export class BrokenContract extends StopNode {
 }
 
 /** Freezes the new parts of a state. Throws a plain error if one cannot be stored. */
-const settle = (before: unknown, after: unknown): void => {
-  const mistake = storageMistake(before, after);
+const settle = (before: unknown, after: unknown, wrappers = 0): void => {
+  const mistake = storageMistake(before, after, wrappers);
   if (mistake !== undefined) throw new TypeError(mistake);
 };
 
@@ -85,7 +85,8 @@ export const heldToContractWith = <A>(
     },
     join: (state, bytes) => {
       const joined = application.join(state as A, bytes);
-      if (E.isRight(joined)) settle(state, joined.right);
+      // A service's own state may reach the nesting limit inside its wrapper.
+      if (E.isRight(joined)) settle(state, joined.right, 1);
       return joined;
     },
   };

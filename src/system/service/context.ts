@@ -1,4 +1,5 @@
 /** The context of a timed request or a migration: the log's time, and the changes that it makes to timers. */
+import { storedForm } from '../../protocol/purity/stored-form.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
 import type { Request, ServiceContext } from './api.js';
@@ -62,3 +63,7 @@ export const recordingContext = (service: Definition, nowMs: number, changes: Ti
   },
   cancel: (key) => void changes.push({ key: checkedKey(key) }),
 });
+
+/** `changes`, whose requests share nothing with the state or the module. Throws a `NotStorable`. */
+export const storedTimerChanges = (changes: readonly TimerChange[]): readonly TimerChange[] =>
+  storedForm(undefined, { timers: changes }, 'request').timers;

@@ -1,7 +1,7 @@
 /** A service's requests as lines of text, such as `pay ann bob 7`, and its replies as JSON. Logs store both forms. */
 import type { Call, Result, Value } from '../../checks/linearizability/value.js';
 import { askedOf, wordsOf } from '../../client/request-words.js';
-import { fromPlain, toSortedPlain } from '../../protocol/values/plain.js';
+import { fromSortedPlain, toSortedPlain } from '../../protocol/values/plain.js';
 import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
 import { isRefusal, type Refusal, type Request } from './api.js';
@@ -32,7 +32,7 @@ export const jsonOf = (value: unknown): string => JSON.stringify(toSortedPlain(v
 
 /** The inverse of `jsonOf`; `undefined` for other text. */
 export const fromJson = (text: string): unknown => {
-  const value = E.chain(fromPlain)(E.tryCatch(() => JSON.parse(text), String));
+  const value = E.chain(fromSortedPlain)(E.tryCatch(() => JSON.parse(text), String));
   return E.isRight(value) ? value.right : undefined;
 };
 

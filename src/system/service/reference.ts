@@ -2,11 +2,10 @@
  * What versions and timers mean for a service that runs alone. The checkers test a service's logic on it, and compare
  * the engines with it, so it shares none of their bookkeeping.
  */
-import { seekingHiddenWrites } from '../../protocol/purity/hidden-writes.js';
 import { screeningWrites } from '../../protocol/purity/ignored-writes.js';
 import { applyWords } from '../../protocol/purity/machine.js';
-import { withPlainBytes } from '../../protocol/purity/plain-bytes.js';
 import { pureStep } from '../../protocol/purity/pure.js';
+import { reloading } from '../../protocol/purity/reloaded.js';
 import type { Request } from './api.js';
 import { pendingTimerMistake } from './context.js';
 import { type Definition, type Executed, execute } from './definition.js';
@@ -51,9 +50,7 @@ export class ReferenceService {
   }
 
   #run(name: string, nowMs: number, step: (state: unknown) => Executed): Executed {
-    const executed = seekingHiddenWrites(() =>
-      screeningWrites(() => withPlainBytes(this.state, pureStep(applyWords(name), step))),
-    );
+    const executed = reloading(() => screeningWrites(() => pureStep(applyWords(name), step)(this.state)));
     this.state = executed.state;
     for (const { key, timer } of executed.timerChanges ?? []) {
       const others = this.timers.filter((other) => other.key !== key);

@@ -13,6 +13,7 @@ import { inheritanceAdvice } from './inherited-invariants.js';
 import { isFailure } from './language.js';
 import { evidenceOf } from './predicates.js';
 import { ReferenceService } from './reference.js';
+import { UnstoredRun } from './unstored-run.js';
 
 export const noFailureRule = 'no request fails with an internal error';
 
@@ -89,6 +90,7 @@ export class ScriptRun {
   readonly #script: Script & { readonly steps: Step[] };
   readonly #lines: (() => string)[] = [];
   readonly #onStep: OnStep | undefined;
+  #unstored: UnstoredRun;
   #name = '';
 
   constructor(start: Definition, latest: Definition, onStep?: OnStep) {
@@ -96,6 +98,7 @@ export class ScriptRun {
     this.violation = violationUnder(latest, start, { state: start.init, reply: null });
     this.#script = { start, latest, steps: [] };
     this.#onStep = onStep;
+    this.#unstored = new UnstoredRun(start.init);
   }
 
   get lastLine(): string | undefined {
@@ -117,7 +120,7 @@ export class ScriptRun {
     try {
       const executed = this.#execute(step);
       if (executed !== undefined && (executed.state !== state || isFailure(executed.reply) || isSwitch(step)))
-        this.violation = violationUnder(this.#script.latest, this.reference.service, executed, isSwitch(step));
+        this.violation ??= violationUnder(this.#script.latest, this.reference.service, executed, isSwitch(step));
       return executed;
     } catch (error) {
       if (!(error instanceof ImpureStep)) throw error;
@@ -132,7 +135,9 @@ export class ScriptRun {
     if (isSwitch(step)) {
       this.#name = 'migrate';
       this.#lines.push(() => `(switch to version ${step.version.version})`);
-      return reference.switchTo(step.version, this.nowMs);
+      const executed = reference.switchTo(step.version, this.nowMs);
+      this.#note(this.#unstored.migration(step.version, { before: state, executed, nowMs: this.nowMs }));
+      return executed;
     }
     const timer = step === 'timer' ? timers[0] : undefined;
     const request = step === 'timer' ? timer?.request : step.request;
@@ -146,8 +151,15 @@ export class ScriptRun {
     this.#lines.push(() => service.language.lineOf(request) + note);
     this.repeatLast = () => execute(service, state, request, { nowMs });
     const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs);
+    this.#note(this.#unstored.request(service, request, timer?.key, { before: state, executed, nowMs }));
     this.#onStep?.(request, state, executed);
     return executed;
+  }
+
+  /** An earlier version cannot be edited, so its differences are not reported, and the second run starts over. */
+  #note(difference: Violation | undefined): void {
+    if (this.reference.service === this.#script.latest) this.violation = difference;
+    else if (difference !== undefined) this.#unstored = new UnstoredRun(this.reference.state);
   }
 }
 

@@ -289,7 +289,7 @@ export const service = <
     messages: clientMessages(declared),
     apply: (before: unknown, request: Request, context?: Partial<ServiceContext>) =>
       asRequest<[unknown, Request]>([before, request], (state, own) => {
-        const executed = execute(definition, state, own, { nowMs: context?.nowMs ?? 0 });
+        const executed = execute(definition, state, own, { nowMs: context?.nowMs ?? 0, isPart: true });
         reportFailure(name, request.tag, executed);
         for (const { key, timer } of executed.timerChanges ?? [])
           if (timer === undefined) context?.cancel?.(key);

@@ -3,16 +3,18 @@ import {
   type ActionProtocol,
   type ActionStep,
   actionsOf,
-  onPlainBytes,
   pureAction,
+  type StateRule,
   uncheckedProtocolOf,
+  underStateRule,
 } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
-import { acceptsHiddenWrite } from '../../protocol/purity/caught-writes.js';
-import { seeksHiddenWrites } from '../../protocol/purity/hidden-writes.js';
+import { acceptsHiddenWrite, acceptsReloads } from '../../protocol/purity/caught-writes.js';
 import { pureInit } from '../../protocol/purity/initial-state.js';
+import { withPlainBytes } from '../../protocol/purity/plain-bytes.js';
 import type { StepWords } from '../../protocol/purity/pure.js';
+import { withReloadedState } from '../../protocol/purity/reloaded.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type Boot, drawInt } from '../../spec/boot.js';
@@ -20,7 +22,7 @@ import type { Members, ParameterTable } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { confirmingVersion, type Usage, underVersion } from '../service-limits.js';
+import { confirmingVersion, reloadsVersion, type Usage, underVersion } from '../service-limits.js';
 
 /** Identifies a client's request. Keep it in the state to reply later. */
 export interface RequestId {
@@ -105,8 +107,24 @@ const usageAfter = (usage: Usage, before: unknown, after: unknown): Usage =>
  * Handlers without a service, or inside a transformer, never switch versions. Their nodes compute alone, so they can
  * use the latest rules at once.
  */
-const underRules = <A>(usage: Usage | undefined, run: () => A): A =>
-  underVersion(usage === undefined && acceptsHiddenWrite() ? { version: confirmingVersion } : usage, run);
+const rulesOf = (usage: Usage | undefined): Usage | undefined => {
+  if (usage !== undefined || !acceptsHiddenWrite()) return usage;
+  return { version: acceptsReloads() ? reloadsVersion : confirmingVersion };
+};
+
+const underRules = <A>(usage: Usage | undefined, run: () => A): A => underVersion(rulesOf(usage), run);
+
+/** The handlers' own state is the only part of a node that they see. */
+const stateRule: StateRule<AnyNode> = (name, node, step) => {
+  const version = rulesOf(node.usage)?.version ?? 0;
+  if (version < reloadsVersion) return version < confirmingVersion ? step(node) : withPlainBytes(node, step);
+  const result = withReloadedState(name, node.state, (own) => {
+    const next = step(own === node.state ? node : { ...node, state: own });
+    return next && { state: next.state.state, next };
+  });
+  if (result === undefined || result.state === result.next.state.state) return result?.next;
+  return { ...result.next, state: { ...result.next.state, state: result.state } };
+};
 
 /** The key of a context's hidden field that returns its present seed. */
 const seedKey = Symbol('seed');
@@ -254,12 +272,12 @@ export const handlerProtocol = <S, M extends Tagged, In, Out, P extends Paramete
   // Services were introduced with frozen arguments, so their logs hold the result of a `catch` around a write.
   const pure: typeof pureAction = guard ? (words, action) => pureAction(words, action) : pureAction;
   const checked: typeof pureAction<Node> = (...parts) =>
-    onPlainBytes(pure(...parts), ({ usage }) => underRules(usage, seeksHiddenWrites));
+    underStateRule(parts[0].name, pure(...parts), stateRule as StateRule<unknown> as StateRule<Node>);
   const table = {
     start: checked(wordsFor(reboot ? 'reboot or onStart' : 'onStart'), start, reboot, onStart),
     ...(onInput && { input: checked(wordsFor('onInput'), input, onInput), replyAgain }),
     ...(onMessage && { message: checked(wordsFor('onMessage'), message, onMessage) }),
     ...(onTimeout && { timeout: checked(wordsFor('onTimeout'), timeout, onTimeout) }),
   };
-  return uncheckedProtocolOf(name, pureInit(first), table as never) as never;
+  return uncheckedProtocolOf(name, pureInit(first, guard !== undefined), table as never) as never;
 };

@@ -2,6 +2,7 @@
 
 import { isStackOverflow } from '../../protocol/purity/call-stack.js';
 import { seekingHiddenWrites } from '../../protocol/purity/hidden-writes.js';
+import { reloading } from '../../protocol/purity/reloaded.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -159,12 +160,15 @@ export const machineLimits = <A>(service: Definition, machine: StateMachine<A>):
 
 /** The protocol version from which a plain state machine has a usage, and replicas confirm its results. */
 const plainConfirmingVersion = 2;
+/** From this version on, a plain state machine sees only what a reload would give it. */
+const plainReloadsVersion = 3;
 const plainLatestVersion = 3;
 
 /** The same parts for a plain state machine. */
 export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
   ...confirming<A>(comparingBytes, (usage, before, request, timeMs) => {
-    const { state, reply } = seekingHiddenWrites(() => machine.apply(before, request, timeMs));
+    const underRules = (usage.version ?? 0) >= plainReloadsVersion ? reloading : seekingHiddenWrites;
+    const { state, reply } = underRules(() => machine.apply(before, request, timeMs));
     return { state, reply, usage };
   }),
   configured: (usage, state, input) => {

@@ -20,7 +20,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { divergenceIn } from '../../../storage/divergence.js';
 import { hasIdentity } from '../../../storage/identity.js';
-import { editAdvice } from '../../../storage/state-digests.js';
+import { editAdvice, withoutBlame } from '../../../storage/state-digests.js';
 import { storedIdentity } from '../../admin/access/initial-administrators.js';
 import { editObjection } from '../../service/edit-check.js';
 import { removeOtherBuilds } from '../build-files.js';
@@ -225,7 +225,10 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
       (unloadable === undefined ? '' : `The stored build could not replay it, because ${unloadable.why}. `) +
       (change === undefined ? '' : `Compared with the earlier code, ${change.words}. `) +
       (input === undefined ? '' : `Since the last start, ${input} has changed. `);
-    return why.replace(editAdvice, () => found + (this.#stored ? runtimeAdvice(this.#stored) : '') + editAdvice);
+    const evidence = found + (this.#stored ? runtimeAdvice(this.#stored) : '');
+    const id = this.#service?.configured.id ?? unstoredBuild;
+    const isUnchanged = evidence === '' && id !== unstoredBuild && this.#stored?.deployment?.recent.at(-1) === id;
+    return isUnchanged ? withoutBlame(why, buildName(id)) : why.replace(editAdvice, () => evidence + editAdvice);
   }
 
   /** The members may have been down or starting during `prepare`, or have ignored this node until `member add`. */
