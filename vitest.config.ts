@@ -5,6 +5,7 @@ import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from '
 import type { ProjectConfig } from 'vitest/node';
 import { LongestFirst } from './test/setup/longest-first.ts';
 import { memoryDirectory } from './test/setup/memory-directory.ts';
+import { runtimeTests } from './test/setup/runtime-tests.ts';
 
 // No test needs these certificates, and every Node process that a test starts would spend 0.1 s loading them.
 delete process.env.NODE_EXTRA_CA_CERTS;
@@ -63,26 +64,32 @@ const onBuild = (options: ProjectConfig): TestProjectInlineConfiguration => ({
   test: { ...options, globalSetup: ['test/setup/fresh-build.ts', 'test/setup/shared-directory.ts'] },
 });
 
+const onlyRuntimeTests = (project: TestProjectInlineConfiguration): TestProjectInlineConfiguration => ({
+  ...project,
+  test: { ...project.test, include: [...(runtimeTests[String(project.test?.name)] ?? [])] },
+});
+
 export default defineConfig(({ mode }) => {
   // Workers inherit the variable; test/campaign-size.ts reads it.
   if (mode === 'campaign') process.env.IRONKEEL_TEST_SIZE = 'campaign';
   // Campaigns stay on the disk, whose slower syncs lead to other interleavings.
   const TMPDIR = mode === 'campaign' || process.env.TMPDIR ? undefined : memoryDirectory();
   const env = TMPDIR === undefined ? {} : { TMPDIR };
+  const projects = [
+    onBuild(unit),
+    // These unit tests replace a module's exports, which needs vitest's transform of the source.
+    { test: optionsOf('source', 120_000, 'none') },
+    onBuild(optionsOf('smoke', 300_000, 'none')),
+    onBuild(optionsOf('system', 300_000, 'none')),
+    onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
+    onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),
+    onBuild(optionsOf('campaign', 1_800_000, 'sockets and processes')),
+  ];
   return {
     test: {
       maxWorkers: 2,
       sequence: { sequencer: LongestFirst },
-      projects: [
-        onBuild(unit),
-        // These unit tests replace a module's exports, which needs vitest's transform of the source.
-        { test: optionsOf('source', 120_000, 'none') },
-        onBuild(optionsOf('smoke', 300_000, 'none')),
-        onBuild(optionsOf('system', 300_000, 'none')),
-        onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
-        onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),
-        onBuild(optionsOf('campaign', 1_800_000, 'sockets and processes')),
-      ],
+      projects: mode === 'runtime' ? projects.map(onlyRuntimeTests) : projects,
     },
   };
 });

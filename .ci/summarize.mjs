@@ -1,15 +1,14 @@
 /**
- * Prints the end of a CI run from vitest's JSON reports: the twenty slowest files, every failure, and the totals.
+ * Prints the end of a CI run from vitest's JSON reports: every failure, and the totals.
  * Usage: node .ci/summarize.mjs REPORT_DIRECTORY [FAILED_STEP...]. Exits with 1 if anything failed or did not run.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
 
 const [directory, ...failedSteps] = process.argv.slice(2);
-const onNewestNode = 'test:newest-node';
-const hasNewestNode = failedSteps.includes(onNewestNode) || existsSync(join(directory, `${onNewestNode}.json`));
-const testScripts = ['test', 'test:long', ...(hasNewestNode ? [onNewestNode] : [])];
-const slowestCount = 20;
+const reported = readdirSync(directory).map((name) => basename(name, '.json'));
+const onOtherNodes = [...new Set([...reported, ...failedSteps])].filter((step) => step.startsWith('test:node-'));
+const testScripts = ['test', 'test:long', ...onOtherNodes];
 const messageLengthMax = 2500;
 
 const files = [];
@@ -27,7 +26,7 @@ for (const script of testScripts) {
     const { success, numPassedTests, testResults } = JSON.parse(
       readFileSync(join(directory, `${script}.json`), 'utf8'),
     );
-    const suffix = script === onNewestNode ? ' (newest Node)' : '';
+    const suffix = onOtherNodes.includes(script) ? ` (${script})` : '';
     const own = testResults.map((file) => ({ ...file, name: relative('.', file.name) + suffix }));
     const found = own.flatMap(failuresIn);
     // For example an unhandled rejection, or a run that found no test.
@@ -40,14 +39,9 @@ for (const script of testScripts) {
   }
 }
 
-const secondsOf = ({ startTime, endTime }) => (endTime - startTime) / 1000;
-console.log('Slowest test files:');
-for (const file of files.toSorted((a, b) => secondsOf(b) - secondsOf(a)).slice(0, slowestCount))
-  console.log(`${secondsOf(file).toFixed(1).padStart(7)} s  ${file.name}`);
-
 const tests = files.flatMap(({ assertionResults }) => assertionResults);
 const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');
-if (!hasNewestNode) console.log('Skipped npm test on the newest Node: micromamba is missing or could not install it');
+if (onOtherNodes.length < 2) console.log('Skipped the oldest or the newest Node: micromamba could not install it');
 if (skipped.length > 0) console.log(`${skipped.length} skipped, such as: ${skipped[0].fullName}`);
 for (const failure of failures) console.log(`FAIL ${failure.slice(0, messageLengthMax)}`);
 console.log(`${tests.filter(({ status }) => status === 'passed').length} passed, ${failures.length} failed`);

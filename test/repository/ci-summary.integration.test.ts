@@ -8,12 +8,10 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const script = fileURLToPath(new URL('../../.ci/summarize.mjs', import.meta.url));
 
-const file = (name: string, seconds: number, statuses: readonly string[], status = 'passed') => ({
+const file = (name: string, statuses: readonly string[], status = 'passed') => ({
   name,
   status,
   message: 'it did not load',
-  startTime: 0,
-  endTime: seconds * 1000,
   assertionResults: statuses.map((one) => ({ status: one, fullName: `a ${one} test`, failureMessages: ['why'] })),
 });
 
@@ -23,7 +21,7 @@ const report = (...testResults: readonly ReturnType<typeof file>[]) => ({
   testResults,
 });
 
-const good = report(file('good.ts', 1, ['passed']));
+const good = report(file('good.ts', ['passed']));
 
 const summarize = (quick: object, long: object | undefined, ...failedSteps: readonly string[]) => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-ci-'));
@@ -34,23 +32,21 @@ const summarize = (quick: object, long: object | undefined, ...failedSteps: read
   return { status, lines: stdout.trimEnd().split('\n') };
 };
 
-it('lists the twenty slowest files of both reports, and ends with the totals', () => {
-  const many = Array.from({ length: 25 }, (_, i) => file(`${i}.ts`, i, ['passed']));
-  const { status, lines } = summarize(report(...many), report(file('slow.ts', 99, ['passed', 'skipped'])));
-  const slowest = lines.flatMap((line) => / s {2}(.*)\.ts$/.exec(line)?.[1] ?? []);
-  expect(slowest).toEqual(['slow', ...Array.from({ length: 19 }, (_, i) => String(24 - i))]);
+it('ends with the totals of both reports', () => {
+  const many = Array.from({ length: 25 }, (_, i) => file(`${i}.ts`, ['passed']));
+  const { status, lines } = summarize(report(...many), report(file('long.ts', ['passed', 'skipped'])));
   expect(lines.slice(-2)).toEqual(['1 skipped, such as: a skipped test', '26 passed, 0 failed']);
-  expect(lines.at(-3)).toContain('Skipped npm test on the newest Node');
+  expect(lines.at(-3)).toContain('Skipped the oldest or the newest Node');
   expect(status).toBe(0);
 });
 
 it.each([
-  ['a test fails', report(file('bad.ts', 1, ['failed'], 'failed')), ['test:long'], 'bad.ts: a failed test: why'],
-  ['a file does not load', report(file('bad.ts', 1, [], 'failed')), ['test:long'], 'it did not load'],
+  ['a test fails', report(file('bad.ts', ['failed'], 'failed')), ['test:long'], 'bad.ts: a failed test: why'],
+  ['a file does not load', report(file('bad.ts', [], 'failed')), ['test:long'], 'it did not load'],
   ['a report is missing', undefined, ['test:long'], 'left no report'],
   ['no test ran', report(), [], 'failed outside its tests'],
   ['vitest fails though its tests pass', good, ['test:long'], 'failed outside its tests'],
-  ['the run on the newest Node hangs', good, ['test:newest-node'], 'left no report'],
+  ['the run on another Node hangs', good, ['test:node-20'], 'left no report'],
   ['a check fails', good, ['check'], 'step "check" failed'],
 ])('fails if %s', (_, long, failedSteps, words) => {
   const { status, lines } = summarize(good, long, ...failedSteps);
