@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 
 const bin = fileURLToPath(new URL('../../bin/ironkeel.js', import.meta.url));
 const main = new URL('../../dist/src/cli/main.js', import.meta.url).href;
@@ -117,6 +118,8 @@ export class Bench {
 
   async #runHere(args: readonly string[]): Promise<Ended> {
     const { runCommand } = (await import(main)) as typeof import('../../src/cli/main.js');
+    // The report would name the modules of earlier tests.
+    if (args[0] === 'check') forgetUserCode();
     const { exitCode } = process;
     const [stdout, stderr] = [keptFrom(process.stdout), keptFrom(process.stderr)];
     try {

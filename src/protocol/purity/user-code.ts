@@ -1,14 +1,15 @@
 /**
  * What the loaded code of users can do to hide a write to a frozen state. Each finding makes steps run once more, on
- * views, and names the first file that caused it. The findings are part of executing a log.
+ * views. It is a clause that names a file, such as `system.ts:12 has a catch`.
+ * The findings are part of executing a log.
  */
 
 export interface UserCode {
-  /** CommonJS that an ES module imports. It may be outside strict mode, or load a file that is. */
+  /** CommonJS that an ES module imports, unless it and all that it requires are strict and catch nothing. */
   readonly commonJs?: string | undefined;
-  /** A library outside strict mode, however it was loaded. */
+  /** Code whose writes may fail without an error, however it was loaded. */
   readonly nonStrict?: string | undefined;
-  /** A file that may catch the error of a write. */
+  /** Code that may catch the error of a write. */
   readonly catches?: string | undefined;
 }
 
@@ -24,6 +25,15 @@ export const noteUserCode = (found: UserCode): void => {
     nonStrict: known.nonStrict ?? found.nonStrict,
     catches: known.catches ?? found.catches,
   };
+};
+
+/** The sentence that tells a user why steps run once more; `undefined` if no file causes that. */
+export const extraRunNotice = (): string | undefined => {
+  const cause = known.commonJs ?? known.catches ?? known.nonStrict;
+  return (
+    cause &&
+    `${cause}, which can hide a write to the state. Each checked step runs once more to find such writes (docs/pure-steps.md)`
+  );
 };
 
 /** For tests, which share a process. */

@@ -2,16 +2,8 @@
 import { hash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { E } from '../../spec/prelude.js';
+import { tokensOf } from '../modules/write-hiding.js';
 import { type Build, type BuildModule, isInstalled } from './build.js';
-
-interface Token {
-  readonly type: number;
-  readonly start: number;
-  readonly end: number;
-}
-
-const tokensOf = (source: string, isTypeScript: boolean): readonly Token[] =>
-  createRequire(import.meta.url)('sucrase/dist/parser').parse(source, false, isTypeScript, false).tokens;
 
 /** Type annotations in comments use `import()` too, and parsing a large library for them would slow every start. */
 export const mayCallImport = (source: string): boolean =>

@@ -8,14 +8,13 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { noteUserCode } from '../../protocol/purity/user-code.js';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
-import { startHooks, urlOfCopy, userCodeOf } from './graph.js';
+import { startHooks, urlOfCopy } from './graph.js';
 import { ownDirectory } from './hooks.js';
 import { loadingApart, type ModuleCache, type RequireCalls } from './late-require.js';
 import { type Surroundings, watchSurroundings } from './shared-objects.js';
-import { noticingSloppyFiles } from './strict-mode.js';
+import { noteCodeOf, noticingSloppyFiles } from './strict-mode.js';
 import { importChecked } from './twin.js';
 
 /** A module's exports, by name. */
@@ -72,8 +71,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
   try {
     if (href.startsWith(ownDirectory)) return E.right((await import(href)) as Exports);
     startHooks();
-    const exports = (await noticingSloppyFiles(() => importChecked(href))) as Exports;
-    noteUserCode(userCodeOf(urlOfCopy(file, copy)));
+    const exports = (await noticingSloppyFiles(urlOfCopy(file, copy), () => importChecked(href))) as Exports;
     if (copy === '') imported.set(file, exports);
     return E.right(exports);
   } catch (error) {
@@ -82,8 +80,12 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
 };
 
 /** Imports the module at the absolute path `file`. `Left` is an error message. */
-export const importModule = async (file: string): Promise<E.Either<string, Exports>> =>
-  existsSync(file) ? load(file) : E.left(`${file} does not exist`);
+export const importModule = async (file: string): Promise<E.Either<string, Exports>> => {
+  if (!existsSync(file)) return E.left(`${file} does not exist`);
+  const loaded = await load(file);
+  if (E.isRight(loaded)) noteCodeOf(urlOfCopy(file, ''));
+  return loaded;
+};
 
 /** `FILE#NAME` of an export that satisfies `is`, among the users' modules that `importModule` has loaded. */
 export const findExport = (is: (value: unknown) => boolean): string | undefined => {
@@ -120,6 +122,8 @@ export const importApart = async (file: string, copy: string): Promise<E.Either<
     if (watched !== undefined) surroundings.set(realpathSync(file), watched());
     return [exports, Object.hasOwn(cache, file)] as const;
   });
+  // Only now, because the parser must not become one of the copy's modules.
+  if (E.isRight(loaded)) noteCodeOf(urlOfCopy(file, copy));
   // Node evaluates a copy only once, so a later call adds no modules.
   if (isUsers && !caches.has(urlOfCopy(file, copy))) caches.set(urlOfCopy(file, copy), { own, calls });
   return isCommonJs && E.isRight(loaded)

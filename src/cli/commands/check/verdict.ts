@@ -1,5 +1,6 @@
 /** Combines the phases of `ironkeel check` into one verdict, which is the first line of the report. */
 
+import { extraRunNotice } from '../../../protocol/purity/user-code.js';
 import { type ExitCode, exitCodes } from '../../../system/define/tools/outcome.js';
 import { coverageLabel } from '../../output/labels.js';
 import { type Finding, listed, type Notes, type Phase } from './phase.js';
@@ -39,6 +40,8 @@ export const verdictOf = (
   notes: Notes = { warnings: [], doubts: [] },
 ): Verdict => {
   const warnings = [...notes.warnings, ...phases.flatMap((phase) => phase.warnings ?? [])];
+  const extraRun = extraRunNotice();
+  if (extraRun !== undefined) warnings.push(extraRun);
   const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
   const counts = {
     exploration: fieldsOf('model checker'),
