@@ -6,6 +6,7 @@ import { StopNode } from '../spec/stop-node.js';
 import { type Environment, every } from './environment.js';
 import type { NodeJudge } from './node-judge.js';
 import type { NodeVersions } from './node-versions.js';
+import { Rehearsals } from './rehearsals.js';
 import { requestScreen, requestStackSlots } from './request-screen.js';
 import { type RolloutParts, ServiceRollout } from './service-rollout.js';
 
@@ -28,7 +29,7 @@ export const startService = <T extends HostTypes>(
   given: NodeServiceParts<T>,
 ): NodeService<T['message']> | undefined => {
   const { access, judge, environment, versions } = given;
-  const { transport, timers, askPeriodMs, draw } = environment;
+  const { transport, timers, askPeriodMs, draw, limiter, afterStep } = environment;
   if (access === undefined) return undefined;
   const current = (): ServiceControl<T['message']> | undefined =>
     judge.state === undefined ? access.inHost(judge.host) : access.inState(judge.state);
@@ -52,8 +53,13 @@ export const startService = <T extends HostTypes>(
     given.onStop(error);
     return false;
   };
-  const screen = requestScreen(parts, rollout);
+  const rehearser = limiter && new Rehearsals(limiter, timers.nowMs);
+  if (rehearser !== undefined)
+    first.screenTicks?.(rehearser, (input) => afterStep(() => rollout.leads && given.offer(input)));
+  const screen = requestScreen(parts, rollout, rehearser);
   transport.inbox.filter((message) => E.toUnion(E.tryCatch(() => screen(message), stopping)));
   rollout.tick();
+  // The retries of a request that ended the last process have arrived during the recovery.
+  if (rehearser !== undefined) transport.inbox.filterQueued();
   return { rollout, stop: every(timers, askPeriodMs, () => E.tryCatch(() => rollout.tick(), stopping)) };
 };

@@ -9,7 +9,13 @@ import { hash } from 'node:crypto';
 import { codecOf } from '../network/codec/message-codec.js';
 import { schema, type TypeOf } from '../network/codec/schema.js';
 import type { NodeHealth } from '../refinement/health.js';
-import { buildsVersion, misfitWords, type PeerFinding, type ServiceControl } from '../refinement/service-control.js';
+import {
+  buildsVersion,
+  type FailedTimer,
+  misfitWords,
+  type PeerFinding,
+  type ServiceControl,
+} from '../refinement/service-control.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 
@@ -74,6 +80,8 @@ export interface ServiceStatus {
   readonly obstacle?: string | undefined;
   /** Whether `obstacle` may quote stored data. */
   readonly mayQuoteData?: boolean;
+  /** Absent if there is none. */
+  readonly failedTimers?: readonly FailedTimer[];
 }
 
 /** The dependencies of a `ServiceRollout`. */
@@ -131,7 +139,15 @@ export class ServiceRollout<M> {
     const findings = [...this.#findings];
     const differsFrom = findings.flatMap(([peer, { difference }]) => (difference === undefined ? [] : [peer]));
     const difference = findings.find(([peer]) => peer === differsFrom[0])?.[1].difference;
-    const running = { name, active, supported, build: builds?.active, ...(difference && { differsFrom }) };
+    const failedTimers = service.failedTimers?.() ?? [];
+    const running = {
+      name,
+      active,
+      supported,
+      build: builds?.active,
+      ...(difference && { differsFrom }),
+      ...(failedTimers.length > 0 && { failedTimers }),
+    };
     if (!hasNewCode(service)) return { ...running, waitingFor: [], ...(difference && { obstacle: difference }) };
     const waitingFor = [...this.#waitingFor, ...findings.flatMap(([peer, one]) => (one.lacksChange ? [peer] : []))];
     const changedInputs = builds?.changedInputs;

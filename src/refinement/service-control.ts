@@ -1,5 +1,6 @@
 /** The interface between a node's runtime and a user's service on a replication engine. */
 import type { EndPoint } from '../spec/endpoint.js';
+import type { Rehearser } from './call-limiter.js';
 
 /** The engines' first protocol version in which a switch names a build, and replicas ignore exception texts. */
 export const buildsVersion = 5;
@@ -42,6 +43,14 @@ export interface ServiceBuilds {
   hasSeveral(): boolean;
 }
 
+/** A pending timer whose last attempt failed. Its key and arguments are left out, because they are users' data. */
+export interface FailedTimer {
+  readonly request: string;
+  readonly cause: string;
+  readonly failures: number;
+  readonly retryInMs: number;
+}
+
 /** A view of the service in one state of its replica. Inputs reach the protocol from `versionSource`. */
 export interface ServiceControl<M> {
   readonly name: string;
@@ -73,6 +82,19 @@ export interface ServiceControl<M> {
    * Returns an input if the log must first record that the request overflows, or that it no longer does.
    */
   overflowInput(message: M, stackSlots: number): M | undefined;
+  /** Like `overflowInput`, under the node's limits. With `isAbort`, no replica may hold the request before the input. */
+  precondition?(
+    message: M,
+    stackSlots: number,
+    rehearser: Rehearser,
+  ): { readonly input: M; readonly isAbort: boolean } | undefined;
+  /**
+   * From now on, the replica rehearses its due timers before it asks for a tick. If one must fail, it passes the input
+   * that says so to `offer` instead, during its step. Switches and watched reads use `rehearser` too.
+   */
+  screenTicks?(rehearser: Rehearser, offer: (input: M) => void): void;
+  /** In the order of their next attempts. */
+  failedTimers?(): readonly FailedTimer[];
 }
 
 /** How a node finds the service. Both functions return `undefined` for other applications. */

@@ -10,7 +10,10 @@ import { applicationTime } from './shared/messages.js';
 
 const watchedOf = (application: AnyApplication, state: unknown, timeMs: number): Watched => ({
   state,
-  read: (request) => application.apply(state, request, timeMs, new Budget()).reply,
+  read: (request) => {
+    const read = (): Uint8Array => application.apply(state, request, timeMs, new Budget()).reply;
+    return (application as Partial<TracksReads>).limitedRead?.(state, request, read) ?? read();
+  },
   dependenciesOf: (request, reply) => (application as Partial<TracksReads>).dependenciesOf?.(state, request, reply),
 });
 

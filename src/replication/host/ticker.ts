@@ -1,6 +1,6 @@
 /** Decides when a replica asks for a tick (systems/ironrsm/README.md). No step of the protocol depends on it. */
 import type { AnyApplication } from '../shared/application.js';
-import { type Request, tickPeriodMs, tickSilenceMsMax } from '../shared/messages.js';
+import { type Request, tickDelayMs, tickPeriodMs, tickSilenceMsMax } from '../shared/messages.js';
 import type { Executor } from './executor.js';
 import type { ServiceScope } from './step-scope.js';
 
@@ -96,10 +96,21 @@ export class Ticker {
     const { now } = this.#scope;
     const { dueMs } = this;
     if (dueMs === Infinity || (now < dueMs && !this.#findsBacklog())) return false;
+    this.#isTickInFlight = this.#isAdmitted();
     this.#batchAtMs = now;
     this.#tickAtMs = now;
-    this.#isTickInFlight = true;
-    return true;
+    return this.#isTickInFlight;
+  }
+
+  #isAdmitted(): boolean {
+    const { expiry } = this.#application;
+    if (expiry?.admitsTick === undefined) return true;
+    // Not simulated: only applications with timers take this path.
+    const { app, time, applicationTime } = this.#executor;
+    const { now } = this.#scope;
+    const leads = this.#leadership.leading();
+    const sinceBatchMs = leads ? now + this.#leadership.ahead - time : now - (this.#batchAtMs ?? now);
+    return expiry.admitsTick(app, applicationTime + sinceBatchMs + tickDelayMs(leads));
   }
 
   /**

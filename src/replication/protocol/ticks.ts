@@ -1,5 +1,5 @@
 /** Ticks keep the application's time moving while no client writes, and remove expired keys. */
-import { applicationTime, tickPeriodMs, versionOf } from '../shared/messages.js';
+import { applicationTime, tickDelayMs, tickPeriodMs, versionOf } from '../shared/messages.js';
 import { isMember } from './members.js';
 import { membershipOf, type ServiceReplica } from './state.js';
 
@@ -14,7 +14,20 @@ export const awaitsTime = (s: ServiceReplica): boolean => {
  * Whether an idle leader should propose a tick at the log time `stamp`. It applies only where the protocol drives the
  * node, because host code has its own `Ticker`.
  */
-export const isTickDue = ({ constants, executor: { machine } }: ServiceReplica, stamp: number): boolean => {
+export const isTickDue = (s: ServiceReplica, stamp: number): boolean =>
+  wantsTick(s, stamp) && admitsTick(s, stamp, true);
+
+/** Whether the application lets such a replica ask for a tick. */
+export const admitsTick = (
+  { constants, executor: { machine } }: ServiceReplica,
+  stamp: number,
+  leads: boolean,
+): boolean => {
+  const timeMs = applicationTime(machine) + stamp - machine.time + tickDelayMs(leads);
+  return constants.configuration.app.expiry?.admitsTick?.(machine.app, timeMs) ?? true;
+};
+
+const wantsTick = ({ constants, executor: { machine } }: ServiceReplica, stamp: number): boolean => {
   const { expiry } = constants.configuration.app;
   const [timeMs, idleMs] = [applicationTime(machine), stamp - machine.time];
   // Not simulated: only the etcd application has a next tick.

@@ -21,10 +21,11 @@ import { executeCommand } from './commands.js';
 import { editMistake } from './edits.js';
 import { applyOperation, fireTimers, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
+import { admitsTick } from './rehearsal.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
-import { dependenciesOf, type TracksReads } from './watched-reads.js';
+import { type TracksReads, watchedReads } from './watched-reads.js';
 
 const nextDueMs = (app: unknown): number =>
   isManaged(app) ? (firstTimer(app.timers)?.dueMs ?? Infinity) + 1 : Infinity;
@@ -39,6 +40,7 @@ const timersOf = (code: ServiceCode): Expiry<unknown> => {
     isPending: (app) => isManaged(app) && app.timers.queue.size > 0,
     hasBacklog: (app, nowMs) => nextDueMs(app) <= nowMs,
     nextDueMs,
+    admitsTick: (app, nowMs) => nextDueMs(app) > nowMs || admitsTick(code, app as ManagedState, nowMs),
     sweep: (app, nowMs) =>
       isManaged(app) && nextDueMs(app) <= nowMs ? code.repairing(app, () => fire(app, nowMs)).state : app,
   };
@@ -137,7 +139,7 @@ export const serviceApplication = (
     apply: (app, operation, nowMs) => code.repairing(app, () => checked.apply(app, operation, nowMs)),
     api,
     serviceCode: () => code,
-    dependenciesOf: (app, operation, reply) => dependenciesOf(code, app, operation, reply),
+    ...watchedReads(code),
     editObjection: (app) => editMistake(code, managed(app, code.firstVersion)),
     activeVersion,
     takesTime: isTimed(configured.latest),
@@ -158,6 +160,10 @@ export const serviceApplication = (
     healthFigures: (app) => ({
       service_version: [activeVersion(app), 'The active version of the service'],
       service_timers: [isManaged(app) ? app.timers.queue.size : 0, 'Pending timers of the service'],
+      service_failed_timers: [
+        (isManaged(app) && app.timers.failed?.size) || 0,
+        'Pending timers whose last attempt failed',
+      ],
     }),
   };
 };

@@ -3,14 +3,16 @@
 import { isRecursion, isStackOverflow, unoptimized, withLessStack } from '../../protocol/purity/call-stack.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
-import { type Definition, execute, overflowFailure } from '../../system/service/definition.js';
+import { type Definition, type Executed, execute, overflowFailure } from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
 import { editionsAfter, newEditions } from './edits.js';
-import { activeDefinition, requestOf } from './execution.js';
+import { activeDefinition, requestOf, withTimers } from './execution.js';
+import type { Rehearsal } from './rehearsal.js';
 import type { ManagedState } from './state.js';
 import { switched } from './switch.js';
+import { withFailedDue } from './timers.js';
 
 const attemptsIn = ({ failedSwitches, switches = 0 }: ManagedState): number => failedSwitches + switches;
 
@@ -41,7 +43,8 @@ export const executeCommand = (
   if (!isNew || attempts !== attemptsIn(app)) return app;
   const next = switched(code, app, { version, build }, nowMs);
   if (E.isLeft(next)) return { ...app, failedSwitches: app.failedSwitches + 1 };
-  return editions.length === 0 ? next.right : { ...next.right, editions: editionsAfter(app, version, editions) };
+  const retrying = withTimers(next.right, withFailedDue(next.right.timers, nowMs));
+  return editions.length === 0 ? retrying : { ...retrying, editions: editionsAfter(app, version, editions) };
 };
 
 interface Overflow {
@@ -50,20 +53,29 @@ interface Overflow {
   readonly thrown: RangeError;
 }
 
+/** An operation with a verdict of `rehearsal` does not run, and is added to `aborted`. */
 const overflowsIn = (
   service: Definition,
-  before: unknown,
+  app: ManagedState,
   operations: readonly Uint8Array[],
   nowMs: number,
-  reloads: boolean,
+  { rehearsal, aborted }: { readonly rehearsal: Rehearsal | undefined; readonly aborted: Set<number> },
 ): readonly Overflow[] => {
-  let state = before;
+  let { state } = app;
   return operations.flatMap((operation) => {
     const request = requestOf(service, operation);
     if (E.isLeft(request)) return [];
-    const { state: next, thrown } = execute(service, state, request.right, { nowMs, reloads });
-    state = next;
-    return isStackOverflow(thrown) ? [{ digest: requestDigest(operation), tag: request.right.tag, thrown }] : [];
+    const { tag } = request.right;
+    const digest = requestDigest(operation);
+    const work = (): Executed => execute(service, state, request.right, { nowMs, reloads: app.reloads === true });
+    const executed = rehearsal === undefined ? work() : rehearsal.run(digest, { name: tag, kind: 'request' }, work);
+    if (executed === undefined) {
+      aborted.add(digest);
+      return [];
+    }
+    rehearsal?.runShortTimers(executed, nowMs);
+    state = executed.state;
+    return isStackOverflow(executed.thrown) ? [{ digest, tag, thrown: executed.thrown }] : [];
   });
 };
 
@@ -105,18 +117,20 @@ export const overflowCommand = (
   operations: readonly Uint8Array[],
   nowMs: number,
   stackSlots: number,
+  rehearsal?: Rehearsal,
 ): ServiceCommand | undefined => {
   const service = activeDefinition(code, app);
-  const found = possibleOverflows(
-    () => overflowsIn(service, app.state, operations, nowMs, app.reloads === true),
-    stackSlots,
-  );
+  const aborted = new Set<number>();
+  const attempt = (): readonly Overflow[] => overflowsIn(service, app, operations, nowMs, { rehearsal, aborted });
+  const found = possibleOverflows(attempt, stackSlots);
   for (const { tag, thrown } of found) reportFailure(service.name, tag, { reply: overflowFailure(tag), thrown });
   const overflows = new Set(found.map(({ digest }) => digest));
   if ([...overflows].some((digest) => !app.overflows.includes(digest)))
     return { command: 'fail', values: [...overflows].slice(0, commandValuesMax) };
   if (app.overflows.length === 0) return undefined;
   const digests = new Set(operations.map(requestDigest));
-  const values = app.overflows.filter((digest) => digests.has(digest) && !overflows.has(digest));
+  const values = app.overflows.filter(
+    (digest) => digests.has(digest) && !overflows.has(digest) && !aborted.has(digest),
+  );
   return values.length === 0 ? undefined : { command: 'allow', values };
 };

@@ -35,7 +35,7 @@ export interface ManagedState extends Omit<ActiveCode, 'isExact'> {
   /** The footprint of `state` and `timers`. */
   readonly usedBytes: number;
   readonly limitBytes: number | null;
-  /** Digests of the operations that fail without executing, because they overflowed the leader's stack. */
+  /** The calls that fail without executing: the digest of one that overflowed the stack, or an `abortValue`. */
   readonly overflows: readonly number[];
   /** The number of switches whose migration failed. */
   readonly failedSwitches: number;
@@ -70,6 +70,9 @@ export const upgraded = (app: unknown, version: number, protocolVersion: number)
     ...(protocolVersion >= reloadsVersion && { reloads: true }),
   };
 };
+
+/** Whether the log can fail a timer, and can say why a call fails. That starts with `reloadsVersion` too. */
+export const recordsAborts = (app: ManagedState): boolean => app.reloads === true;
 
 /** What `app` says about its code. */
 export const codeIn = ({ version, build, switches, earlier, isExact }: ManagedState): ActiveCode => ({

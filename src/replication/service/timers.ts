@@ -1,6 +1,7 @@
 /** A service's pending timers. They are replicated state, so they survive failovers and restores. */
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import type { AbortCause } from '../../refinement/call-limiter.js';
 import type { Request } from '../../system/service/api.js';
 import type { TimerChange } from '../../system/service/context.js';
 
@@ -14,6 +15,13 @@ export interface Timer {
   readonly request: Request;
 }
 
+export interface TimerFailure {
+  /** `disputed`: no majority of the replicas had the same result. */
+  readonly cause: AbortCause | 'disputed';
+  /** The attempts so far. */
+  readonly count: number;
+}
+
 export interface Timers {
   /** In the order of firing: by due time, and then in the order of scheduling. */
   readonly queue: OrderedMap<Timer>;
@@ -21,6 +29,8 @@ export interface Timers {
   readonly positions: PersistentMap<string, string>;
   /** How many timers were ever scheduled. */
   readonly scheduled: number;
+  /** The pending timers whose last attempt was aborted, by key. Absent while there is none. */
+  readonly failed?: PersistentMap<string, TimerFailure>;
 }
 
 export const noTimers: Timers = { queue: OrderedMap.empty(), positions: PersistentMap.empty(), scheduled: 0 };
@@ -32,9 +42,10 @@ export const firstTimer = ({ queue }: Timers): Timer | undefined => queue.get(qu
 
 /** `timers` after the changes that a request made at `nowMs`. */
 export const changedTimers = (timers: Timers, changes: readonly TimerChange[], nowMs: number): Timers => {
-  let { queue, positions, scheduled } = timers;
+  let { queue, positions, scheduled, failed } = timers;
   for (const { key, timer } of changes) {
     queue = queue.delete(positions.get(key) ?? '');
+    failed = failed?.delete(key);
     if (timer === undefined) positions = positions.delete(key);
     else {
       const dueMs = nowMs + timer.afterMs;
@@ -43,5 +54,36 @@ export const changedTimers = (timers: Timers, changes: readonly TimerChange[], n
       positions = positions.set(key, position);
     }
   }
-  return queue === timers.queue ? timers : { queue, positions, scheduled };
+  if (queue === timers.queue) return timers;
+  return failed?.size ? { queue, positions, scheduled, failed } : { queue, positions, scheduled };
+};
+
+/** The delay after a timer's first failure. It doubles with each further one, because every attempt stalls the leader. */
+const firstRetryMs = 60_000;
+const retryMsMax = 86_400_000;
+
+/** `timers` after `timer` has failed at `nowMs`. It stays pending, so that it runs once its data or code is fixed. */
+export const withFailed = (
+  timers: Timers,
+  { key, request }: Timer,
+  cause: TimerFailure['cause'],
+  nowMs: number,
+): Timers => {
+  const count = (timers.failed?.get(key)?.count ?? 0) + 1;
+  const afterMs = Math.min(firstRetryMs * 2 ** (count - 1), retryMsMax);
+  const next = changedTimers(timers, [{ key, timer: { afterMs, request } }], nowMs);
+  return { ...next, failed: (next.failed ?? PersistentMap.empty<string, TimerFailure>()).set(key, { cause, count }) };
+};
+
+/** The failed timers, in the order of their next attempts. */
+export const failedTimers = ({ queue, positions, failed }: Timers): readonly (Timer & TimerFailure)[] =>
+  [...(failed ?? [])]
+    .map(([key, failure]) => ({ position: positions.get(key) as string, failure }))
+    .sort((a, b) => (a.position < b.position ? -1 : 1))
+    .map(({ position, failure }) => ({ ...(queue.get(position) as Timer), ...failure }));
+
+/** `timers` with the failed ones due at once, for new code. */
+export const withFailedDue = (timers: Timers, nowMs: number): Timers => {
+  const changes = failedTimers(timers).map(({ key, request }) => ({ key, timer: { afterMs: 0, request } }));
+  return changedTimers(timers, changes, nowMs);
 };

@@ -6,11 +6,14 @@ import { jsonOf } from '../../system/service/language.js';
 import { bytesOf } from '../../system/service/machine.js';
 import { type Holds, tracked } from '../../system/service/watch/dependencies.js';
 import { activeDefinition, requestOf } from './execution.js';
+import { readBetweenSteps } from './limited-reads.js';
 import { seenStateOf } from './state.js';
 
 /** An application that has `dependenciesOf` for its own code. */
 export interface TracksReads {
   dependenciesOf(app: unknown, operation: Uint8Array, reply: Uint8Array): Holds | undefined;
+  /** Runs `read` under the node's limits. An aborted read has a reply of its own, so its watchers ask again. */
+  limitedRead(app: unknown, operation: Uint8Array, read: () => Uint8Array): Uint8Array;
 }
 
 const holdsIn =
@@ -39,4 +42,16 @@ export const dependenciesOf = (
     return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
   }, E.toError);
   return E.isRight(isAlike) && isAlike.right ? holdsIn(code, service, finish()) : undefined;
+};
+
+export const watchedReads = (code: ServiceCode): TracksReads => {
+  const limited = <A>(app: unknown, operation: Uint8Array, work: () => A): A | undefined => {
+    const request = requestOf(activeDefinition(code, app), operation);
+    return readBetweenSteps(code, app, operation, E.isRight(request) ? request.right.tag : 'a read', work);
+  };
+  return {
+    dependenciesOf: (app, operation, reply) =>
+      limited(app, operation, () => dependenciesOf(code, app, operation, reply)),
+    limitedRead: (app, operation, read) => limited(app, operation, read) ?? new Uint8Array(),
+  };
 };

@@ -99,6 +99,11 @@ export interface Expiry<A> {
   hasBacklog(state: A, timeMs: number): boolean;
   /** The time at which `hasBacklog` becomes true, if the application knows it. The leader then proposes a tick. */
   nextDueMs?(state: A): number;
+  /**
+   * Whether this replica may ask for a tick that executes by `timeMs`. A service rehearses its timers here. The answer
+   * is not a part of the replicated state.
+   */
+  admitsTick?(state: A, timeMs: number): boolean;
   /** For an application that needs regular ticks, even between other batches: the time of the next one. */
   nextTickMs?(state: A): number;
   /**

@@ -1,5 +1,5 @@
 /** Which build a node executes, and which builds it must keep (docs/adr/0060-stored-builds.md). It does no I/O. */
-import type { CallLimiter } from '../../refinement/call-limiter.js';
+import type { CallLimiter, Rehearser } from '../../refinement/call-limiter.js';
 import type { ServiceBuilds } from '../../refinement/service-control.js';
 import type { CopiedRecord } from '../../spec/copied-batches.js';
 
@@ -73,6 +73,10 @@ export class Deployment {
   onNeedsLeader: ServiceBuilds['onNeedsLeader'];
   /** Absent unless the process runs a node. */
   limiter: CallLimiter | undefined;
+  /** Set once such a node has recovered. `offer` submits a command for the log. */
+  screening:
+    | { readonly rehearser: Rehearser; offer(command: Readonly<{ command: string; values: readonly number[] }>): void }
+    | undefined;
   /** Called before a build executes for the first time after a start or a switch. */
   onExecuting: ((id: number) => void) | undefined;
   /** Whether the configured code runs in place of a missing build. That is safe where the WAL's digests check it. */

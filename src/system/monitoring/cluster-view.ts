@@ -2,6 +2,7 @@
  * A cluster's state at one moment, for monitoring tools. It is plain JSON, and this file imports no code, so that a web
  * page can share the types. A field is absent if the system or the node does not report it.
  */
+import type { FailedTimer } from '../../refinement/service-control.js';
 import type { ShardsView } from '../define/tools/shards-view.js';
 
 /** Durations over the time since the previous poll. Percentiles are upper bounds, accurate to a factor of two. */
@@ -102,6 +103,8 @@ export interface NodeView {
     readonly isBlocked: boolean;
     /** The reason, if it is a change of the state's shape or an invariant. */
     readonly misfit?: string | undefined;
+    /** The pending timers whose last attempt failed, and the first ten that will run again. */
+    readonly failedTimers?: { readonly count: number; readonly next: readonly FailedTimer[] } | undefined;
   };
   /** The confirmation of a service's results. */
   readonly results?: {

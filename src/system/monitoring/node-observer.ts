@@ -221,6 +221,10 @@ export class NodeObserver {
         // The reason may quote users' data, which not every reader of a report may see.
         isBlocked: service.obstacle !== undefined,
         misfit: service.obstacle?.startsWith(misfitWords) ? service.obstacle : undefined,
+        failedTimers: service.failedTimers && {
+          count: service.failedTimers.length,
+          next: service.failedTimers.slice(0, 10),
+        },
       },
       results: confirmation && reportedResults(confirmation, (address) => this.nameOf(address)),
       understudy,

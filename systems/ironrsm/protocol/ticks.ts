@@ -1,5 +1,5 @@
 /** Ticks keep the application's time moving, and remove expired keys (README.md, "tick"). */
-import { awaitsTime, isTickDue } from '../../../src/replication/protocol/ticks.js';
+import { admitsTick, awaitsTime, isTickDue } from '../../../src/replication/protocol/ticks.js';
 import { awaitsConfirmation } from '../shared/first-results.js';
 import { type TickRequest, tickSilenceMsMax, versionOf } from '../shared/messages.js';
 import { estimated } from './acceptor.js';
@@ -34,7 +34,10 @@ export const awaitsLeader = (s: Replica): boolean => {
 export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
   if (!awaitsTime(s) && !awaitsLeader(s)) return [];
   const { machine, opsComplete } = s.executor;
-  if (!isLeading(s)) return estimated(s.acceptor, nowMs) - machine.time >= tickSilenceMsMax ? [opsComplete] : [];
+  if (!isLeading(s)) {
+    const stamp = estimated(s.acceptor, nowMs);
+    return stamp - machine.time >= tickSilenceMsMax && admitsTick(s, stamp, false) ? [opsComplete] : [];
+  }
   if (s.proposer.nextOpn > opsComplete) return [];
   return isTickDue(s, nowMs + s.proposer.ahead) ? [opsComplete] : [];
 };

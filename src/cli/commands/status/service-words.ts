@@ -1,4 +1,5 @@
 /** The lines of `status` about the builds and versions of a user's service. */
+import { abortCauses, abortClause } from '../../../refinement/call-limiter.js';
 import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { exitCodes } from '../../../system/define/tools/outcome.js';
 import { isModulePath } from '../../../system/modules/modules.js';
@@ -49,10 +50,22 @@ const switchWords = (known: readonly Known[]): string => {
   return `${now} It cannot ${isNewVersion ? 'migrate' : 'switch'} to ${next.toLowerCase()} on ${blocked.join(', ')}: ${printable(reason)}.\n`;
 };
 
+const timerWords = (known: readonly Known[]): string => {
+  const { count = 0, next = [] } = known.find((node) => node.failedTimers)?.failedTimers ?? {};
+  const lines = next.map(({ request, cause, failures, retryInMs }) => {
+    const timer = `A timer for ${printable(request)}`;
+    const known = abortCauses.find((one) => one === cause);
+    const what = known ? abortClause(timer, known) : `${timer} had no result on which a majority agreed`;
+    const attempts = failures === 1 ? '' : ` (${failures} attempts)`;
+    return `${what}${attempts}. It runs again in ${Math.ceil(retryInMs / 1000)} s, or when you deploy new code.\n`;
+  });
+  return lines.join('') + (count > next.length ? `${count - next.length} more timers have failed.\n` : '');
+};
+
 /** Empty unless the cluster runs a service on an engine. */
 export const serviceWords = (nodes: readonly NodeView[]): string => {
   const known = nodes.flatMap(({ id, service }) => (service === undefined ? [] : [{ id, ...service }]));
-  return buildWords(known) + switchWords(known);
+  return buildWords(known) + switchWords(known) + timerWords(known);
 };
 
 /** A replica that differs has stopped, so it cannot report that itself. */

@@ -90,6 +90,14 @@ const state = t.type({
       waitingFor: t.readonlyArray(t.string),
       isBlocked: t.boolean,
       misfit: optional(t.string),
+      failedTimers: optional(
+        t.type({
+          count: t.number,
+          next: t.readonlyArray(
+            t.type({ request: t.string, cause: t.string, failures: t.number, retryInMs: t.number }),
+          ),
+        }),
+      ),
     }),
   ),
   /** The confirmation of a service's results. */

@@ -1,0 +1,152 @@
+/**
+ * Runs requests and timers under the node's limits before they can enter the log, and discards their effects. One that
+ * loops or exhausts the heap there would do so on every replica, and again in every replay.
+ */
+import { abortClause, type Rehearser, rehearse, type UserCall } from '../../refinement/call-limiter.js';
+import { misfitWords } from '../../refinement/service-control.js';
+import { E } from '../../spec/prelude.js';
+import { missingCode, type ServiceCode } from '../../system/builds/service-code.js';
+import { type Executed, execute } from '../../system/service/definition.js';
+import type { ServiceCommand } from '../shared/application.js';
+import { commandValuesMax } from '../shared/requests.js';
+import { abortValue, callKey, loggedAbort, timerDigest } from './aborts.js';
+import { activeDefinition, checksIn, dueTimersFired } from './execution.js';
+import { codeIn, type ManagedState, recordsAborts, seenStateOf } from './state.js';
+import { switchMistake } from './switch.js';
+
+/**
+ * A tick that is already on its way through the log may fire a timer with a shorter delay. Such a timer is therefore
+ * rehearsed with the request that schedules it.
+ */
+const shortDelayMs = 500;
+
+/** What must enter the log before the rehearsed calls may. */
+export interface Precondition {
+  readonly command: ServiceCommand;
+  /** Whether the calls would be aborted otherwise, so that no replica may hold them yet. */
+  readonly isAbort: boolean;
+}
+
+/** One pass over some calls. */
+export class Rehearsal {
+  readonly #code: ServiceCode;
+  readonly #app: ManagedState;
+  readonly #rehearser: Rehearser;
+  readonly #failing = new Set<number>();
+  readonly #allowed = new Set<number>();
+
+  constructor(code: ServiceCode, app: ManagedState, rehearser: Rehearser) {
+    this.#code = code;
+    this.#app = app;
+    this.#rehearser = rehearser;
+  }
+
+  /** `undefined` if the call does not run, because there is a verdict on it or on an earlier call. */
+  run(digest: number, { name, kind }: Pick<UserCall, 'name' | 'kind'>, work: () => Executed): Executed | undefined {
+    const app = this.#app;
+    const key = callKey(app, digest);
+    const logged = app.overflows.length === 0 ? undefined : loggedAbort(app, digest);
+    const verdict = this.#rehearser.verdictOn(key, logged);
+    if (verdict === undefined) {
+      if (this.#failing.size > 0) return undefined;
+      const executed = this.#rehearser.run({ key, name, kind }, work);
+      if (logged !== undefined) this.#allowed.add(abortValue(digest, logged));
+      return executed;
+    }
+    if (recordsAborts(app)) {
+      if (logged === undefined) this.#failing.add(abortValue(digest, verdict));
+    }
+    // An earlier protocol version can fail only a request, and only as a stack overflow. A timer holds up the ticks.
+    else if (kind === 'timer' || !app.overflows.includes(digest)) this.#failing.add(digest);
+    return undefined;
+  }
+
+  /** Rehearses the timers that a request has scheduled to fire soon. */
+  runShortTimers({ state, timerChanges = [] }: Executed, nowMs: number): void {
+    const app = this.#app;
+    if (timerChanges.length === 0 || !recordsAborts(app)) return;
+    const service = activeDefinition(this.#code, app);
+    for (const [key, timer] of new Map(timerChanges.map(({ key, timer }) => [key, timer]))) {
+      if (timer === undefined || timer.afterMs >= shortDelayMs) continue;
+      const { request, afterMs } = timer;
+      const circumstances = { nowMs: nowMs + afterMs + 1, ...checksIn(this.#code, app) };
+      const call = { name: request.tag, kind: 'timer' } as const;
+      this.run(timerDigest({}, { key, request }), call, () => execute(service, state, request, circumstances));
+    }
+  }
+
+  get precondition(): Precondition | undefined {
+    const isAbort = this.#failing.size > 0;
+    const values = [...(isAbort ? this.#failing : this.#allowed)].slice(0, commandValuesMax);
+    return values.length === 0 ? undefined : { command: { command: isAbort ? 'fail' : 'allow', values }, isAbort };
+  }
+}
+
+/** Passes over the calls of `pass`, which may find a further command. After an abort, the next pass has its verdict. */
+export const rehearsed = (
+  code: ServiceCode,
+  app: ManagedState,
+  rehearser: Rehearser,
+  pass: (rehearsal: Rehearsal) => ServiceCommand | undefined,
+): Precondition | undefined => {
+  // This can copy the whole state, which must not count against a request.
+  seenStateOf(app);
+  for (;;) {
+    const rehearsal = new Rehearsal(code, app, rehearser);
+    const outcome = rehearser.attempt(() => pass(rehearsal));
+    if (E.isLeft(outcome)) continue;
+    return rehearsal.precondition ?? (outcome.right && { command: outcome.right, isAbort: false });
+  }
+};
+
+/** Rehearses the timers that a tick at `nowMs` would fire. */
+const tickPrecondition = (
+  code: ServiceCode,
+  app: ManagedState,
+  nowMs: number,
+  rehearser: Rehearser,
+): Precondition | undefined =>
+  rehearsed(code, app, rehearser, (rehearsal) => {
+    dueTimersFired(code, app, nowMs, (timer, digest, work) => {
+      // A timer that does not run is postponed, whatever the cause.
+      return rehearsal.run(digest(), { name: timer.request.tag, kind: 'timer' }, work) ?? 'time';
+    });
+    return undefined;
+  });
+
+/** `Expiry.admitsTick`, for a state with due timers. */
+export const admitsTick = (code: ServiceCode, app: ManagedState, nowMs: number): boolean => {
+  const { screening } = code.deployment;
+  if (screening === undefined) return true;
+  let found: Precondition | undefined;
+  // If this replica lacks the code, the tick itself reports that.
+  missingCode(() => {
+    found = tickPrecondition(code, app, nowMs, screening.rehearser);
+  });
+  if (found !== undefined && recordsAborts(app)) screening.offer(found.command);
+  return found?.isAbort !== true;
+};
+
+/** A migration visits the whole state, so it gets a request's time once more for each so many bytes. */
+const bytesPerLimit = 8 * 2 ** 20;
+
+/** The checks of the migrated state run outside `migrate`, and visit the state several times. */
+const checksScale = 4;
+
+/** `switchMistake`, under the node's limits. */
+export const rehearsedSwitchMistake = (
+  code: ServiceCode,
+  app: ManagedState,
+  nowMs: number,
+  rehearser: Rehearser,
+): string | undefined => {
+  seenStateOf(app);
+  const key = `switch.${app.version}.${code.fingerprint(codeIn(app))}`;
+  const scale = 1 + app.usedBytes / bytesPerLimit;
+  const name = code.configured.latest.version > app.version ? 'migrate' : 'an invariant';
+  const migration: UserCall = { key, name, kind: 'migration', scale };
+  const whole = { ...migration, scale: checksScale * scale };
+  const limited = <A>(work: () => A): A => rehearser.run(migration, work);
+  const outcome = rehearse(rehearser, whole, () => switchMistake(code, app, nowMs, limited));
+  return E.isRight(outcome) ? outcome.right : misfitWords + abortClause(name, outcome.left);
+};
