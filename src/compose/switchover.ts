@@ -25,9 +25,9 @@ export const liftedService = <M, OM>(
 ): RunningService<OM> | undefined =>
   service && {
     ...service,
-    screen: (outer) => {
+    screen: (outer, rehearser) => {
       const packet = innerPacket(unwrap, outer);
-      const screened = packet && service.screen(packet);
+      const screened = packet && service.screen(packet, rehearser);
       return screened && { ...screened, message: wrap(screened.message, numberOf?.(outer.message) ?? 0) };
     },
   };

@@ -1,6 +1,7 @@
 /** What a node's runtime does for a user's service, outside the steps of its protocol. */
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
+import type { Rehearser } from './call-limiter.js';
 
 /** A replica's state after `position` requests. `state` and `timeMs` are the same on every replica at that position. */
 export interface ReplicaState {
@@ -22,6 +23,7 @@ export interface RunningService<M> {
    * If executing a client's request would need almost the whole call stack, returns an input that replaces the request
    * and makes it fail. Whether a call overflows can vary, so this decision is logged: the request then fails in the
    * same way in the host, in the judge, in a replay and on other replicas.
+   * The same holds for a request that `rehearser` aborts.
    */
-  screen(packet: Packet<M>): Packet<M> | undefined;
+  screen(packet: Packet<M>, rehearser?: Rehearser): Packet<M> | undefined;
 }

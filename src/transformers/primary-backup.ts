@@ -36,7 +36,7 @@ export type PrimaryBackupTypes<A> = Bundle<
 const versionsOf = <A>(limits: MachineLimits<A>): Versions<unknown, PairNode<A>, PairMessage> => {
   const versions = limits.versions<PairNode<A>, PairMessage>(
     ({ usage }) => usage,
-    (s) => ({ screen: (packet) => limits.screen(s.machine, packet) }),
+    (s) => ({ screen: (packet, rehearser) => limits.screen(s.machine, packet, rehearser) }),
   );
   const firstRequests = { until: limits.confirmedSince, isRequest: ({ tag }: PairMessage) => tag === 'request' };
   return { ...versions, ...(versions.switchover && { switchover: { ...versions.switchover, firstRequests } }) };

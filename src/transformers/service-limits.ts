@@ -6,15 +6,18 @@
  * version 6 on, a user's code sees only what a reload would give it.
  */
 
+import { hash } from 'node:crypto';
 import { firstHistory } from '../protocol/maps/history-digest.js';
 import { withLessStack } from '../protocol/purity/call-stack.js';
 import { seekingHiddenWrites } from '../protocol/purity/hidden-writes.js';
 import { mayIgnoreWrites, screeningWrites } from '../protocol/purity/ignored-writes.js';
 import { reloading } from '../protocol/purity/reloaded.js';
 import { bytesOfValue } from '../protocol/values/footprint.js';
+import { type AbortCause, type Rehearser, rehearse } from '../refinement/call-limiter.js';
 import type { Versions } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
 import { natMax } from '../spec/nat.js';
+import { E } from '../spec/prelude.js';
 import type { ResultHistory } from '../spec/result-history.js';
 import { refusal } from '../system/service/language.js';
 
@@ -23,6 +26,7 @@ const writesVersion = 3;
 const exactVersion = 4;
 export const confirmingVersion = 5;
 export const reloadsVersion = 6;
+const abortsVersion = 6;
 const latestVersion = 6;
 
 /** The input that switches to `writesVersion`. Version 2 would read 3 as a quota. */
@@ -62,6 +66,9 @@ export interface Usage {
 
 /** Whether the rules of protocol version 3 apply. */
 export const checksWrites = (usage: Usage | undefined): boolean => usage?.version !== undefined;
+
+/** Whether the reply to a request that was aborted in its trial says so. */
+export const namesAborts = (usage: Usage | undefined): boolean => (usage?.version ?? 0) >= abortsVersion;
 
 /** Runs a user's code under the rules of the active version. */
 export const underVersion = <A>(usage: Usage | undefined, run: () => A): A => {
@@ -127,4 +134,23 @@ export const outOfMemory = refusal('OOM the service has reached its memory quota
 const marginSlots = 4096;
 
 /** Calls `run` with less stack than any later execution of the same request has, and notices ignored writes. */
-export const withStackMargin = <A>(run: () => A): A => screeningWrites(() => withLessStack(marginSlots, run));
+const withStackMargin = <A>(run: () => A): A => screeningWrites(() => withLessStack(marginSlots, run));
+
+/**
+ * Runs the trial of a request, whose text is `request`. The inner `Left` is an exception, which recurs in the step
+ * itself and is reported there.
+ */
+export const tryRequest = <A>(
+  rehearser: Rehearser | undefined,
+  name: string,
+  request: string | Uint8Array,
+  trial: () => A,
+): E.Either<AbortCause, E.Either<unknown, A>> => {
+  const work = (): E.Either<unknown, A> =>
+    E.tryCatch(
+      () => withStackMargin(trial),
+      (error) => error,
+    );
+  if (rehearser === undefined) return E.right(work());
+  return rehearse(rehearser, { key: hash('sha256', request, 'base64'), name, kind: 'request' }, work);
+};

@@ -6,6 +6,7 @@ import { Bench, type Running, type RunOptions } from '../cli/command-line.js';
 const forms = {
   'application on ironrsm': 'api',
   'application on raft': 'api',
+  'application on wormpaxos': 'api',
   raft: 'raft(api)',
   primaryBackup: 'primaryBackup(api)',
   handlers: `handlers({ name: 'pages', nodes: [1, 3], api, sendTo: 'first node', init: () => api.init,
@@ -29,7 +30,7 @@ const pages = `export const api = service({ name: 'pages', init: OrderedMap.empt
   mark: { args: { n: S.nat }, apply: (all, { n }) => [n === 4711 ? all.set('site', process.env.SITE ?? '') : all, 'ok'] },
 } });`;
 
-const moduleOf = (form: Form, source: string): string => `import { OrderedMap, S, service } from 'ironkeel';
+export const moduleOf = (form: Form, source: string): string => `import { OrderedMap, S, service } from 'ironkeel';
 import { raft } from 'ironkeel/systems/raft';
 import { handlers, primaryBackup } from 'ironkeel/transformers';
 ${source}

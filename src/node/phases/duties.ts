@@ -8,6 +8,7 @@ import { every } from '../environment.js';
 import { limitUnder, MemoryQuota } from '../memory-quota.js';
 import { type NodeService, startService } from '../node-service.js';
 import type { NodeVersions } from '../node-versions.js';
+import { Rehearsals } from '../rehearsals.js';
 import { StateComparison } from '../state-comparison.js';
 import type { NodeContext } from './context.js';
 
@@ -98,17 +99,20 @@ export class Duties<T extends HostTypes> {
 
   #guardService(): void {
     const { definition, judge, environment, me, contacts } = this.#context;
-    const { transport, shortStart, probes } = environment;
+    const { transport, shortStart, probes, limiter, timers } = environment;
     const inState = definition.versions?.switchover?.runningService;
     if (inState === undefined || shortStart !== undefined) return;
     const service = (): RunningService<T['message']> | undefined =>
       judge.state === undefined ? definition.runningService?.(judge.host) : inState(judge.state);
+    const rehearser = limiter && new Rehearsals(limiter, timers.nowMs);
     transport.inbox.screen = (datum) => {
-      const packet = service()?.screen(datum.packet);
+      const packet = service()?.screen(datum.packet, rehearser);
       if (packet === undefined) return datum;
       probes.onInput?.(packet);
       return { packet, bytes: definition.refinement.codec.encode(packet.message) };
     };
+    // The retries of a request that ended the last process have arrived during the recovery.
+    if (rehearser !== undefined) transport.inbox.filterQueued();
     const peers = contacts.filter((contact) => contact !== me);
     if (peers.length > 0)
       this.#compare(

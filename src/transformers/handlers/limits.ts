@@ -4,6 +4,7 @@ import type { Successor } from '../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
 import { isWriteRefused, unlessInMemory } from '../../protocol/purity/pure.js';
 import { growthOf } from '../../protocol/values/footprint.js';
+import type { Rehearser } from '../../refinement/call-limiter.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Versions } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
@@ -31,8 +32,9 @@ import {
   configured,
   drainingFactor,
   limitVersions,
+  namesAborts,
   outOfMemory,
-  withStackMargin,
+  tryRequest,
 } from '../service-limits.js';
 import { IgnoredWrite } from './ignored-writes.js';
 import type { ClientMessage, HandlerNode, InputGuard, RequestId } from './protocol.js';
@@ -40,6 +42,11 @@ import type { ClientMessage, HandlerNode, InputGuard, RequestId } from './protoc
 type Node = HandlerNode<unknown, unknown, ParameterTable>;
 type Message = ClientMessage<Request, unknown>;
 type Next = Successor<Node, Tagged> | undefined;
+
+/** The runtime's input has no room for the cause, which the node's log names. */
+const failedTrial = failure(
+  'the request overflowed the call stack, took too much CPU time or memory, or tried to end the process, so nothing was changed',
+);
 
 const refusing = (s: Node, { client, seqno }: RequestId, reply: Refusal): Next => {
   const message: Message = { tag: 'output', seqno, output: jsonOf(reply) };
@@ -104,25 +111,31 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       return usage && { state: { ...s, usage }, sends: [] };
     }
     const isNew = seqno > (s.requests.get(client)?.seqno ?? -1);
-    return isNew ? refusing(s, { client, seqno }, overflowFailure('the request')) : undefined;
+    const reply = namesAborts(s.usage) ? failedTrial : overflowFailure('the request');
+    return isNew ? refusing(s, { client, seqno }, reply) : undefined;
   },
 });
 
 /** Runs `onInput` for a packet, without the checks of purity. */
 export type TryInput = (s: Node, packet: Packet<Tagged>) => Next;
 
-const screened = (tryInput: TryInput, s: Node, packet: Packet<Message>): Packet<Message> | undefined => {
+const screened = (
+  tryInput: TryInput,
+  s: Node,
+  packet: Packet<Message>,
+  rehearser?: Rehearser,
+): Packet<Message> | undefined => {
   const { source, target, message } = packet;
   if (message.tag !== 'input') return undefined;
-  // Any exception recurs in the step itself, which reports it.
-  const tried = E.tryCatch(() => withStackMargin(() => tryInput(s, packet)), String);
-  const output = E.isRight(tried) ? tried.right?.state.requests.get(source)?.reply?.output : undefined;
   const input = (seqno: number, leader: EndPoint): Packet<Message> => ({
     source: versionSource,
     target,
     message: { tag: 'redirect', seqno, leader },
   });
   const { tag } = message.input;
+  const trial = tryRequest(rehearser, tag, jsonOf(message.input), () => tryInput(s, packet));
+  if (E.isLeft(trial)) return s.usage === undefined ? input(1, versionSource) : input(message.seqno, source);
+  const output = E.isRight(trial.right) ? trial.right.right?.state.requests.get(source)?.reply?.output : undefined;
   if (s.usage !== undefined && output === jsonOf(overflowFailure(tag))) return input(message.seqno, source);
   // An earlier version would acknowledge the write. An input without effect replaces the request until the switch.
   return !checksWrites(s.usage) && output === jsonOf(ignoredWriteFailure(tag)) ? input(1, versionSource) : undefined;
@@ -139,7 +152,7 @@ export const limitParts = (
     versions: limitVersions<Node, Message>(
       (seqno) => ({ tag: 'redirect', seqno, leader: versionSource }),
       ({ usage }) => usage,
-      (s) => ({ screen: (packet) => screen(tryInput, s, packet) }),
+      (s) => ({ screen: (packet, rehearser) => screen(tryInput, s, packet, rehearser) }),
     ),
     health: (s) => ({ ...health(s), ...(s.usage && { memory: s.usage }) }),
   };

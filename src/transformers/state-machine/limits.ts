@@ -5,13 +5,20 @@ import { seekingHiddenWrites } from '../../protocol/purity/hidden-writes.js';
 import { reloading } from '../../protocol/purity/reloaded.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import { joinPiece, pieceOf } from '../../protocol/values/pieces.js';
+import { type AbortCause, abortCauses, type Rehearser } from '../../refinement/call-limiter.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Versions } from '../../refinement/definition.js';
 import type { RunningService } from '../../refinement/running-service.js';
 import { equalValues } from '../../refinement/values/index.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import { type Definition, execute, ignoredWriteFailure, overflowFailure } from '../../system/service/definition.js';
+import {
+  abortFailure,
+  type Definition,
+  execute,
+  ignoredWriteFailure,
+  overflowFailure,
+} from '../../system/service/definition.js';
 import { reportFailure } from '../../system/service/failures.js';
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
@@ -21,11 +28,12 @@ import {
   drainingFactor,
   historyInput,
   limitVersions,
+  namesAborts,
   outOfMemory,
+  tryRequest,
   type Usage,
   underVersion,
   withHistorySetting,
-  withStackMargin,
 } from '../service-limits.js';
 import type { StateMachine } from '../state-machine.js';
 import {
@@ -56,7 +64,7 @@ export interface MachineLimits<A> {
   /** Replaces the machine's `apply` once there is a usage. */
   apply(usage: Usage, state: A, request: Uint8Array, timeMs: number): Limited<A>;
   /** `RunningService.screen`, for the node that orders requests. */
-  screen<M extends Tagged>(state: A, packet: Packet<M>): Packet<M> | undefined;
+  screen<M extends Tagged>(state: A, packet: Packet<M>, rehearser?: Rehearser): Packet<M> | undefined;
   versions<S, M>(
     usageOf: (state: S) => Usage | undefined,
     runningService: (state: S) => RunningService<M | MachineRequest>,
@@ -78,19 +86,28 @@ const overflowMark = '!';
 /** The same for an ignored write. Release 0.4.0 refuses it as an unknown request, which changes nothing either. */
 const writeMark = '!in-place:';
 
+/** The same for an abort. Earlier protocol versions refuse it as an unknown request. */
+const abortMark = (cause: AbortCause): string => `!aborted-${cause}:`;
+
 const passedMax = 4096;
 
 const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
   // A slow request is retried while it executes, and trying every copy would slow it further.
   const passed = new Map<string, number>();
-  return (state, packet) => {
+  return (state, packet, rehearser) => {
     if (packet.message.tag !== 'request') return undefined;
     const { seqno, body } = packet.message as Tagged as MachineRequest;
     if (passed.get(packet.source) === seqno) return undefined;
     const request = requestIn(service.language, body);
     if (E.isLeft(request)) return undefined;
-    // Any other exception recurs in the step itself, which reports it.
-    const tried = E.tryCatch(() => withStackMargin(() => execute(service, state, request.right)), String);
+    const { tag } = request.right;
+    const replaced = (mark: string): typeof packet => ({
+      ...packet,
+      message: { ...packet.message, body: bytesOf(mark + tag) },
+    });
+    const trial = tryRequest(rehearser, tag, body, () => execute(service, state, request.right));
+    if (E.isLeft(trial)) return replaced(abortMark(trial.left));
+    const tried = trial.right;
     const hasWritten = E.isRight(tried) && equalValues(tried.right.reply, ignoredWriteFailure(request.right.tag));
     if (E.isLeft(tried) || !(hasWritten || isStackOverflow(tried.right.thrown))) {
       if (passed.size === passedMax) passed.clear();
@@ -98,8 +115,7 @@ const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
       return undefined;
     }
     reportFailure(service.name, request.right.tag, tried.right);
-    const marked = bytesOf((hasWritten ? writeMark : overflowMark) + request.right.tag);
-    return { ...packet, message: { ...packet.message, body: marked } };
+    return replaced(hasWritten ? writeMark : overflowMark);
   };
 };
 
@@ -128,6 +144,9 @@ const withinLimits =
     if (service.requests.has(marked)) return refused(overflowFailure(marked));
     if (marked !== '' && textOf(request).startsWith(writeMark))
       return refused(ignoredWriteFailure(textOf(request).slice(writeMark.length)));
+    const cause =
+      marked !== '' && namesAborts(usage) && abortCauses.find((one) => textOf(request).startsWith(abortMark(one)));
+    if (cause) return refused(abortFailure(textOf(request).slice(abortMark(cause).length), cause));
     const { state, reply } = underVersion(usage, () => machine.apply(before, request, timeMs));
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };

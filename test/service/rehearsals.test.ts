@@ -1,0 +1,196 @@
+/** The decisions about calls that do not return, with a limiter that aborts on an exception. */
+import { describe, expect, it } from 'vitest';
+import { S } from '../../src/network/codec/fields.js';
+import { firstVerdictMs, Rehearsals } from '../../src/node/rehearsals.js';
+import { requestScreen, requestStackSlots } from '../../src/node/request-screen.js';
+import { bytesOfValue } from '../../src/protocol/values/footprint.js';
+import { joinPiece, pieceOf } from '../../src/protocol/values/pieces.js';
+import { abortCauses } from '../../src/refinement/call-limiter.js';
+import { serviceApplication } from '../../src/replication/service/application.js';
+import { controlOf } from '../../src/replication/service/control.js';
+import { joined, protocolVersion } from '../../src/replication/shared/requests.js';
+import { E } from '../../src/spec/prelude.js';
+import { service } from '../../src/system/service/service.js';
+
+let runs = 0;
+let isHung = false;
+
+/** Dividing by a divisor of 0 stands for a loop. */
+const divided = (n: number, divisor: number): number => {
+  runs++;
+  isHung ||= divisor === 0 && n === 7301;
+  return divisor === 0 ? 0 : Math.floor(n / divisor);
+};
+
+const args = { n: S.int(0, 10_000) };
+const init = { divisor: 0, sum: 0 };
+const requests = {
+  add: { args, apply: (s, { n }) => [{ ...s, sum: s.sum + divided(n, s.divisor) }, 'ok'] },
+  divideBy: { args, apply: (s, { n }) => [{ ...s, divisor: n }, 'ok'] },
+  later: {
+    args: { ...args, ms: S.int(0, 5000) },
+    timed: true,
+    apply: (s, { n, ms }, { schedule }) => [s, schedule('t', ms, { tag: 'add', n }) ?? 'ok'],
+  },
+  never: { timed: true, apply: (s, _, { cancel }) => [s, cancel('t') ?? 'ok'] },
+};
+const v1 = service({ name: 'sum', init, requests });
+const upgradeBy = (migrate) => service({ name: 'sum', init, requests, upgrade: { from: v1, migrate } });
+
+const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) => {
+  const app = serviceApplication(api);
+  const limiter = {
+    crashOf: () => undefined,
+    run: (call, work) => {
+      isHung = false;
+      const result = work();
+      if (isHung) throw { call, cause };
+      return result;
+    },
+    attempt: (work) => E.tryCatch(work, (aborted) => aborted),
+  };
+  const self = { nowMs: 0, value: app.upgraded(app.initial, version), leads: true, delaysRequests: false };
+  const rehearser = new Rehearsals(limiter, () => self.nowMs);
+  const control = () => controlOf(app, self.value, self.nowMs);
+  const log = (input) => {
+    self.value = app.command(self.value, input, self.nowMs);
+  };
+  control().screenTicks(rehearser, log);
+  const rollout = Object.assign(self, { stackSlots: requestStackSlots() });
+  const screen = requestScreen({ service: control, offer: log }, rollout, rehearser);
+  let seqno = 0;
+  const admits = (...lines: string[]) =>
+    screen({ tag: 'request', token: 1, seqno: ++seqno, value: joined(lines.map((line) => Buffer.from(line))) });
+  const apply = (line: string) => {
+    const { state, reply } = app.apply(self.value, Buffer.from(line), self.nowMs);
+    self.value = state;
+    return JSON.parse(Buffer.from(reply).toString());
+  };
+  const tick = (nowMs: number): boolean => {
+    self.nowMs = nowMs;
+    if (!app.expiry.admitsTick(self.value, nowMs)) return false;
+    self.value = app.expiry.sweep(self.value, nowMs);
+    expect(self.value.usedBytes).toBe(bytesOfValue(self.value.state) + bytesOfValue(self.value.timers));
+    return true;
+  };
+  return Object.assign(self, { app, control, log, admits, apply, tick });
+};
+
+const runsOf = (work: () => void): number => {
+  const before = runs;
+  work();
+  return runs - before;
+};
+
+describe('a request that is aborted', () => {
+  it.each(abortCauses)('for %s fails without running again, and says why', (cause) => {
+    const node = nodeOf({ cause });
+    expect(node.admits('add 1', 'add 7301')).toBe(false);
+    const retry = () => {
+      expect(node.admits('add 7301')).toBe(true);
+      expect(node.apply('add 7301').error).toMatch(/^internal error: add .*, so nothing was changed$/);
+    };
+    expect(runsOf(retry)).toBe(0);
+    expect(node.apply('add 1')).toBe('ok');
+  });
+
+  it('is not held by a follower, which logs its verdict once it leads', () => {
+    const node = nodeOf();
+    node.leads = false;
+    expect([node.admits('add 7301'), node.admits('add 1'), node.value.overflows]).toEqual([false, true, []]);
+    node.leads = true;
+    expect(runsOf(() => expect([node.admits('add 7301'), node.admits('add 7301')]).toEqual([false, true]))).toBe(0);
+  });
+
+  it('is not run by a node that finds it in the log', () => {
+    const first = nodeOf();
+    const next = nodeOf();
+    first.admits('add 7301');
+    next.value = first.value;
+    expect(runsOf(() => expect(next.admits('add 7301')).toBe(true))).toBe(0);
+  });
+
+  it('gets further rehearsals at growing intervals, and executes once the data is fixed', () => {
+    const node = nodeOf();
+    const runsAt = (minutes: number) => {
+      node.nowMs = minutes * firstVerdictMs;
+      return runsOf(() => node.admits('add 7301'));
+    };
+    expect([0, 0.9, 1, 2.9, 3].map(runsAt)).toEqual([1, 0, 1, 0, 1]);
+    node.apply('divideBy 1');
+    node.nowMs = 7 * firstVerdictMs;
+    expect([node.admits('add 7301'), node.admits('add 7301'), node.apply('add 7301')]).toEqual([false, true, 'ok']);
+  });
+
+  it('fails under the last protocol version too, whose replicas know only stack overflows', () => {
+    const node = nodeOf({ version: 8 });
+    expect([node.admits('add 7301'), node.admits('add 7301')]).toEqual([false, true]);
+    expect(node.apply('add 7301').error).toContain('overflowed');
+  });
+});
+
+describe('a timer that is aborted', () => {
+  const failed = (options = {}) => {
+    const node = nodeOf(options);
+    node.apply('later 7301 1000');
+    expect([node.tick(1000), node.tick(1001)]).toEqual([true, false]);
+    expect(runsOf(() => node.tick(1002))).toBe(0);
+    return node;
+  };
+
+  it('is kept, listed, and tried again at growing intervals until the data is fixed', () => {
+    const node = failed();
+    expect(node.control().failedTimers()).toEqual([{ request: 'add', cause: 'time', failures: 1, retryInMs: 60_000 }]);
+    expect([node.tick(61_003), node.tick(61_004)]).toEqual([false, true]);
+    expect(node.control().failedTimers()).toMatchObject([{ failures: 2, retryInMs: 120_000 }]);
+    node.apply('divideBy 1');
+    node.tick(181_005);
+    expect([node.value.state.sum, node.control().failedTimers(), node.value.overflows]).toEqual([7301, [], []]);
+  });
+
+  it('runs at once after a switch', () => {
+    const node = failed({ api: upgradeBy((s) => ({ ...s, divisor: 1 })) });
+    node.log(node.control().switchInput());
+    node.tick(1003);
+    expect([node.value.state.sum, node.control().failedTimers()]).toEqual([7301, []]);
+  });
+
+  it.each(['never', 'later 1 1000'])('is no longer listed after %s', (line) => {
+    const node = failed();
+    node.apply(line);
+    expect(node.value.timers).not.toHaveProperty('failed');
+  });
+
+  it('travels with the state', () => {
+    const node = failed();
+    const copy = nodeOf();
+    for (let after = null, isFirst = true; isFirst || after !== null; isFirst = false) {
+      const piece = pieceOf(node.value, after, 64);
+      copy.value = joinPiece(copy.value, piece.bytes).right;
+      after = piece.next;
+    }
+    copy.nowMs = node.nowMs;
+    expect(copy.control().failedTimers()).toEqual(node.control().failedTimers());
+  });
+
+  it('is found before its request enters the log, if a tick in flight could fire it', () => {
+    const node = nodeOf();
+    expect([node.admits('later 7301 0'), node.admits('later 7301 0')]).toEqual([false, true]);
+    expect(node.apply('later 7301 0')).toBe('ok');
+    expect(runsOf(() => (node.value = node.app.expiry.sweep(node.value, 1)))).toBe(0);
+    expect(node.control().failedTimers()).toHaveLength(1);
+  });
+
+  it('holds up the ticks under the last protocol version, whose replicas would run it', () => {
+    const node = nodeOf({ version: 8 });
+    node.apply('later 7301 1000');
+    expect([node.tick(1001), node.tick(1002), node.value.overflows]).toEqual([false, false, []]);
+  });
+});
+
+it('a migration that is aborted blocks the switch, and is not repeated at each check', () => {
+  const node = nodeOf({ api: upgradeBy((s) => ({ ...s, sum: divided(s.sum, s.divisor) })) });
+  for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
+  const check = () => expect(node.control().switchMistake()).toContain('migrate used more CPU time');
+  expect([runsOf(check), runsOf(check)]).toEqual([1, 0]);
+});
