@@ -145,6 +145,13 @@ describe('the stored form', () => {
     expect(stored(state, { ...state, a: a.delete(1).set('one', a.get(1)) }).a.get('one')).toBe(a.get(1));
   });
 
+  it('leaves the fixed fields alone, which may hold anything', () => {
+    const fixed = { pick: () => 1, table: new Map() };
+    const state = asReloaded({ ...fixed, both: [none, none] }, { fixedOf: () => fixed });
+    expect(new Set(state.both).size).toBe(2);
+    expect(storedAfter(state, { ...state, both: [] }, 'step')).toEqual({ ...fixed, both: [] });
+  });
+
   it('needs no copy of a received state, and one of any other', () => {
     const received = joinPiece(undefined, pieceOf({ state: records(3) }, null, 1000).bytes).right.state;
     expect(asReloaded(received)).toBe(received);

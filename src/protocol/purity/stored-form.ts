@@ -164,8 +164,8 @@ class Copier {
     for (const key of keys) {
       const field = fieldAt(copy, key);
       if (isStoredScalar(field)) continue;
-      // A step may have copied an inherited value, such as `constructor`, into an own field.
-      if (isObject(field) && field === fieldAt(was, key) && Object.hasOwn(was, key)) continue;
+      // A fixed field may hold a function, but a step may also have copied an inherited one, such as `constructor`.
+      if (field !== 0 && field === fieldAt(was, key) && Object.hasOwn(was, key)) continue;
       mayHaveMoved ||= isObject(field) && mayBeStored(field);
       changed.push(key);
     }
@@ -227,16 +227,17 @@ class Copier {
     // The order of a tree's difference depends on its history, but all replicas must refuse the same part.
     if (value instanceof OrderedMap && was !== empty && keys.length > 1) keys = keys.toSorted();
     if (was === empty) this.#charge(value, keys.length);
-    else this.#firstValues += keys.filter((key) => !Number.isNaN(value.get(key))).length;
     if (this.#occasion !== 'reload' && !(value instanceof SequenceMap))
-      this.#lose(Object.keys(value).find((name) => !(name in empty)));
+      for (const name in value) if (!(name in empty)) this.#lose(name);
     const moved = was !== empty && keys.length > 1 ? movedEntries(was, value, keys) : undefined;
     const map = was.withMutations((draft) => {
       for (const key of keys) {
         if (typeof key !== 'string' && (typeof key !== 'number' || value instanceof OrderedMap))
           this.#refuse(`has a key of type ${typeof key}, which cannot be stored. Use a string`);
         const item = value.get(key);
-        const old = was.get(key);
+        // Whether `diff` reports an unchanged NaN depends on the nodes that the maps share.
+        if (was !== empty && !Number.isNaN(item)) this.#firstValues++;
+        const old = isObject(item) ? was.get(key) : undefined;
         if (item === undefined) draft.delete(key);
         else if (moved?.get(item) === key) draft.set(key, item);
         else draft.set(key, this.#partAt(key, moved?.has(old) ? undefined : old, item));

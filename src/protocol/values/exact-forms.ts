@@ -37,13 +37,14 @@ export const withHoles = (items: unknown[]): unknown[] => {
   return items;
 };
 
-/** The parts of a storable `value` that have no prototype or have holes, whether they are registered or not. */
-export function* exactFormsIn(value: unknown): Generator<object> {
-  if (typeof value !== 'object' || value === null) return;
-  if (value instanceof MapValue) for (const part of value.values()) yield* exactFormsIn(part);
+/** The parts of `value` that have no prototype or have holes, whether they are registered or not. */
+export function* exactFormsIn(value: unknown, seen = new Set<unknown>()): Generator<object> {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return;
+  seen.add(value);
+  if (value instanceof MapValue) for (const part of value.values()) yield* exactFormsIn(part, seen);
   else if (Array.isArray(value) || isPlainObject(value)) {
     const parts = Object.values(value);
     if (Array.isArray(value) ? parts.length < value.length : Object.getPrototypeOf(value) === null) yield value;
-    for (const part of parts) if (typeof part === 'object') yield* exactFormsIn(part);
+    for (const part of parts) if (typeof part === 'object') yield* exactFormsIn(part, seen);
   }
 }
