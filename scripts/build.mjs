@@ -14,6 +14,8 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const sourceDirectories = ['src', 'systems'];
 const settings = ['package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'scripts/build.mjs'];
 
+const moduleManifest = join('dist', 'src', 'package.json');
+
 const filesIn = (directory, pattern) =>
   readdirSync(directory, { recursive: true })
     .filter((name) => pattern.test(name))
@@ -47,7 +49,8 @@ const removeOrphans = () => {
     );
   for (const output of outputs) {
     const source = output.replace(/\.(?:d\.([cm]?)ts|([cm]?)js)(?:\.map)?$/, '.$1$2ts');
-    if (!existsSync(source)) rmSync(join('dist', output), { recursive: true, force: true });
+    if (!existsSync(source) && join('dist', output) !== moduleManifest)
+      rmSync(join('dist', output), { recursive: true, force: true });
   }
 };
 
@@ -69,6 +72,10 @@ for (const module of filesIn('systems', /\.(tla|cfg)$/)) {
   const copy = join('dist', module);
   if (!existsSync(copy) || !readFileSync(copy).equals(readFileSync(module))) cpSync(module, copy);
 }
+
+// Node parses the `exports` of the nearest package.json again for every import. With ours, that is a sixth of the time
+// that the library takes to load.
+if (existsSync('dist/src') && !existsSync(moduleManifest)) writeFileSync(moduleManifest, '{ "type": "module" }\n');
 
 const licenses = 'scripts/build-licenses.mjs';
 const declarations = 'scripts/build-declarations.mjs';

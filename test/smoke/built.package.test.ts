@@ -44,6 +44,7 @@ describe('the built package', () => {
     const expected = ['bin/ironkeel.js', 'dist/src/index.js', 'dist/src/index.d.ts', 'dist/src/cli/main.js'];
     expect(paths).toEqual(expect.arrayContaining(expected));
     expect(paths).toEqual(expect.arrayContaining(['dist/systems/lock/index.js', 'dist/systems/ironrsm/index.js']));
+    expect(paths).toContain('dist/src/package.json');
     expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'CHANGELOG.md']));
     expect(paths.filter((path) => /^(dist\/)?(test|bench|node_modules)\//.test(path))).toEqual([]);
     expect(paths.filter((path) => path.endsWith('.map'))).toEqual(['dist/bundle/chunks.js.map']);

@@ -27,7 +27,9 @@ describe.each([
   });
 
   it('resolve the package from the copy that runs', async () => {
-    expect(await urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toMatch(/src\/system\/modules\/hooks\.js$/);
+    expect(await urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toBe(
+      new URL('../../dist/', import.meta.url).href,
+    );
   });
 
   it('strip types', async () => {

@@ -1,12 +1,13 @@
 /** Locates the package's root, from both built files and sources. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 
 const findRoot = (): string => {
-  let at = dirname(fileURLToPath(codeUrl));
+  // The search starts above `src`, which has a `package.json` of its own in the build.
+  let at = resolve(fileURLToPath(codeUrl), '../../..');
   // A bundled client loads this module, but never uses the root.
   while (!isBundled && !existsSync(join(at, 'package.json'))) {
     const up = dirname(at);

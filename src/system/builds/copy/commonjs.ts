@@ -2,6 +2,7 @@
 import { basename, dirname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
+import { startHooks } from '../../modules/graph.js';
 import { ownPackage } from '../../modules/hooks.js';
 import { notFound } from '../../modules/late-require.js';
 import { type BuildModule, isEsModule } from '../build.js';
@@ -165,6 +166,8 @@ export class CommonJsLinker {
 
 /** Imports the modules of Ironkeel that `modules` use, because `require` cannot wait for them. */
 export const ironkeelImports = async (modules: readonly BuildModule[]): Promise<ReadonlyMap<string, object>> => {
+  // Only the hooks can resolve the package's own name from here.
+  startHooks();
   const loaded = new Map<string, object>();
   for (const target of new Set(modules.flatMap(({ imports }) => Object.values(imports))))
     if (typeof target === 'string' && (ownPackage.test(target) || target.startsWith('file:')))
