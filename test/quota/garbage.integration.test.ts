@@ -30,17 +30,19 @@ it.for([
 });
 
 it.runIf(Number.parseInt(process.versions.node, 10) >= 24).for([
-  ['shrinks under a parent limit of 512 MiB', 2 ** 29, 'true'],
-  ['keeps its size under one of 1 GiB', 2 ** 30, 'false'],
+  ['shrinks under a parent limit of 512 MiB', 2 ** 29, true],
+  ['keeps its size under one of 1 GiB', 2 ** 30, false],
 ] as const)('a young generation that has grown %s', async ([, limit, isSmall]) => {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8';
     import { limitYoungGeneration } from '${garbage}';
     globalThis.kept = Array.from({ length: 500_000 }, (_, n) => ({ n }));
     limitYoungGeneration();
-    console.log(getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size <= 2 ** 21);`;
+    console.log(String(getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size));`;
   const flags = [...asUnderParentLimit(limit), '--input-type=module', '-e', program];
-  expect((await promisify(execFile)(process.execPath, flags)).stdout.trim()).toBe(isSmall);
+  const bytes = Number((await promisify(execFile)(process.execPath, flags)).stdout);
+  expect(bytes).toBeGreaterThan(0);
+  expect(bytes <= 2 ** 21, `it has ${bytes} bytes`).toBe(isSmall);
 });
 
 it('short-lived garbage causes no full collection close to the limit', async () => {
@@ -56,7 +58,7 @@ it('short-lived garbage causes no full collection close to the limit', async () 
     collectGarbageNear(512 * 2 ** 20);
     for (let round = 0; round < 30; round++, await sleep(25))
       for (let i = 0; i < 10_000; i++) globalThis.last = new Array(30).fill(i);
-    console.log(forced);`;
+    console.log(String(forced));`;
   const flags = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--input-type=module', '-e', program];
   expect((await promisify(execFile)(process.execPath, flags)).stdout.trim()).toBe('0');
 });
