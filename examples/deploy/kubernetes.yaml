@@ -1,11 +1,5 @@
-# Three replicas of the key-value store, each with a Redis gateway. Do not apply this file itself.
-# This command writes a copy with your names, and the ConfigMap and the Secret that it needs:
-#   ironkeel config new my-cluster --kubernetes --image IMAGE
-apiVersion: v1
-kind: Namespace
-metadata: { name: my-cluster }
----
-# Gives each pod its name. A pod becomes ready only after it has reached its peers, so names must not wait for that.
+# An example of the output of: ironkeel config new my-cluster --kubernetes
+# Gives each node its name. A pod becomes ready only after it has reached its peers, so names must not wait for that.
 apiVersion: v1
 kind: Service
 metadata: { name: peers, namespace: my-cluster }
@@ -16,7 +10,7 @@ spec:
   ports:
     - { name: peer, port: 7001, protocol: UDP }
 ---
-# Redis clients connect to redis.my-cluster:6379. Every gateway reaches every key.
+# Clients connect to redis.my-cluster:6379. Every gateway reaches every key.
 apiVersion: v1
 kind: Service
 metadata: { name: redis, namespace: my-cluster }
@@ -25,45 +19,66 @@ spec:
   ports:
     - { name: redis, port: 6379 }
 ---
+# Gives the pod admin-0 the name that the configuration lists under "administrators".
+apiVersion: v1
+kind: Service
+metadata: { name: admin, namespace: my-cluster }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: ironkeel-admin }
+  ports:
+    - { name: admin, port: 7100, protocol: UDP }
+---
+# The nodes. A new cluster starts only when all have met, so the pods must not wait for each other.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: ironkeel, namespace: my-cluster }
 spec:
   serviceName: peers
   replicas: 3
-  # A new cluster starts only when all its nodes have met, so the pods must not wait for each other.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: ironkeel }
   template:
     metadata:
       labels: { app: ironkeel }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "9464" }
     spec:
       terminationGracePeriodSeconds: 60
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: ironkeel }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: ironkeel
           image: ironkeel:local
-          # On an IPv6 cluster, write [::] for 0.0.0.0.
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ ALL ]
+          resources:
+            limits: { memory: 1Gi }
           args:
             - serve
             - --config=/etc/ironkeel/cluster.yaml
             - --node=$(POD_NAME)
-            - --key=/run/secrets/ironkeel/$(POD_NAME).key
+            - --key=/run/secrets/ironkeel/node.key
             - --data-dir=/data/node
             - --auto-join
             - --resp=0.0.0.0:6379
-            - --resp-cert=/run/secrets/ironkeel/server-cert.pem
-            - --resp-key=/run/secrets/ironkeel/server-key.pem
+            - --resp-cert=/etc/ironkeel/$(POD_NAME)-cert.pem
+            - --resp-key=/run/secrets/ironkeel/tls-key.pem
             - --metrics=0.0.0.0:9464
-          # The store's quota follows this limit. docs/guides/deploy.md says how to choose it.
-          resources: { limits: { memory: 1Gi } }
           env:
             - name: POD_NAME
               valueFrom:
@@ -72,7 +87,6 @@ spec:
             - { name: peer, containerPort: 7001, protocol: UDP }
             - { name: redis, containerPort: 6379 }
             - { name: metrics, containerPort: 9464 }
-          # A node does not answer while it loads its data.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
@@ -86,21 +100,133 @@ spec:
             periodSeconds: 2
           volumeMounts:
             - { name: config, mountPath: /etc/ironkeel, readOnly: true }
-            - { name: secrets, mountPath: /run/secrets/ironkeel, readOnly: true }
+            - name: secrets
+              mountPath: /run/secrets/ironkeel/node.key
+              subPathExpr: $(POD_NAME).key
+              readOnly: true
+            - name: secrets
+              mountPath: /run/secrets/ironkeel/tls-key.pem
+              subPathExpr: $(POD_NAME)-key.pem
+              readOnly: true
             - { name: data, mountPath: /data }
       volumes:
         - name: config
           configMap: { name: ironkeel }
         - name: secrets
-          # 288 is mode 0440, which lets the fsGroup read the files.
-          secret: { secretName: ironkeel, defaultMode: 288 }
+          secret: { secretName: ironkeel-nodes, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
-        accessModes: [ReadWriteOnce]
+        accessModes: [ ReadWriteOnce ]
         resources:
           requests: { storage: 10Gi }
 ---
+# The only pod with the administrator's key. Its volume holds the backups, and outlives this manifest.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: admin, namespace: my-cluster }
+spec:
+  serviceName: admin
+  replicas: 1
+  selector:
+    matchLabels: { app: ironkeel-admin }
+  template:
+    metadata:
+      labels: { app: ironkeel-admin }
+    spec:
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: ironkeel
+          image: ironkeel:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ ALL ]
+          resources:
+            requests: { memory: 64Mi }
+            limits: { memory: 1Gi }
+          command: [ sh, -c, trap exit TERM; sleep infinity & wait ]
+          env:
+            - { name: IRONKEEL_CONFIG, value: /etc/ironkeel/cluster.yaml }
+            - { name: IRONKEEL_KEY, value: /run/secrets/ironkeel/admin.key }
+          volumeMounts:
+            - { name: config, mountPath: /etc/ironkeel, readOnly: true }
+            - { name: secrets, mountPath: /run/secrets/ironkeel, readOnly: true }
+            - { name: backups, mountPath: /backups }
+      volumes:
+        - name: config
+          configMap: { name: ironkeel }
+        - name: secrets
+          secret: { secretName: ironkeel-admin, defaultMode: 288 }
+  volumeClaimTemplates:
+    - metadata: { name: backups }
+      spec:
+        accessModes: [ ReadWriteOnce ]
+        resources:
+          requests: { storage: 10Gi }
+---
+# The scheduled backup. It runs on the machine of the pod admin-0, because they share a volume.
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: backup, namespace: my-cluster }
+spec:
+  schedule: 0 0 * * *
+  concurrencyPolicy: Replace
+  jobTemplate:
+    spec:
+      template:
+        metadata:
+          labels: { app: ironkeel-backup }
+        spec:
+          restartPolicy: OnFailure
+          affinity:
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - labelSelector:
+                    matchLabels: { app: ironkeel-admin }
+                  topologyKey: kubernetes.io/hostname
+          automountServiceAccountToken: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 1000
+            fsGroup: 1000
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: { type: RuntimeDefault }
+          containers:
+            - name: ironkeel
+              image: ironkeel:local
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop: [ ALL ]
+              resources:
+                limits: { memory: 1Gi }
+              args:
+                - snapshot
+                - save
+                - --config=/etc/ironkeel/cluster.yaml
+                - --key=/run/secrets/ironkeel/backup.key
+                - --keep=7
+                - /backups
+              volumeMounts:
+                - { name: config, mountPath: /etc/ironkeel, readOnly: true }
+                - { name: secrets, mountPath: /run/secrets/ironkeel, readOnly: true }
+                - { name: backups, mountPath: /backups }
+          volumes:
+            - name: config
+              configMap: { name: ironkeel }
+            - name: secrets
+              secret: { secretName: ironkeel-backup, defaultMode: 288 }
+            - name: backups
+              persistentVolumeClaim: { claimName: backups-admin-0 }
+---
+# Maintenance stops one node at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: ironkeel, namespace: my-cluster }
@@ -109,7 +235,7 @@ spec:
   selector:
     matchLabels: { app: ironkeel }
 ---
-# Only the nodes reach each other's UDP ports. Redis and metrics are open to pods labeled ironkeel-client=true.
+# Only the pods of this file reach the UDP ports. The others are open to pods labeled ironkeel-client=true.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: ironkeel, namespace: my-cluster }
@@ -119,7 +245,10 @@ spec:
   ingress:
     - from:
         - podSelector:
-            matchLabels: { app: ironkeel }
+            matchExpressions:
+              - key: app
+                operator: In
+                values: [ ironkeel, ironkeel-admin, ironkeel-backup ]
     - from:
         - namespaceSelector: {}
           podSelector:
@@ -127,3 +256,5 @@ spec:
       ports:
         - { port: redis }
         - { port: metrics }
+---
+# The generated file ends with the ConfigMap.

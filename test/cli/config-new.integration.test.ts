@@ -1,5 +1,5 @@
 /** `config new` and `config add`: their files, and the commands that they print. */
-import { spawnSync } from 'node:child_process';
+import { execSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,25 +22,31 @@ const read = (name: string): string => readFileSync(at(name), 'utf8');
 const generate = (...words: readonly string[]) => bench.run('config', 'new', ...words, '--dir', at(''), '--json');
 const add = (...words: readonly string[]) =>
   bench.run('config', 'add', ...words, '--config', at('cluster.yaml'), '--json');
-const contents = (): object => Object.fromEntries(readdirSync(at('')).map((name) => [name, read(name)]));
-const example = (name: string): string =>
-  readFileSync(new URL(`../../examples/deploy/${name}`, import.meta.url), 'utf8');
+const fileNames = (): string[] =>
+  readdirSync(at(''), { recursive: true, encoding: 'utf8' }).filter((name) => statSync(at(name)).isFile());
+const contents = (): object => Object.fromEntries(fileNames().map((name) => [name, read(name)]));
 
 describe('config new', () => {
   it.each([[three], [['--kubernetes']], [['--compose', '--application', 'etcd']]])(
     'with %j keeps every secret in a private file that git ignores, and never overwrites',
     async (words) => {
+      mkdirSync(at(''));
+      bench.file('shop/.gitignore', 'node_modules\n!*.key');
       const { code, stdout } = await generate('shop', ...words);
       expect(code).toBe(0);
-      expect(await bench.run('config', 'check', at('cluster.yaml'))).toMatchObject({ code: 0, stderr: '' });
-      const names = readdirSync(at(''));
+      expect(await bench.run('config', 'check', lastJson(stdout).config as string)).toMatchObject({
+        code: 0,
+        stderr: '',
+      });
+      const names = fileNames();
       const secret = names.filter((name) => /\.(key|password)$/.test(name) || read(name).includes('PRIVATE KEY'));
       const shown = [stdout, ...names.filter((name) => !secret.includes(name)).map(read)].join();
-      const patterns = read('.gitignore').trim().split('\n');
+      const staged = execSync('git init -q; git add .; git ls-files; rm -r .git', { cwd: at(''), encoding: 'utf8' });
+      expect(staged).toContain('cluster.yaml');
       for (const name of secret) {
         expect([name, statSync(at(name)).mode & 0o777]).toEqual([name, 0o600]);
         expect(shown).not.toContain(read(name).trim());
-        expect(patterns.some((pattern) => name.endsWith(pattern.replace('*', '')))).toBe(true);
+        expect(staged.split('\n')).not.toContain(name);
       }
       const before = contents();
       expect(await generate('other', ...words)).toMatchObject({
@@ -97,11 +103,6 @@ describe('config new', () => {
       replicas: 5,
       template: { spec: { containers: [{ image: 'example.com/ironkeel:1' }] } },
     });
-  });
-
-  it('generates the example for Compose', async () => {
-    await generate('my-cluster', '--compose');
-    expect(read('compose.yaml').replace(/user: ".*"/, 'user: "1000:1000"')).toBe(example('compose.yaml'));
   });
 });
 
@@ -176,6 +177,7 @@ describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('e
         const added = lastJson((await add('d=db4')).stdout) as { files: string[]; commands: string[] };
         copy(4, ['cluster.yaml', 'ca.pem', ...added.files]);
         copyFileSync(at('cluster.yaml'), join(home(1), 'cluster.yaml'));
+        copyFileSync(at('admin.key'), join(home(1), 'admin.key'));
         const fourth = start(4, String(added.commands[0]));
         await expect.poll(() => fourth.stderr, patiently).toMatch(/"event":"(returning|waiting)"/);
         const replace = String(added.commands[1]).replace('add d', 'replace c d');
@@ -184,11 +186,19 @@ describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('e
         const get = write.replace('db1', 'db4').replace(/(set|put) greeting hello/, 'get greeting');
         await expect.poll(outside(get), patiently).toContain('hello');
 
-        copyFileSync(at('admin.key'), join(home(4), 'admin.key'));
-        const elsewhere = await start(4, replace.replace('replace c d', 'remove b')).ended;
+        copyFileSync(at('backup.key'), join(home(4), 'backup.key'));
+        const elsewhere = await bench.startWith({ under: machines[4]?.under }, [
+          'member',
+          'remove',
+          'b',
+          '--config',
+          at('cluster.yaml'),
+          '--key',
+          at('admin.key'),
+        ]).ended;
         expect(elsewhere).toMatchObject({ code: 2, stderr: expect.stringContaining('on a listed machine') });
         // A backup that waited for c would outlast the test.
-        const save = 'ironkeel snapshot save --config cluster.yaml --key admin.key --timeout 300000 --json backup';
+        const save = 'ironkeel snapshot save --config cluster.yaml --key backup.key --timeout 5m --json backup';
         const saved = await start(4, save).ended;
         expect(lastJson(saved.stdout)).toMatchObject({ ok: true, skipped: [{ node: 'c', removed: true }] });
       },

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { placeOfFile } from '../../src/storage/wal-recovery.js';
-import type { Running } from '../cli/command-line.js';
+import { lastJson, type Running } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 import { deploy } from './example-deployment.js';
 import { hasNamespaces } from './private-network.js';
@@ -12,10 +12,12 @@ it.skipIf(!hasNamespaces()).each(['compose', 'kubernetes'] as const)(
   'the %s example can be monitored, changed, repaired, backed up and restored',
   { timeout: 600_000 },
   async (platform) => {
-    const { id, addFourth, bench, config, machines, at, run, serve, serveAll } = await deploy(platform);
+    const { id, addFourth, admin, backUp, bench, config, machines, at, run, serve, serveAll } = await deploy(platform);
     const initial = readFileSync(config, 'utf8');
     const ok = async (i: number, ...words: readonly string[]): Promise<string> => {
-      const { code, stdout, stderr } = await run(i, ...words);
+      const { code, stdout, stderr } = await (['member', 'parameter'].includes(words[0] ?? '')
+        ? admin(...words)
+        : run(i, ...words));
       expect(code, `${words.join(' ')}: ${stderr}`).toBe(0);
       return stdout;
     };
@@ -48,20 +50,19 @@ it.skipIf(!hasNamespaces()).each(['compose', 'kubernetes'] as const)(
     nodes[3] = serve(3);
     await expect.poll(() => node(3).stderr, { timeout: 60_000 }).toMatch(/"event":"(returning|waiting)"/);
     await ok(0, 'member', 'replace', id(2), id(3));
-    // The other nodes know this machine only as a member, because they have not reloaded their configuration.
-    expect(await ok(3, 'snapshot', 'save', '--timeout', '4000', at('backup'))).toContain('has every write');
+    const backup = lastJson((await backUp('--json')).stdout).file as string;
     node(0).child.kill('SIGHUP');
     await node(0).printed('"event":"reloaded"');
     await ok(0, 'member', 'remove', id(3));
     expect((await node(3).ended).code).toBe(0);
-    expect(await bench.run('snapshot', 'check', at('backup'))).toMatchObject({ code: 0 });
+    expect(await bench.run('snapshot', 'check', backup)).toMatchObject({ code: 0 });
 
     await end(nodes, 'SIGKILL');
-    bench.file('cluster.yaml', initial.replace(/^cluster: .*/m, 'cluster: restored'));
+    writeFileSync(config, initial.replace(/^cluster: .*/m, 'cluster: restored'));
     for (const i of [0, 1, 2]) {
       rmSync(at(id(i)), { recursive: true });
       const place = ['--config', config, '--node', id(i), '--data-dir', at(id(i))];
-      expect(await bench.run('snapshot', 'restore', ...place, at('backup'))).toMatchObject({ code: 0 });
+      expect(await bench.run('snapshot', 'restore', ...place, backup)).toMatchObject({ code: 0 });
     }
     await serveAll();
     expect(await ok(2, 'client', 'get', 'greeting')).toBe('hello\n');

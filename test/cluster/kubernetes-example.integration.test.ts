@@ -11,7 +11,7 @@ const patiently = { timeout: 60_000, interval: 500 };
 it.skipIf(!hasNamespaces())(
   'the pods form a cluster over IPv6, and take backups and admin commands (needs network namespaces)',
   async () => {
-    const { id, host, machines, at, run, serveAll } = await deploy('kubernetes');
+    const { id, host, machines, at, admin, backUp, serveAll } = await deploy('kubernetes');
     await serveAll();
     const redis = (password: string) => () => {
       const socket = `tls.connect({ host: '${host(1)}', port: 6379, ca: fs.readFileSync('${at('ca.pem')}') })`;
@@ -20,8 +20,8 @@ it.skipIf(!hasNamespaces())(
     };
     await expect.poll(redis(readFileSync(at('redis.password'), 'utf8')), patiently).toBe('+OK\r\n'.repeat(3));
     expect(redis('wrong')()).toMatch(/WRONGPASS.*NOAUTH/s);
-    expect(await run(1, 'snapshot', 'save', at('backup'))).toMatchObject({ code: 0, stderr: '' });
-    expect(await run(1, 'member', 'remove', id(0))).toMatchObject({ code: 0, stderr: '' });
+    expect(await backUp()).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('has every write') });
+    expect(await admin('member', 'remove', id(0))).toMatchObject({ code: 0, stderr: '' });
   },
   240_000,
 );

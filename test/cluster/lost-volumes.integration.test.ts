@@ -19,7 +19,9 @@ const argsOf = (i: number): readonly string[] => {
   const manifest = readFileSync(new URL('../../examples/deploy/kubernetes.yaml', import.meta.url), 'utf8');
   const set = parseAllDocuments(manifest).find((document) => document.get('kind') === 'StatefulSet');
   const args: readonly string[] = set?.toJS().spec.template.spec.containers[0].args;
-  return args.filter((arg) => !arg.includes('/run/secrets/')).map((arg) => arg.replace('$(POD_NAME)', idOf(i)));
+  return args
+    .filter((arg) => !/^--(key|resp-cert|resp-key)=/.test(arg))
+    .map((arg) => arg.replace('$(POD_NAME)', idOf(i)));
 };
 
 const pods = async (settings: string, group = '') => {

@@ -71,7 +71,9 @@ describe.skipIf(!canImitate())('a restore as root (needs root and mount namespac
     const local = (text: string): string => text.replace(/\/var\/lib|%S|\/etc\/ironkeel/g, root);
     const asRoot = (script: string) =>
       execFileSync('sh', ['-ec', local(script).replace(/^ironkeel/m, ironkeel)], { cwd: root, stdio: 'pipe' });
-    const args = local(setting('ExecStart').replace('9464', '0')).split(' ').slice(1);
+    const args = local(setting('ExecStart').replace(/ --key \S+| --metrics .*/g, ''))
+      .split(' ')
+      .slice(1);
     const start = () =>
       bench.startWith({ under: ['unshare', '--mount', 'sh', '-ec', sandbox(root, state), 'sh'] }, args);
     chmodSync(root, 0o755);

@@ -19,7 +19,7 @@ const deploy = fileURLToPath(new URL('../../examples/deploy/', import.meta.url))
 const read = (name: string): string => readFileSync(join(deploy, name), 'utf8');
 
 interface Composed {
-  readonly services: Readonly<Record<string, { readonly command: string }>>;
+  readonly services: Readonly<Record<string, { readonly command?: readonly string[] }>>;
 }
 
 const compose = parse(read('compose.yaml'), { merge: true }) as Composed;
@@ -80,22 +80,24 @@ describe('examples/deploy', () => {
     const bin = join(outside.folder, 'image', 'usr', 'bin', 'ironkeel');
     expect(await runIn(`${bin} config new my-cluster --compose`)).toMatchObject({ code: 0 });
     const generated = (name: string): string => readFileSync(join(outside.folder, 'image', name), 'utf8');
-    const ids = Object.keys(compose.services);
-    let file = generated('cluster.yaml');
+    const ids = ['a', 'b', 'c'];
+    let file = generated('config/cluster.yaml');
     const lines = ids.map((id, i) => {
-      const { command } = compose.services[id] as Composed['services'][string];
+      const { command = [] } = compose.services[id] as Composed['services'][string];
       file = file.replace(`${id}:7001`, `localhost:${ports[i]}`);
       const [metrics, resp] = [tcpPorts[i], tcpPorts[3 + i]];
       return command
-        .replaceAll(/\/(etc|run\/secrets)\/ironkeel/g, join(outside.folder, 'image'))
+        .join(' ')
+        .replaceAll('/etc/ironkeel', join(outside.folder, 'image', 'config'))
+        .replaceAll('/run/secrets/ironkeel', join(outside.folder, 'image', 'secrets', id))
         .replace('/data/node', join(outside.folder, 'image', 'data', id))
-        .replace('--metrics 9464', `--metrics ${metrics}`)
+        .replace('0.0.0.0:9464', `127.0.0.1:${metrics}`)
         .replace('0.0.0.0:6379', `127.0.0.1:${resp}`);
     });
-    writeFileSync(join(outside.folder, 'image', 'cluster.yaml'), file);
+    writeFileSync(join(outside.folder, 'image', 'config', 'cluster.yaml'), file);
     const healthcheck = linesOf('HEALTHCHECK')[0]?.replace(/^.* CMD /, '') ?? '';
     await outside.follow(
-      [`${bin} init --config cluster.yaml --data-dir data/a`, ...lines.map((line) => `exec ${bin} ${line}`)],
+      [`${bin} init --config config/cluster.yaml --data-dir data/a`, ...lines.map((line) => `exec ${bin} ${line}`)],
       'image',
       async () => {
         for (const port of tcpPorts.slice(0, 3)) {
@@ -112,16 +114,19 @@ describe('examples/deploy', () => {
         } finally {
           for (const client of [writer, reader]) client.disconnect();
         }
-        expect((await runIn(`${bin} status --config cluster.yaml --key client.key`)).code).toBe(0);
+        expect((await runIn(`${bin} status --config config/cluster.yaml --key client.key`)).code).toBe(0);
       },
     );
   });
 
   it.skipIf(!hasSystemd)(`has a unit that systemd accepts${hasSystemd ? '' : ' (no systemd-analyze)'}`, async () => {
-    // The command's file must be there.
-    const unit = read('ironkeel@.service').replace('/usr/local/bin/ironkeel', process.execPath);
-    writeFileSync(join(outside.folder, 'ironkeel@a.service'), unit);
-    const verified = await outside.run(`systemd-analyze verify ${join(outside.folder, 'ironkeel@a.service')}`);
+    const units = ['ironkeel@.service', 'ironkeel-backup.service', 'ironkeel-backup.timer'].map((name) => {
+      const path = join(outside.folder, name.replace('@', '@a'));
+      // The command's file must be there.
+      writeFileSync(path, read(name).replace('/usr/local/bin/ironkeel', process.execPath));
+      return path;
+    });
+    const verified = await outside.run(`systemd-analyze verify ${units.join(' ')}`);
     expect(verified).toEqual({ code: 0, said: '' });
   });
 });

@@ -1,11 +1,13 @@
 /** Flags and helpers shared by the admin commands `member`, `parameter` and `group`. */
+
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
 import type { ClusterConfig } from '../../system/config/cluster-file.js';
-import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
+import { timeoutFlag } from '../duration-flag.js';
 
 /** The flags of every admin subcommand. */
 export interface AdminFlags extends ClientClusterFlags {
@@ -18,7 +20,7 @@ export const withAdminFlags = (command: Command): Command =>
   command
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
+    .option('--timeout <ms>', 'how long to wait for a change to complete', timeoutFlag, 60_000)
     .option('--json', 'print one JSON object as the last line');
 
 /** How long a node may take to answer a status request. */

@@ -9,6 +9,7 @@ import { checkLevelOf } from '../../server/flags.js';
 import { runHelp, runnerOf } from '../../server/run-flag.js';
 import type { LoadFlag, LoadSettings } from '../../system/define/tools/bench.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { timeoutFlag } from '../duration-flag.js';
 import { printLine } from '../output/tool-result.js';
 import { registerCompare } from './bench/compare.js';
 import { type BenchedSystem, benchedSystem, runBenchmark } from './bench/run-bench.js';
@@ -208,7 +209,7 @@ export const registerBench = (program: Command): void => {
       'send this many requests per second without waiting for replies (default: closed loop)',
       wholeFlag('--rate', 1, 10_000_000),
     )
-    .option('--timeout <ms>', `request timeout (default: ${requestTimeoutMs})`, wholeFlag('--timeout', 1))
+    .option('--timeout <ms>', `request timeout (default: ${requestTimeoutMs})`, timeoutFlag)
     .option(
       '--value-bytes <n>',
       `value size; with --workload the default is ${recordBytes}`,

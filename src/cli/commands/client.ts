@@ -1,11 +1,13 @@
 /** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
+
 import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../registry/operations.js';
 import { contextOf } from '../../registry/tool-context.js';
 import { bytesOf, type ToolResult } from '../../system/define/tools/answer.js';
-import { conclude, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { conclude, UsageError } from '../../system/define/tools/outcome.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
+import { timeoutFlag } from '../duration-flag.js';
 import { printResult } from '../output/tool-result.js';
 
 interface ClientFlags extends ClientClusterFlags {
@@ -46,7 +48,7 @@ export const registerClient = (program: Command): void => {
     .option(
       '--timeout <ms>',
       'how long to retry before reporting the outcome as unknown (default: 5000 for most operations, 60000 for shard)',
-      wholeFlag('--timeout', 1),
+      timeoutFlag,
     )
     .option('--absent', 'with cas KEY NEW: store NEW only if KEY does not exist')
     .option('--hex', 'read and print keys and values in hexadecimal')

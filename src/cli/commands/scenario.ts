@@ -1,5 +1,5 @@
 /** `ironkeel scenario`: runs scenario files, and compares their output with the recorded output. */
-import { writeFileSync } from 'node:fs';
+
 import type { Command } from 'commander';
 import { normalScenario, ScenarioFault } from '../../checks/scenarios/script.js';
 import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
@@ -9,6 +9,7 @@ import { encodeText } from '../../text/decode.js';
 import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
 import { printable } from '../../text/printable.js';
+import { replaceFile } from '../../text/replace-file.js';
 
 interface ScenarioFlags {
   readonly update: boolean | undefined;
@@ -33,7 +34,7 @@ const runScenarios = async (name: string, files: readonly string[], flags: Scena
       throw error instanceof ScenarioFault ? new UsageError(`${file}: ${error.message}.`) : error;
     });
     const different = firstDifference(normalScenario(text), told);
-    if (different !== undefined && flags.update === true) writeFileSync(file, encodeText(told, style));
+    if (different !== undefined && flags.update === true) replaceFile(file, encodeText(told, style));
     const what = different === undefined ? 'ok' : flags.update === true ? 'updated' : 'DIFFERS';
     process.stdout.write(`${printable(file)}: ${what}\n`);
     if (different !== undefined && flags.update !== true)

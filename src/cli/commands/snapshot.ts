@@ -1,16 +1,22 @@
 /** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/guides/backup-and-restore.md). */
+
 import { constants } from 'node:os';
+import { basename, join } from 'node:path';
 import { type Command, Option } from 'commander';
+import { refusalWords } from '../../host/directories.js';
+import { isSystemError } from '../../host/disk.js';
 import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../../registry/cluster-config.js';
 import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
 import { openMonitor } from '../../registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import type { Placement } from '../../storage/snapshot-parts.js';
+import { BackupSeries } from '../../system/backup/retention.js';
 import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/backup/snapshots.js';
 import type { System } from '../../system/define/define-system.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
+import { durationFlag, timeoutFlag } from '../duration-flag.js';
 import { maxMemoryOption } from './serve/max-memory.js';
 import { incompleteBackups } from './snapshot-completeness.js';
 import { checkEtcdSnapshots, printImport, readImport } from './snapshot-import.js';
@@ -24,6 +30,8 @@ interface SaveFlags extends Flags {
   readonly config?: string;
   readonly key?: string;
   readonly timeout: number;
+  readonly keep?: number;
+  readonly ifOlderThan?: number;
   readonly acceptSkew?: boolean;
   readonly acceptLoss?: boolean;
   readonly lose: readonly string[];
@@ -78,12 +86,39 @@ const removedNodes = async (loaded: LoadedCluster): Promise<readonly string[]> =
   return nodes.filter(({ state }) => state === 'removed').map(({ id }) => id);
 };
 
-const saveCluster = async (path: string, flags: SaveFlags & { readonly config: string }): Promise<void> => {
+/** Runs `work` on the directory of `--keep`. */
+const inSeries = <A>(directory: string, work: () => A): A => {
+  try {
+    return work();
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    throw new UsageError(`The backups in ${directory} cannot be updated: ${refusalWords(error)}.`);
+  }
+};
+
+const reportRecent = (file: string, cluster: string, { json = false }: Flags): void => {
+  if (!json) process.stdout.write(`${file} is recent enough. Nothing was saved.\n`);
+  conclude({ command: 'snapshot save', exitCode: exitCodes.ok, json, fields: { cluster, recent: file } });
+};
+
+const saveCluster = async (target: string, flags: SaveFlags & { readonly config: string }): Promise<void> => {
   const loaded = await loadAsClient(flags);
   const { config, system } = loaded;
+  const { keep, ifOlderThan = 0 } = flags;
+  const series = new BackupSeries(target, config.cluster);
+  const recent = keep === undefined ? undefined : inSeries(target, () => series.recent(Date.now(), ifOlderThan));
+  if (recent !== undefined) return reportRecent(recent, config.cluster, flags);
   await assertClientKey(config, flags);
   const removed = await removedNodes(loaded);
-  const request = { config, path, timeoutMs: flags.timeout, lost: flags.lose, removed, acceptsSkew: flags.acceptSkew };
+  const first = keep === undefined ? target : inSeries(target, () => series.begin(Date.now()));
+  const request = {
+    config,
+    path: first,
+    timeoutMs: flags.timeout,
+    lost: flags.lose,
+    removed,
+    acceptsSkew: flags.acceptSkew,
+  };
   const made = await (await snapshotsOf(system)).backUp?.(request);
   if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
   const json = flags.json === true;
@@ -95,7 +130,10 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
     conclude({ command: 'snapshot save', exitCode: exitCodes.inconclusive, json, fields: { cluster, why } });
     return;
   }
-  const { saved, lacks, staleRanges } = made.right;
+  const { lacks, staleRanges } = made.right;
+  const kept = keep === undefined ? undefined : inSeries(target, () => series.finish(first, lacks === undefined, keep));
+  const path = kept?.path ?? first;
+  const saved = made.right.saved.map((one) => ({ ...one, file: join(path, basename(one.file)) }));
   const failed = made.right.skipped.map(({ node, why }) => ({ node, why, removed: false }));
   for (const { node, why } of failed) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
   const skipped = [...failed, ...removed.map((node) => ({ node, why: 'it is no longer a member', removed: true }))];
@@ -107,13 +145,14 @@ const saveCluster = async (path: string, flags: SaveFlags & { readonly config: s
     if (lacks === undefined)
       process.stdout.write(`${path} has every write that was acknowledged before the backup began.\n`);
     printReport(path, made.right);
+    for (const old of kept?.deleted ?? []) process.stdout.write(`Deleted ${old}.\n`);
   }
   const files = saved.map(({ file, facts: { node, holds }, bytes }) => ({ file, node, holds, bytes }));
   conclude({
     command: 'snapshot save',
     exitCode: lacks === undefined ? exitCodes.ok : exitCodes.inconclusive,
     json,
-    fields: { file: path, system: system.name, cluster, files, skipped, lacks, staleRanges },
+    fields: { file: path, system: system.name, cluster, files, skipped, lacks, staleRanges, deleted: kept?.deleted },
   });
 };
 
@@ -136,7 +175,10 @@ const save = async (path: string, flags: SaveFlags, command: Command): Promise<v
   const { config, dataDir } = flags;
   // A node's container may set both in its environment. A flag on the command line then decides.
   const isGiven = (name: keyof SaveFlags): boolean => command.getOptionValueSource(name) === 'cli';
+  if (flags.ifOlderThan !== undefined && flags.keep === undefined)
+    throw new UsageError('--if-older-than requires --keep.');
   if (dataDir !== undefined && !isGiven('config')) {
+    if (isGiven('keep')) throw new UsageError('--keep applies only to the backup of a cluster. Use --config.');
     if (isGiven('key') || isGiven('lose'))
       throw new UsageError('--key and --lose apply only to the backup of a cluster. Remove them, or use --config.');
     return saveNode(path, dataDir, flags);
@@ -271,7 +313,17 @@ const registerSaveAndCheck = (snapshot: Command): void => {
     .argument('<file>', 'backup directory or snapshot file to create; it must not exist')
     .option('--config <file>', 'configuration file of the cluster (YAML)')
     .option(keyFlag[0], "an administrator's secret key, if the cluster uses keys")
-    .option('--timeout <ms>', 'how long to wait for a node that does not answer', wholeFlag('--timeout', 1), 10_000)
+    .option('--timeout <ms>', 'how long to wait for a node that does not answer', timeoutFlag, 10_000)
+    .option(
+      '--keep <count>',
+      'save to CLUSTER-TIME in the directory <file>, and then delete all but this many complete backups there',
+      wholeFlag('--keep', 1),
+    )
+    .option(
+      '--if-older-than <duration>',
+      'with --keep: save nothing if a complete backup is younger',
+      durationFlag('--if-older-than'),
+    )
     .option('--lose <ids>', 'comma-separated IronKV hosts, or groups, that the backup may lack', listOf, [])
     .option('--accept-skew', "do not pause IronKV's nodes; the backup may have a later write without an earlier one")
     .option('--data-dir <dir>', 'data directory of the node')

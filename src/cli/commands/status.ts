@@ -1,4 +1,5 @@
 /** `ironkeel status`: shows the status of every node in a cluster. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { LoadedCluster } from '../../registry/cluster-config.js';
@@ -10,6 +11,7 @@ import { conclude, exitCodes, wholeFlag } from '../../system/define/tools/outcom
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
 import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
+import { timeoutFlag } from '../duration-flag.js';
 import { groupTable } from './status/group-table.js';
 import { monitorLines } from './status/monitor-lines.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
@@ -236,7 +238,7 @@ export const registerStatus = (program: Command): void => {
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for replies', wholeFlag('--timeout', 1), statusTimeoutMsDefault)
+    .option('--timeout <ms>', 'how long to wait for replies', timeoutFlag, statusTimeoutMsDefault)
     .option('--verbose', "also show the system's internal fields")
     .option('--watch', 'show the status again and again, until interrupted')
     .option(

@@ -154,6 +154,14 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# With the files from "ironkeel config new --help"',
     'ironkeel config add d=db4:7001 --config shop/cluster.yaml',
   ],
+  'ironkeel config generate': [
+    '# With the files from "ironkeel config new --help"',
+    'ironkeel config generate --config locks/cluster.yaml',
+  ],
+  'ironkeel config adopt': [
+    '# With the files from "ironkeel config new --help"',
+    'ironkeel config adopt --config shop/cluster.yaml',
+  ],
   'ironkeel config parameters': ['ironkeel config parameters raft'],
   'ironkeel new': ['ironkeel new tickets', 'ironkeel new bank --template replicated'],
   'ironkeel maelstrom': [

@@ -2,7 +2,7 @@
  * A backup is a directory of snapshots with a manifest. Without the manifest, a backup that had lost a file would pass
  * for one of fewer nodes.
  */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as t from 'io-ts';
 import { E } from '../../spec/prelude.js';
@@ -15,6 +15,9 @@ const manifestType = t.type({
   version: t.literal(1),
   snapshots: t.readonlyArray(t.type({ file: t.string, digest: t.string })),
 });
+
+/** Whether `directory` has the manifest of a backup. */
+export const hasManifest = (directory: string): boolean => existsSync(join(directory, manifestName));
 
 /** Completes a backup. Throws the system's error. */
 export const writeManifest = (directory: string, files: readonly SnapshotFile[]): void => {

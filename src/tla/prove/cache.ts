@@ -5,8 +5,8 @@
  * a false goal.
  */
 import { createHash } from 'node:crypto';
-import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, extname, join } from 'node:path';
 import { isSystemError } from '../../host/disk.js';
 import type { Expr } from './logic/expr.js';
 import { print } from './logic/smt.js';
@@ -125,8 +125,18 @@ export class ProofCache {
     this.#held.set(id, formulas);
     ifPossible(() => {
       mkdirSync(this.#directory, { recursive: true });
+      this.#hideFromGit();
       appendFileSync(this.#file, lines.map((line) => `\n${JSON.stringify(line)}`).join(''));
     });
+  }
+
+  /** Whoever can change a shared cache can forge a proof. `--cache` may name a directory that has other files too. */
+  #hideFromGit(): void {
+    const path = join(this.#directory, '.gitignore');
+    const pattern = `*${extname(this.#file)}`;
+    const lines = existsSync(path) ? readFileSync(path, 'utf8').split(/\r?\n/) : undefined;
+    if (lines === undefined) writeFileSync(path, `.gitignore\n${pattern}\n`);
+    else if (!lines.includes(pattern)) appendFileSync(path, `\n${pattern}\n`);
   }
 
   #add({ id, formulas, goal, held, method, by, scripts }: Partial<Entry & Held>): void {

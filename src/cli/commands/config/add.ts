@@ -1,15 +1,14 @@
 /** `ironkeel config add`: lists a new node in a secured configuration, and generates its credentials. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { isSeq, parseDocument } from 'yaml';
-import { clusterFrom, configText } from '../../../registry/cluster-config.js';
+import { join } from 'node:path';
+import { clusterFrom } from '../../../registry/cluster-config.js';
 import { addressOf } from '../../../spec/endpoint.js';
-import { conclude, exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
-import type { Issued } from './certificates.js';
-import { gatewayOf } from './new.js';
-import { NewFiles, pemFilesOf } from './new-files.js';
-import { filesOfNode, serveCommand } from './next-steps.js';
-import { entryOf, nodeIn, tlsNamesOf } from './plan.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import { addKey, certifyNode, keyPathOf, pemFilesOf } from './credentials.js';
+import { containerEntry, type Deployment, type Gateway, recordName, withContainers } from './deployment.js';
+import { adminCommand, filesOfNode, printSteps, serveCommand, startCommand } from './next-steps.js';
+import { administratorOn, assertContainers, entryOf, nodeIn, type PlannedNode, podNode } from './plan.js';
+import { gatewayOf, openSite, type Site, saveSite } from './site.js';
+import { flowMap, withItem } from './yaml-edits.js';
 
 /** The flags of `config add`. */
 export interface AddNodeFlags {
@@ -19,44 +18,67 @@ export interface AddNodeFlags {
   readonly json?: boolean;
 }
 
-/** Inserts `entry` as the last node. All other text stays as the operator wrote it. */
-const withEntry = (text: string, entry: string): string => {
-  const nodes = parseDocument(text).get('nodes', true);
-  const last = isSeq<{ readonly range: readonly number[] }>(nodes) ? nodes.items.at(-1) : undefined;
-  const [start] = (isSeq(nodes) && nodes.range) || [];
-  const end = last?.range[1];
-  if (!isSeq(nodes) || start === undefined || end === undefined)
-    throw new UsageError('"nodes" is not a plain list, so add the node by hand.');
-  if (nodes.flow === true) return `${text.slice(0, end)}, ${entry}${text.slice(end)}`;
-  const indent = ' '.repeat(start - text.lastIndexOf('\n', start) - 1);
-  const lineEnd = `${text}\n`.indexOf('\n', end - 1);
-  return `${text.slice(0, lineEnd)}\n${indent}- ${entry}${text.slice(lineEnd)}`;
+/** A container's address follows from its ID. */
+const placeOf = (word: string, { deployment, loaded }: Site): PlannedNode => {
+  if (deployment.platform === 'machines') return nodeIn(word);
+  const node = nodeIn(word.includes('=') ? word : `${word}=${word}`);
+  if (deployment.platform === 'compose') {
+    assertContainers([...loaded.config.nodes.filter(({ id }) => id !== node.id), node]);
+    return node;
+  }
+  const pod = podNode(deployment.namespace, node.id);
+  if (!word.includes('=') || pod.address === node.address) return pod;
+  throw new UsageError(`The pod ${pod.id} has the address ${pod.address}. Pass only its ID.`);
 };
 
-/** `undefined` if `directory` lacks the authority's key, as it does for certificates from elsewhere. */
-const certificateFrom = async (
-  directory: string,
-  id: string,
-  hosts: readonly string[],
-): Promise<Issued | undefined> => {
-  const names = pemFilesOf('ca');
-  const cert = join(directory, names.cert);
-  const key = join(directory, names.key);
-  if (!existsSync(key)) return undefined;
-  const { issue } = await import('./certificates.js');
-  try {
-    return await issue({ cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }, id, tlsNamesOf(hosts));
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new UsageError(`${cert} and ${key} cannot sign a certificate (${why}). Restore the files of config new.`);
-  }
+/** If the nodes' machines may run admin commands, so may the new one. Otherwise replacements would leave none. */
+const newAdministrator = ({ deployment, loaded: { config } }: Site, node: PlannedNode): string | undefined => {
+  const listed = config.administrators?.map(addressOf) ?? [];
+  const host = addressOf(node.address);
+  const followsNodes = config.nodes.every(
+    ({ address, joined }) => joined === true || listed.includes(addressOf(address)),
+  );
+  const isWanted = deployment.platform === 'machines' && followsNodes && !listed.includes(host);
+  return isWanted ? administratorOn(host, [node]) : undefined;
 };
+
+const addContainer = ({ deployment, files }: Site, id: string, gateway: Gateway): Deployment => {
+  if (deployment.platform === 'machines') return deployment;
+  const entry = flowMap(containerEntry(deployment, id, gateway));
+  files.replace(recordName, withItem(files.textOf(recordName), ['nodes'], entry), 'public');
+  return withContainers(deployment, [id], gateway);
+};
+
+const stepsOnMachines = (site: Site, node: PlannedNode, gateway: Gateway | undefined): readonly string[] => {
+  const { deployment, loaded } = site;
+  const { config } = loaded;
+  const machines = [...new Set(config.administrators?.map(addressOf))].join(' or ');
+  return [
+    ...(gateway === gatewayOf(loaded)
+      ? []
+      : ['It has no TLS certificate yet, because ca-key.pem is not in that directory.']),
+    ...(newAdministrator(site, node) === undefined
+      ? []
+      : ['Its machine is listed under "administrators", which takes effect when the other nodes reload.']),
+    `Copy ${deployment.config} to every machine, and ${filesOfNode(node.id, gateway).join(' ')} to the new one. Start the node:`,
+    `  ${serveCommand({ deployment, nodes: [...config.nodes, node], gateway }, node)} --join`,
+    `Then add it, or swap it in with "member replace OLD ${node.id}". Run this on ${machines || 'a machine that you list under "administrators"'}, with a copy of admin.key:`,
+  ];
+};
+
+const stepsInContainers = (deployment: Deployment, id: string): readonly string[] => [
+  'Start the node:',
+  `  ${startCommand(deployment)}`,
+  deployment.platform === 'kubernetes'
+    ? `The pod admin-0 gets the new configuration within about a minute. Then add the node, or swap it in with "member replace OLD ${id}":`
+    : `Then add it, or swap it in with "member replace OLD ${id}":`,
+];
 
 /** Runs the command. Throws a `UsageError`, and has then changed nothing. */
 export const addNode = async (word: string, flags: AddNodeFlags): Promise<void> => {
   const path = flags.config;
-  const before = configText(path);
-  const loaded = await clusterFrom(before, path);
+  const site = await openSite(path);
+  const { files, loaded } = site;
   const { config, system } = loaded;
   const groups = [...new Set(config.nodes.flatMap(({ group }) => group ?? []))];
   if (config.keys === undefined) throw new UsageError(`${path} has no node keys, so just add the node to its list.`);
@@ -64,44 +86,35 @@ export const addNode = async (word: string, flags: AddNodeFlags): Promise<void> 
   if (groups.length > 1 && flags.group === undefined)
     throw new UsageError(`Pass the node's group with --group: ${groups.join(', ')}, or a new one.`);
   const group = flags.group ?? groups[0];
-  const node = { ...nodeIn(word), ...(group !== undefined && { group }) };
-  const files = new NewFiles();
-  const after = withEntry(before, entryOf(node, files.addKey(node.id), true));
-  await clusterFrom(after, path);
-  const hosts = [addressOf(node.address), ...(flags.tlsName ?? [])];
+  const node = { ...placeOf(word, site), ...(group !== undefined && { group }) };
+  const key = addKey(files, keyPathOf(site.deployment, node.id));
+  const listed = withItem(files.textOf(site.deployment.config), ['nodes'], entryOf(node, key, true));
+  await clusterFrom(listed, path);
+  const administrator = newAdministrator(site, node);
+  const text = administrator === undefined ? listed : withItem(listed, ['administrators'], `"${administrator}"`);
+  files.replace(site.deployment.config, text, 'public');
   const served = gatewayOf(loaded);
-  const certificate = served && (await certificateFrom(dirname(path), node.id, hosts));
-  if (certificate !== undefined) files.addCertificate(node.id, certificate);
-  files.write(dirname(path), () => {
-    // In place, because a container that mounts the file would not see a renamed one.
-    try {
-      writeFileSync(path, after, { flag: 'r+', flush: true });
-    } catch (error) {
-      if (configText(path) !== before) writeFileSync(path, before);
-      throw error;
-    }
-  });
+  // Machines may have certificates from another authority.
+  const canCertify = site.deployment.platform !== 'machines' || files.has(pemFilesOf('ca').key);
+  const gateway = canCertify ? served : undefined;
+  const tlsNames = [...site.deployment.tlsNames, ...(flags.tlsName ?? [])];
+  if (gateway !== undefined) await certifyNode(files, { ...site.deployment, tlsNames }, node, gateway);
+  const credentials = files.created;
+  const deployment = addContainer(site, node.id, gateway ?? 'resp');
+  await saveSite({ deployment, files });
 
-  const gateway = certificate && served;
-  const name = basename(path);
-  const serve = `${serveCommand({ nodes: [...config.nodes, node], gateway }, node, name)} --join`;
+  const unmanaged = ['compose.yaml', 'kubernetes.yaml'].find((name) => !site.hasRecord && files.has(name));
+  if (unmanaged !== undefined)
+    process.stderr.write(
+      `ironkeel: ${join(files.directory, unmanaged)} lacks the new node. To generate it, run: ironkeel config adopt --config ${path}\n`,
+    );
   const verb = group === undefined || groups.includes(group) ? `member add ${node.id}` : `group add ${group}`;
-  const machines = [...new Set(config.administrators?.map(addressOf))].join(' or ');
   const lines = [
     `Added node ${node.id} to ${path}.`,
-    ...(served === gateway ? [] : ['It has no TLS certificate yet, because ca-key.pem is not in that directory.']),
-    `Copy ${name} to every machine, and ${filesOfNode(node.id, gateway, name).slice(1).join(' ')} to the new one. Start the node:`,
-    `  ${serve}`,
-    `Then add it, or swap it in with "member replace OLD ${node.id}". Run this on ${machines || 'a machine that you list under "administrators"'}, with a copy of admin.key:`,
-    `  ironkeel ${verb} --config ${name} --key admin.key`,
+    ...(deployment.platform === 'machines'
+      ? stepsOnMachines(site, node, gateway)
+      : stepsInContainers(deployment, node.id)),
+    `  ${adminCommand(deployment, verb)}`,
   ];
-  const json = flags.json === true;
-  if (!json) process.stdout.write(`${lines.join('\n')}\n`);
-  const commands = lines.filter((line) => line.startsWith(' ')).map((line) => line.trim());
-  conclude({
-    command: 'config add',
-    exitCode: exitCodes.ok,
-    json,
-    fields: { node: node.id, files: files.names, commands },
-  });
+  printSteps('config add', lines, flags, { node: node.id, files: credentials });
 };

@@ -1,35 +1,83 @@
-/** The commands that `config new` and `config add` print, from the files to the first write. */
-import { addressOf, isLoopback } from '../../../spec/endpoint.js';
-import { gatewayFlags, mounts } from './deployments.js';
-import { pemFilesOf } from './new-files.js';
-import { type Gateway, gatewayPorts, type Plan, type PlannedNode } from './plan.js';
+/** The commands that the `config` commands print, from the files to the first write. */
+import { addressOf, isLoopback, joinAddress } from '../../../spec/endpoint.js';
+import { conclude, exitCodes } from '../../../system/define/tools/outcome.js';
+import { gatewayFlags, mountedConfig } from './container-commands.js';
+import { pemFilesOf } from './credentials.js';
+import { type Deployment, type Gateway, gatewayPorts, usualPorts } from './deployment.js';
+import type { PlannedNode } from './plan.js';
+
+/** A cluster and its deployment. */
+export interface Plan {
+  readonly deployment: Deployment;
+  readonly nodes: readonly PlannedNode[];
+  readonly gateway: Gateway | undefined;
+}
 
 const hostOf = ({ address }: PlannedNode): string => addressOf(address);
 
 const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host);
 
-/** The command that runs `node`. Nodes that share a machine get consecutive ports. */
-export const serveCommand = (
-  { nodes, gateway }: Pick<Plan, 'nodes' | 'gateway'>,
-  node: PlannedNode,
-  config: string,
-): string => {
-  const serve = `ironkeel serve --config ${config} --node ${node.id}`;
-  if (gateway === undefined) return serve;
-  const host = hostOf(node);
-  const port = gatewayPorts[gateway] + nodes.filter((other) => hostOf(other) === host).indexOf(node);
-  const everywhere = host.includes(':') ? '::' : '0.0.0.0';
-  const listen = `${bracketed(isLoopback(host) ? host : everywhere)}:${port}`;
-  return `${serve} ${gatewayFlags(gateway, listen, node.id, (name) => name)}`;
+/** Prints `lines`, or for `--json` the indented ones as `commands`, and concludes the command. */
+export const printSteps = (
+  command: string,
+  lines: readonly string[],
+  { json = false }: { readonly json?: boolean },
+  fields: object,
+): void => {
+  if (!json) process.stdout.write(`${lines.join('\n')}\n`);
+  const commands = lines.filter((line) => line.startsWith(' ')).map((line) => line.trim());
+  conclude({ command, exitCode: exitCodes.ok, json, fields: { ...fields, commands } });
 };
 
-/** The files that the machine of node `id` needs. */
-export const filesOfNode = (id: string, gateway: Gateway | undefined, config: string): readonly string[] => [
-  config,
+/** The command that runs `node`. Nodes that share a machine get consecutive ports. */
+export const serveCommand = ({ deployment, nodes, gateway }: Plan, node: PlannedNode): string => {
+  const host = hostOf(node);
+  const offset = nodes.filter((other) => hostOf(other) === host).indexOf(node);
+  const everywhere = host.includes(':') ? '::' : '0.0.0.0';
+  const listen = (port: number): string => joinAddress(isLoopback(host) ? host : everywhere, port + offset);
+  const tls = { ...pemFilesOf(node.id), ca: 'ca.pem' };
+  const flags = gateway === undefined ? [] : gatewayFlags(gateway, listen(gatewayPorts[gateway]), tls).flat();
+  const words = [...flags, '--metrics', listen(usualPorts.metrics)];
+  return `ironkeel serve --config ${deployment.config} --node ${node.id} ${words.join(' ')}`;
+};
+
+/** The files that the machine of node `id` needs, besides the configuration. */
+export const filesOfNode = (id: string, gateway: Gateway | undefined): readonly string[] => [
   `${id}.key`,
   ...(gateway === undefined ? [] : Object.values(pemFilesOf(id))),
   ...(gateway === 'etcd' ? ['ca.pem'] : []),
 ];
+
+/** The command line that runs `ironkeel WORDS` as an administrator. */
+export const adminCommand = (deployment: Deployment, words: string): string => {
+  if (deployment.platform === 'compose') return `docker compose exec admin ironkeel ${words}`;
+  if (deployment.platform === 'kubernetes')
+    return `kubectl -n ${deployment.namespace} exec admin-0 -- ironkeel ${words}`;
+  return `ironkeel ${words} --config ${deployment.config} --key admin.key`;
+};
+
+const kubectlApply = 'kubectl apply -f kubernetes-secrets.yaml -f kubernetes.yaml';
+
+/** The command that starts new containers. It also restarts those whose settings have changed. */
+export const startCommand = ({ platform }: Deployment): string =>
+  platform === 'compose' ? 'docker compose up --detach --remove-orphans' : kubectlApply;
+
+/** The lines that deliver a changed configuration or certificate to the nodes, and make them reload it. */
+export const applySteps = (deployment: Deployment): readonly string[] => {
+  if (deployment.platform === 'machines')
+    return [`Copy ${deployment.config} to every machine, and send each node SIGHUP (systemctl reload under systemd).`];
+  const ids = deployment.nodes.map(({ id }) => id).join(' ');
+  // After "docker compose kill", Docker would no longer restart the container.
+  if (deployment.platform === 'compose')
+    return ['Reload the nodes:', `  for node in ${ids}; do docker compose exec $node sh -c 'kill -HUP 1'; done`];
+  const exec = `kubectl -n ${deployment.namespace} exec`;
+  const hasArrived = `${exec} $pod -- cat ${mountedConfig} | cmp -s - ${deployment.config}`;
+  return [
+    'Apply the files, and reload each node once its pod has them:',
+    `  ${kubectlApply}`,
+    `  for pod in ${ids}; do until ${hasArrived}; do sleep 5; done; ${exec} $pod -- sh -c 'kill -HUP 1'; done`,
+  ];
+};
 
 const firstRequest = (gateway: Gateway | undefined, host: string): readonly string[] => {
   if (gateway === undefined) return ['Check the cluster:', '  ironkeel status --config cluster.yaml --key client.key'];
@@ -43,42 +91,39 @@ const firstRequest = (gateway: Gateway | undefined, host: string): readonly stri
 const onMachines = (plan: Plan, first: PlannedNode): readonly string[] => {
   const copies = plan.nodes
     .filter((node) => !isLoopback(hostOf(node)))
-    .map((node) => {
-      const files = filesOfNode(node.id, plan.gateway, 'cluster.yaml');
-      if (node === first && plan.hasAdministrators)
-        return `  scp -p ${files.join(' ')} admin.key ${bracketed(hostOf(node))}:`;
-      return `  scp -p ${files.join(' ')} ${bracketed(hostOf(node))}:`;
-    });
+    .map((node) => `  scp -p cluster.yaml ${filesOfNode(node.id, plan.gateway).join(' ')} ${bracketed(hostOf(node))}:`);
   return [
     ...(copies.length === 0 ? [] : ['Copy the files to the machines:', ...copies]),
     `Initialize the cluster, once, on the machine of node ${first.id}:`,
     '  ironkeel init --config cluster.yaml',
     'Start each node on its machine:',
-    ...plan.nodes.map((node) => `  ${serveCommand(plan, node, 'cluster.yaml')}`),
-    ...firstRequest(plan.gateway, hostOf(first)),
+    ...plan.nodes.map((node) => `  ${serveCommand(plan, node)}`),
+    ...firstRequest(plan.gateway, hostOf(first).replace(/\.$/, '')),
   ];
 };
 
-/** The lines to print after the list of files. */
-export const nextSteps = (plan: Plan): readonly string[] => {
-  const { cluster, platform, gateway = 'resp' } = plan;
+/** The lines that start a new cluster. */
+export const firstSteps = (plan: Plan): readonly string[] => {
+  const { deployment, gateway = 'resp' } = plan;
   const first = plan.nodes[0] as PlannedNode;
-  if (platform === 'machines') return onMachines(plan, first);
-  const init = `ironkeel init --config ${mounts.config} --data-dir ${mounts.data}`;
-  if (platform === 'compose')
+  if (deployment.platform === 'machines') return onMachines(plan, first);
+  const init = `ironkeel init --config ${mountedConfig} --data-dir ${deployment.dataDir}`;
+  if (deployment.platform === 'compose')
     return [
       'Start the nodes, and initialize the cluster once:',
       '  docker compose up --detach',
       `  docker compose exec ${first.id} ${init}`,
       ...firstRequest(gateway, '127.0.0.1'),
     ];
+  const { namespace } = deployment;
   return [
     `Start the pods ${plan.nodes.map(({ id }) => id).join(', ')}:`,
-    '  kubectl apply -f kubernetes.yaml -f kubernetes-secrets.yaml',
+    `  kubectl create namespace ${namespace}`,
+    `  ${kubectlApply}`,
     `Initialize the cluster, once, when ${first.id} is running:`,
-    `  kubectl -n ${cluster} exec ${first.id} -- ${init}`,
+    `  kubectl -n ${namespace} exec ${first.id} -- ${init}`,
     'Forward a port to this machine:',
-    `  kubectl -n ${cluster} port-forward ${first.id} ${gatewayPorts[gateway]} &`,
+    `  kubectl -n ${namespace} port-forward ${first.id} ${gatewayPorts[gateway]} &`,
     ...firstRequest(gateway, '127.0.0.1'),
   ];
 };

@@ -11,6 +11,7 @@ import {
 import { E } from '../../../spec/prelude.js';
 import { nameText } from '../../../system/config/schema.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
+import { type Deployment, type Gateway, type Platform, usualPorts } from './deployment.js';
 
 /** A node of a new configuration. */
 export interface PlannedNode {
@@ -19,27 +20,6 @@ export interface PlannedNode {
   readonly group?: string;
 }
 
-/** Where the nodes will run. */
-export type Platform = 'machines' | 'kubernetes' | 'compose';
-
-/** The protocol of the cluster's TCP port, as in the flags of `serve`. */
-export type Gateway = 'resp' | 'etcd';
-
-/** The usual port of each gateway. */
-export const gatewayPorts: Readonly<Record<Gateway, number>> = { resp: 6379, etcd: 2379 };
-
-/** What `config new` has decided. */
-export interface Plan {
-  readonly cluster: string;
-  readonly nodes: readonly PlannedNode[];
-  readonly platform: Platform;
-  readonly gateway: Gateway | undefined;
-  readonly hasAdministrators: boolean;
-}
-
-const peerPort = 7001;
-const firstAdministratorPort = 7100;
-
 /** Parses `ID=HOST:PORT`, or `ID=HOST` for port 7001. */
 export const nodeIn = (word: string): PlannedNode => {
   const [, id, written] = /^([^=]*)=(.+)$/s.exec(word) ?? [];
@@ -47,7 +27,7 @@ export const nodeIn = (word: string): PlannedNode => {
     throw new UsageError(`"${word}" is not a node. Write ID=HOST:PORT, such as a=db1:7001.`);
   if (!nameText.is(id) || /^[.-]/.test(id))
     throw new UsageError(`The ID in "${word}" must have 1 to 64 letters, digits, "_", or inner "-" or ".".`);
-  const address = parseEndPoint(/^([^:]+|\[.*\])$/.test(written) ? `${written}:${peerPort}` : written);
+  const address = parseEndPoint(/^([^:]+|\[.*\])$/.test(written) ? `${written}:${usualPorts.peer}` : written);
   if (E.isLeft(address)) throw new UsageError(`The address of node ${id} is not valid: ${address.left}.`);
   return { id, address: address.right };
 };
@@ -59,11 +39,15 @@ export const tlsNamesIn = (text: string, earlier: readonly string[] = []): reado
   return [...earlier, host.right];
 };
 
-/** The names of a node's certificate. Loopback is for clients on its machine, and for forwarded ports. */
-export const tlsNamesOf = (hosts: readonly string[]): readonly string[] => [...hosts, 'localhost', '127.0.0.1', '::1'];
+/** The name of a gateway's service on Kubernetes. */
+export const serviceNameOf = (gateway: Gateway): string => (gateway === 'etcd' ? 'etcd' : 'redis');
 
 /** The domain of a cluster's services on Kubernetes. */
 export const serviceDomainOf = (cluster: string): string => `${cluster}.svc.cluster.local`;
+
+/** The node that runs in the pod `id`. */
+export const podNode = (namespace: string, id: string): PlannedNode =>
+  nodeIn(`${id}=${id}.peers.${serviceDomainOf(namespace)}`);
 
 const pods = (cluster: string, count: number): readonly PlannedNode[] => {
   if (!/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(cluster))
@@ -71,16 +55,21 @@ const pods = (cluster: string, count: number): readonly PlannedNode[] => {
       `"${cluster}" cannot name a Kubernetes namespace. Use lowercase letters, digits and inner "-".`,
     );
   const ids = Array.from({ length: count }, (_, i) => `ironkeel-${i}`);
-  return ids.map((id) => nodeIn(`${id}=${id}.peers.${serviceDomainOf(cluster)}`));
+  return ids.map((id) => podNode(cluster, id));
+};
+
+/** Throws a `UsageError` unless each node can be a service of Docker Compose. */
+export const assertContainers = (nodes: readonly PlannedNode[]): void => {
+  const hosts = ['admin', 'backup', ...nodes.map(({ address }) => addressOf(address))];
+  const unfit = hosts.find((host, i) => !isHostName(host) || isLoopback(host) || hosts.indexOf(host) < i);
+  if (unfit !== undefined)
+    throw new UsageError(`Each container needs a host name of its own, and ${unfit} is not one. Write a=a:7001.`);
 };
 
 const containers = (given: readonly PlannedNode[], count: number): readonly PlannedNode[] => {
   const ids = Array.from({ length: count }, (_, i) => String.fromCharCode('a'.charCodeAt(0) + i));
-  if (given.length === 0) return ids.map((id) => nodeIn(`${id}=${id}`));
-  const hosts = given.map(({ address }) => addressOf(address));
-  const unfit = hosts.find((host, i) => !isHostName(host) || isLoopback(host) || hosts.indexOf(host) < i);
-  if (unfit === undefined) return given;
-  throw new UsageError(`Each container needs a host name of its own, and ${unfit} is not one. Write a=a:7001.`);
+  assertContainers(given);
+  return given.length > 0 ? given : ids.map((id) => nodeIn(`${id}=${id}`));
 };
 
 /** The nodes of `words`. Containers need none, and Kubernetes names its pods itself. */
@@ -108,13 +97,20 @@ export const inGroups = (nodes: readonly PlannedNode[]): readonly PlannedNode[] 
   return nodes.map((node, i) => ({ ...node, group: `g${Math.min(groups, Math.floor(i / 3) + 1)}` }));
 };
 
-/** One free address on each node's machine, so that admin commands still work after the loss of one. */
-export const administratorsOf = (nodes: readonly PlannedNode[]): readonly string[] =>
-  [...new Set(nodes.map(({ address }) => addressOf(address)))].map((host) => {
-    let port = firstAdministratorPort;
-    while (nodes.some(({ address }) => address === joinAddress(host, port))) port++;
-    return joinAddress(host, port);
-  });
+/** An address for admin commands on `host`, which none of `nodes` has. */
+export const administratorOn = (host: string, nodes: readonly PlannedNode[]): string => {
+  let port: number = usualPorts.administrator;
+  while (nodes.some(({ address }) => address === joinAddress(host, port))) port++;
+  return joinAddress(host, port);
+};
+
+/** The admin container, or else each node's machine, so that admin commands still work after the loss of one. */
+export const administratorsOf = (deployment: Deployment, nodes: readonly PlannedNode[]): readonly string[] => {
+  if (deployment.platform === 'compose') return [administratorOn('admin', nodes)];
+  if (deployment.platform === 'kubernetes')
+    return [administratorOn(`admin-0.admin.${serviceDomainOf(deployment.namespace)}`, nodes)];
+  return [...new Set(nodes.map(({ address }) => addressOf(address)))].map((host) => administratorOn(host, nodes));
+};
 
 /** A node's line in the configuration. */
 export const entryOf = ({ id, address, group }: PlannedNode, key: string, joined = false): string => {

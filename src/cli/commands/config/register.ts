@@ -1,15 +1,17 @@
-/** The flags of `config new` and `config add`. */
+/** The flags of the commands that write a deployment's files. */
 
 import { type Command, Option } from 'commander';
 import { serviceEngine } from '../../../registry/systems.js';
 import { wholeFlag } from '../../../system/define/tools/outcome.js';
 import { addNode } from './add.js';
+import { adoptFiles } from './adopt.js';
+import { generateFiles } from './generate.js';
 import { newConfig } from './new.js';
 import { tlsNamesIn } from './plan.js';
 
 const tlsNameHelp = "a further name or address for the certificates, such as a load balancer's; may be repeated";
 
-/** Adds both commands to `config`. */
+/** Adds the commands to `config`. */
 export const registerConfigWriters = (config: Command): void => {
   config
     .command('new')
@@ -33,10 +35,27 @@ export const registerConfigWriters = (config: Command): void => {
     .description(
       'Add a node to a secured configuration, with a new key and TLS certificate. The running cluster changes only with ironkeel member.',
     )
-    .argument('<node>', 'the node as ID=HOST:PORT')
+    .argument('<node>', 'the node as ID=HOST:PORT; a container needs only its ID')
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option('--group <name>', "the node's group, if the cluster has several or the group is new")
     .option('--tls-name <host>', tlsNameHelp, tlsNamesIn)
     .option('--json', 'print one JSON object as the last line')
     .action(addNode);
+  config
+    .command('generate')
+    .description(
+      'Write compose.yaml or the Kubernetes manifests again, after a change to ironkeel-deployment.yaml, the configuration or a credential. Keeps a file that you have edited.',
+    )
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
+    .option('--json', 'print one JSON object as the last line')
+    .action(generateFiles);
+  config
+    .command('adopt')
+    .description(
+      'Convert a directory without ironkeel-deployment.yaml to the files that config new writes today. The cluster keeps its keys and its volumes.',
+    )
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
+    .option('--project <name>', 'the Compose project that has the volumes (default: as Compose derives it)')
+    .option('--json', 'print one JSON object as the last line')
+    .action(adoptFiles);
 };

@@ -1,6 +1,8 @@
 /** Puts the inferred lemmas at the end of a module, between two comments that let a later run replace them. */
-import { readFileSync, writeFileSync } from 'node:fs';
+
+import { readFileSync } from 'node:fs';
 import { decodeText, encodeText } from '../../../text/decode.js';
+import { replaceFile } from '../../../text/replace-file.js';
 import { parseModule } from '../../syntax/module.js';
 import type { Source } from '../../syntax/source.js';
 
@@ -64,6 +66,6 @@ export const editFile = (path: string, original: string, edits: readonly Edit[])
       }),
     raw,
   );
-  writeFileSync(path, encodeText(result, { ...style, lineEnding: '\n' }));
+  replaceFile(path, encodeText(result, { ...style, lineEnding: '\n' }));
   return true;
 };

@@ -1,0 +1,85 @@
+/** Generates the keys and certificates of a deployment. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { keyPairOf, loadNoise } from '../../../network/encryption/noise.js';
+import { addressOf } from '../../../spec/endpoint.js';
+import { E } from '../../../spec/prelude.js';
+import { UsageError } from '../../../system/define/tools/outcome.js';
+import type { Issued } from './certificates.js';
+import { type Deployment, type Gateway, pathOf } from './deployment.js';
+import type { FileChanges } from './file-changes.js';
+import { type PlannedNode, serviceDomainOf, serviceNameOf } from './plan.js';
+import { withItem } from './yaml-edits.js';
+
+/** The names of a certificate's files. */
+export const pemFilesOf = (owner: string): Issued => ({
+  cert: owner === 'ca' ? 'ca.pem' : `${owner}-cert.pem`,
+  key: `${owner}-key.pem`,
+});
+
+/** The paths of a node's certificate and of its key. */
+export const pemPathsOf = (deployment: Deployment, id: string): Issued => {
+  const { cert, key } = pemFilesOf(id);
+  return { cert: pathOf(deployment, id, cert), key: pathOf(deployment, id, key) };
+};
+
+/** The path of the secret key of a node, of `admin` or of `backup`. */
+export const keyPathOf = (deployment: Deployment, owner: string): string => pathOf(deployment, owner, `${owner}.key`);
+
+/** Adds a new secret key at `path`, and returns its public key. */
+export const addKey = (files: FileChanges, path: string): string => {
+  const noise = loadNoise();
+  if (E.isLeft(noise)) throw new UsageError(`${noise.left}.`);
+  const secret = randomBytes(32);
+  files.add(path, `${secret.toString('base64')}\n`, 'secret');
+  return keyPairOf(secret).publicKey.toString('base64');
+};
+
+/** Adds the key of the scheduled backup, and returns the configuration `text` with an entry for it. */
+export const backupKeyEntry = (files: FileChanges, deployment: Deployment, text: string): string =>
+  withItem(text, ['keys', 'administrators'], `backup: "${addKey(files, keyPathOf(deployment, 'backup'))}"`);
+
+/** Adds a certificate and its key. */
+export const addCertificate = (files: FileChanges, paths: Issued, { cert, key }: Issued): void => {
+  files.add(paths.cert, cert, 'public');
+  files.add(paths.key, key, 'secret');
+};
+
+/** Loopback is for clients on the node's machine, and for forwarded ports. */
+export const loopbackNames: readonly string[] = ['localhost', '127.0.0.1', '::1'];
+
+/** The names of a node's certificate. RFC 5280 allows no final dot, and Java and rustls match no name that has one. */
+export const certifiedNamesOf = (deployment: Deployment, node: PlannedNode, gateway: Gateway): readonly string[] => {
+  const service = serviceNameOf(gateway);
+  const ofService = (namespace: string): readonly string[] =>
+    ['', `.${namespace}`, `.${namespace}.svc`, `.${serviceDomainOf(namespace)}`].map((domain) => service + domain);
+  const shared = deployment.platform === 'kubernetes' ? ofService(deployment.namespace) : [];
+  return [addressOf(node.address), ...shared, ...deployment.tlsNames, ...loopbackNames].map((name) =>
+    name.replace(/\.$/, ''),
+  );
+};
+
+/** Signs a certificate with the deployment's authority: a server's for `hosts`, or else a client's. */
+export const issueWith = async (files: FileChanges, name: string, hosts: readonly string[] = []): Promise<Issued> => {
+  const { cert, key } = pemFilesOf('ca');
+  const authority = { cert: files.textOf(cert), key: files.textOf(key) };
+  const { issue } = await import('./certificates.js');
+  try {
+    return await issue(authority, name, hosts);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    const both = [cert, key].map((file) => join(files.directory, file)).join(' and ');
+    throw new UsageError(`${both} cannot sign a certificate (${why}). Restore the files of config new.`);
+  }
+};
+
+/** Adds a new certificate for `node`. */
+export const certifyNode = async (
+  files: FileChanges,
+  deployment: Deployment,
+  node: PlannedNode,
+  gateway: Gateway,
+): Promise<void> => {
+  const issued = await issueWith(files, node.id, certifiedNamesOf(deployment, node, gateway));
+  addCertificate(files, pemPathsOf(deployment, node.id), issued);
+};
