@@ -28,6 +28,7 @@ const theorems = [
   'LiveLock',
   'Execution',
   'Replicated',
+  'Verdict',
   'LivePaxos',
   'LiveViews',
   'LiveHandover',

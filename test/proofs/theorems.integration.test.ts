@@ -52,6 +52,14 @@ const theorems: readonly Theorem[] = [
   ),
   ['Execution', 'ironrsm', campaignOnly<Mutation>(['the check of the floor', 'q.seq >= m.floor[q.session]', 'TRUE'])],
   [
+    'Verdict',
+    'ironrsm',
+    campaignOnly<Mutation>(
+      ['a promise on disk', tla`/\ p \in promisedOnDisk[n]`, tla`/\ p \in promised[n]`],
+      ['the votes of silent members', tla`/\ \A Q \in Quorums : IsSplit`, tla`/\ \E Q \in Quorums : IsSplit`],
+    ),
+  ],
+  [
     'Replicated',
     'ironrsm',
     campaignOnly<Mutation>(['valid proposals', tla`\ proposals : IsAsked(p.val)`, tla`\ proposals : TRUE`]),
