@@ -35,6 +35,7 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
     member: async () => (await import('./commands/member.js')).registerMember,
     group: async () => (await import('./commands/group.js')).registerGroup,
     parameter: async () => (await import('./commands/parameter.js')).registerParameter,
+    resolve: async () => (await import('./commands/resolve.js')).registerResolve,
     snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
     config: async () => (await import('./commands/config.js')).registerConfig,
     keys: async () => (await import('./commands/keys.js')).registerKeys,

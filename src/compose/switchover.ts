@@ -2,7 +2,7 @@
 import type { Codec } from '../network/codec/codec.js';
 import type { Switchover } from '../refinement/definition.js';
 import type { RunningService } from '../refinement/running-service.js';
-import type { ResultAccess } from '../refinement/service-results.js';
+import type { ResultAccess, VerdictInputs } from '../refinement/service-results.js';
 import { E } from '../spec/prelude.js';
 import { type Envelope, innerPacket } from './envelope.js';
 import type { Wrapped } from './protocol.js';
@@ -32,6 +32,12 @@ export const liftedService = <M, OM>(
     },
   };
 
+const liftedVerdicts = <M, OM>(inputs: VerdictInputs<M>, wrap: (message: M) => OM): VerdictInputs<OM> => ({
+  release: (position) => wrap(inputs.release(position)),
+  abstain: (position) => wrap(inputs.abstain(position)),
+  rollBack: (rollback) => wrap(inputs.rollBack(rollback)),
+});
+
 const liftedResults = <S, M, OM>(
   access: ResultAccess<S, M>,
   { wrap, unwrap }: Envelope<M, OM>,
@@ -50,6 +56,8 @@ const liftedResults = <S, M, OM>(
     return message === undefined ? undefined : access.guarded(message);
   },
   input: (isOn) => wrap(access.input(isOn), 0),
+  verdicts: access.verdicts && liftedVerdicts(access.verdicts, (message) => wrap(message, 0)),
+  administrators: access.administrators,
 });
 
 /** The inner system's switchover for the outer states and messages. A layer must deliver every input of the runtime. */

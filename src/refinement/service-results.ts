@@ -8,11 +8,37 @@ export interface Voter {
   readonly life: number;
 }
 
+/** What a replica keeps in order to go back to its last confirmed state. */
+export interface TrailView {
+  /** No rollback will reach this position or an earlier one. */
+  readonly decided: number;
+  /** The position that the last rollback has failed, and the one after that rollback. Both are 0 before the first. */
+  readonly failedAt: number;
+  readonly rolledBackAt: number;
+  /** The replica has promised to report no result at or after any of these positions. */
+  readonly abstentions: readonly number[];
+  /** The position of the oldest state that it keeps; `undefined` if it keeps none. */
+  readonly start: number | undefined;
+  /** Its histories from `start` on. */
+  readonly histories: () => readonly HistoryAt[];
+}
+
+/** The inputs with which a node ends a dispute. */
+export interface VerdictInputs<M> {
+  /** No rollback will reach `position`, so the replica may shorten its trail. */
+  readonly release: (position: number) => M;
+  readonly abstain: (position: number) => M;
+  /** Fails `position`, if the request executes after exactly `opn` batches. `digest` is the history before it. */
+  readonly rollBack: (rollback: { readonly opn: number; readonly position: number; readonly digest: number }) => M;
+}
+
 /** A replica after its last step. */
 export interface Executed extends HistoryAt {
   readonly life: number;
   readonly membership: {
     readonly configuration: number;
+    /** The first position of the configuration. */
+    readonly since?: number;
     readonly members: readonly Voter[];
     readonly awaited: { readonly address: EndPoint } | null;
     readonly former: readonly { readonly address: EndPoint }[];
@@ -24,6 +50,8 @@ export interface Executed extends HistoryAt {
   readonly hasDecided: boolean;
   /** Whether the cluster has executed no request yet. */
   readonly isNew: boolean;
+  /** Absent unless the system and its active protocol version can fail a position. */
+  readonly trail?: TrailView | undefined;
 }
 
 /** A message that must wait while a replica's history is in doubt. */
@@ -31,6 +59,7 @@ export type Guarded =
   | { readonly asks: 'result' }
   | { readonly asks: 'state'; readonly position: number }
   | { readonly asks: 'change'; readonly removes: EndPoint | null }
+  | { readonly asks: 'failure'; readonly position: number }
   | { readonly asks: 'vote'; readonly life: number };
 
 /** A node's settings for the confirmation of results. */
@@ -53,4 +82,7 @@ export interface ResultAccess<S, M> {
   readonly guarded: (message: M) => Guarded | undefined;
   /** The input that starts or ends the history. */
   readonly input: (isOn: boolean) => M;
+  readonly verdicts?: VerdictInputs<M> | undefined;
+  /** The addresses from which the replica accepts admin commands. */
+  readonly administrators?: ((constants: unknown) => readonly EndPoint[]) | undefined;
 }

@@ -6,6 +6,9 @@ export const confirmedVersion = 7;
 /** The same for an application over bytes. */
 export const confirmedBytesVersion = 8;
 
+/** The engines' first protocol version in which a position fails if no majority can compute it alike. */
+export const verdictVersion = 9;
+
 /** A part of a service's state, while the cluster confirms results. */
 export interface ResultHistory {
   /** Covers the state at the start of the history, and every reply and change of state since. */

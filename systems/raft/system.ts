@@ -4,7 +4,7 @@ import { systemOf } from '../../src/index.js';
 import { serviceAudit, servicePlain } from '../../src/replication/checks/index.js';
 import { serviceParts } from '../../src/replication/index.js';
 import { membershipOf, wasRemoved } from '../../src/replication/protocol/index.js';
-import { serviceNodes, withConfirmResults } from '../../src/replication/refinement/index.js';
+import { serviceNodes, withConfirmResults, withStoredTrail } from '../../src/replication/refinement/index.js';
 import { raftProtocol } from './protocol/engine.js';
 import { configOf } from './protocol/quorum.js';
 import { raftStepInvariants } from './refinement/invariants.js';
@@ -37,6 +37,8 @@ const nodes = serviceNodes<ReplicaTypes>({
   },
 });
 
+const stored = storedServer(nodes.fixed);
+
 /** The models run the same core over a counter, because the service's sessions would only multiply their states. */
 const counterOnRaft = raft(
   { name: 'counter', initial: 0, apply: (count) => ({ state: count + 1, reply: Uint8Array.of(count) }) },
@@ -47,7 +49,7 @@ const counterOnRaft = raft(
 export const raftSystem = systemOf<ReplicaTypes>({
   ...serviceParts<ReplicaTypes>({ hasEtcd: true }),
   ...nodes,
-  stored: { ...storedServer(nodes.fixed), continuesWalSince: streamingVersion },
+  stored: { ...stored, ...withStoredTrail<ReplicaTypes['state']>(stored), continuesWalSince: streamingVersion },
   earlyRequests: { tags: ['append', 'appended'] },
   // A quorum of several voters includes a follower. The leader synced the entry before it sent or committed it.
   // An uncommitted configuration may be lost, together with the quorum that it defined.

@@ -5,6 +5,7 @@ import { serviceCodec } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 
 export const addressOf = (id: string) => endPoint(`10.0.0.${id.charCodeAt(0)}:7000`);
+export const administrator = endPoint('10.0.2.1:7000');
 export const client = endPoint('10.0.1.1:7000');
 
 const membersOf = (ids: string) => [...ids].map((id) => ({ address: addressOf(id), life: 0 }));
@@ -54,6 +55,7 @@ export class Replicas {
         contacts: [...'abcde'].map(addressOf),
         access: resultAccess({}),
         isWanted: true,
+        isAdministrator: (source) => source === administrator,
         since: 7,
         heldBytesMax: 1 << 20,
         timers: { nowMs: () => this.nowMs, at },

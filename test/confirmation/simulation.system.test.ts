@@ -7,7 +7,7 @@ import { Confirmation } from '../../src/node/confirmation/confirmation.js';
 import { HeldResults } from '../../src/node/confirmation/held-results.js';
 import { Tally } from '../../src/node/confirmation/tally.js';
 import { systemNamed } from '../../src/registry/systems.js';
-import { oneHistory } from '../../src/replication/checks/simulation/ledger.js';
+import { failedText, oneHistory } from '../../src/replication/checks/simulation/ledger.js';
 import { settingIn } from '../../src/replication/service/history.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
@@ -39,6 +39,8 @@ it.each([
     const options = { steps: sized(1000, 1500), nodes, reboots: true, drawChecks: true };
     const reached = await goodRuns(await diverging(engine), sized(4, 50), faultNames, options);
     expect(reached['outvoted replica stops']).toBeGreaterThan(0);
+    expect(reached['replica skips a call']).toBeGreaterThan(0);
+    expect(reached['replica rolls back']).toBeGreaterThan(0);
     expect(reached['acknowledged result']).toBeGreaterThan(20);
   },
 );
@@ -82,6 +84,7 @@ describe('the runs fail', () => {
     ['a write that is gone', [write('1', '|+', 'x'), write('2', '.|+')]],
     ['a read of another history', [write('1', '.|+'), { request: undefined, text: 'x', mark: undefined }]],
     ['two replies to one write', [write('1', '|+'), write('1', '|x')]],
+    ['a write that has failed and succeeded', [write('1', failedText), write('1', '|+')]],
     ['two writes in one place', [write('1', '|+'), write('2', '|+')]],
   ])('for %s', (_, replies) => {
     expect([oneHistory(replies.slice(1))._tag, oneHistory(replies)._tag]).toEqual(['Right', 'Left']);

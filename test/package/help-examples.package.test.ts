@@ -106,9 +106,13 @@ const nodeStarted = async (node: Running, line: string): Promise<void> => {
   });
 };
 
+/** `resolve` refuses, because the cluster of the examples is healthy. */
+const exitCodeOf = (line: string): number =>
+  line.startsWith('ironkeel resolve') ? 2 : Number(findsViolation.test(line));
+
 const expectEnd = async (running: Running, line: string): Promise<void> => {
   const { code, stdout, stderr } = await running.ended;
-  expect(code, `${line}\n${stdout.slice(-2000)}${stderr.slice(-2000)}`).toBe(findsViolation.test(line) ? 1 : 0);
+  expect(code, `${line}\n${stdout.slice(-2000)}${stderr.slice(-2000)}`).toBe(exitCodeOf(line));
 };
 
 /** The commands whose examples come first, as the comments of `command` say, and then `command` itself. */

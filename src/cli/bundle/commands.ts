@@ -7,6 +7,7 @@ export const bundledCommands: readonly string[] = [
   'member',
   'group',
   'parameter',
+  'resolve',
   'snapshot',
   'config',
   'keys',

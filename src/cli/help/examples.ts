@@ -67,6 +67,11 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel member replace': [...withNodeD, 'ironkeel member replace c d --config examples/four-replicas.yaml'],
   'ironkeel parameter list': [running, `ironkeel parameter list ${replicas}`],
   'ironkeel parameter set': [running, `ironkeel parameter set sessionsMax 20000 ${replicas}`],
+  'ironkeel resolve': [
+    running,
+    '# It refuses, because that cluster has no dispute',
+    `ironkeel resolve --batch 57 ${replicas}`,
+  ],
   'ironkeel snapshot save': [running, saveSnapshot],
   'ironkeel snapshot check': [
     '# With the directory from "ironkeel snapshot save --help"',

@@ -1,7 +1,7 @@
 /**
  * Holds a service's results until a majority of the members has the same history on disk: the same replies, and the
- * same changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, so the protocol, the
- * judge and the monitor do not know of it.
+ * same changes of state (docs/adr/0064-confirmed-results.md). It only delays and drops packets, and ends a
+ * dispute through inputs to the protocol.
  */
 
 import type { LoopTransport } from '../../host/main-loop.js';
@@ -16,10 +16,12 @@ import { versionSource } from '../../spec/version-source.js';
 import { digestIn } from '../digest-message.js';
 import { every, type Timers } from '../environment.js';
 import { outvoted } from '../outvoted.js';
+import { type Deadlock, Dispute } from './dispute.js';
 import { HeldResults } from './held-results.js';
 import { HistoryGuard } from './history-guard.js';
 import { ReportExchange } from './report-exchange.js';
 import { type Difference, Tally } from './tally.js';
+import { voteIn } from './vote-message.js';
 
 /** The dependencies of a `Confirmation`. */
 export interface ConfirmationParts<M> {
@@ -28,7 +30,8 @@ export interface ConfirmationParts<M> {
   readonly birth: number;
   /** The nodes in the cluster configuration. */
   readonly contacts: readonly EndPoint[];
-  readonly access: Pick<ResultAccess<never, M>, 'resultIn' | 'guarded' | 'input'>;
+  readonly access: Pick<ResultAccess<never, M>, 'resultIn' | 'guarded' | 'input' | 'verdicts'>;
+  readonly isAdministrator: (source: EndPoint) => boolean;
   /** Whether this node is set to confirm results, and proposes a protocol version that can. */
   readonly isWanted: boolean;
   /** The first protocol version that can. */
@@ -64,6 +67,9 @@ export interface ConfirmationStatus {
   /** Whether the members have differed for a while, with no majority on this replica's side. */
   readonly isDisputed: boolean;
   readonly differences: readonly Difference[];
+  readonly deadlock?: Deadlock | undefined;
+  /** The last batch that this replica has failed in a rollback. */
+  readonly failedBatch?: number | undefined;
 }
 
 /** In ticks, of which a real node has ten a second. */
@@ -83,6 +89,7 @@ export class Confirmation<M> {
   readonly held: HeldResults;
   readonly #parts: ConfirmationParts<M>;
   readonly #exchange: ReportExchange;
+  readonly #dispute: Dispute<M> | undefined;
   #guard: HistoryGuard<M> | undefined;
   #now: Executed;
   #tally: Tally;
@@ -101,7 +108,7 @@ export class Confirmation<M> {
     const { periodMs, sendAside } = parts;
     this.#parts = parts;
     this.#now = start;
-    this.#tally = new Tally(start);
+    this.#tally = new Tally(start, start.trail?.histories());
     this.held = new HeldResults(parts.transport, parts.heldBytesMax, this.#nowMs);
     this.#exchange = new ReportExchange({
       ...parts,
@@ -113,6 +120,16 @@ export class Confirmation<M> {
       send: sendAside,
       onDurable: () => this.#settle(),
     });
+    const { verdicts: inputs } = parts.access;
+    this.#dispute =
+      inputs &&
+      new Dispute({
+        ...parts,
+        inputs,
+        executed: () => this.#now,
+        tally: () => this.#tally,
+        awaitsState: (member) => this.#guard?.withholdsStateFrom(member) === true,
+      });
     this.#setMembers();
     if (parts.isWanted || this.#isOn) this.#startTicking();
   }
@@ -128,6 +145,8 @@ export class Confirmation<M> {
       heldMs,
       isDisputed: this.#disputedTicks >= ticks.dispute,
       differences: this.#isOn ? this.#tally.differences : [],
+      deadlock: this.#dispute?.deadlock,
+      failedBatch: this.#now.trail?.failedAt || undefined,
     };
   }
 
@@ -141,11 +160,13 @@ export class Confirmation<M> {
   stepped({ events }: Pick<StepRecord<unknown>, 'events'>, now: Executed, batches: readonly HistoryAt[]): void {
     const before = this.#now;
     this.#now = now;
-    const hasInstalled = now.position !== before.position + batches.length;
+    const hasRolledBack = (now.trail?.rolledBackAt ?? 0) !== (before.trail?.rolledBackAt ?? 0);
+    if (hasRolledBack) this.#dispute?.rolledBack(this.#tally);
+    const hasInstalled = hasRolledBack || now.position !== before.position + batches.length;
     const wasOn = before.history !== undefined;
     if (!hasInstalled) for (const batch of batches) this.#tally.own.executed(batch);
     const results = wasOn || this.#isOn ? this.#markResults(events, hasInstalled) : undefined;
-    // A peer's state need not continue this replica's history, so its confirmation must release no earlier result.
+    // A peer's state or a rollback need not continue this history, so its confirmation must release no earlier result.
     if (hasInstalled || (wasOn && !this.#isOn)) this.#startOver();
     else if (now.membership.configuration !== before.membership.configuration) this.#setMembers();
     if (this.#isOn) this.#startTicking();
@@ -164,24 +185,53 @@ export class Confirmation<M> {
     // Under `raft(machine)`, the runtime's own inputs have the form of requests.
     if (guarded === undefined || source === versionSource) return true;
     // A request that executes now could not be answered, and its client would not learn whether it took effect.
-    if (guarded.asks === 'result') return !this.#isAwaited && this.#disputedTicks < ticks.dispute && !this.held.isFull;
+    if (guarded.asks === 'result') return this.#canAnswer;
+    if (guarded.asks === 'failure') {
+      if (this.#parts.isAdministrator(source)) this.#dispute?.order(guarded.position);
+      return false;
+    }
+    if (guarded.asks === 'state') {
+      // The copy would count as a vote for a result that has failed.
+      if (guarded.position < (this.#now.trail?.rolledBackAt ?? 0)) return false;
+      this.#dispute?.copies(source);
+    }
     if (!this.#isOn || (guarded.asks !== 'change' && !this.#knows(source))) return true;
     const isVoter =
       guarded.asks === 'vote' && this.#now.voters.some((one) => one.address === source && one.life === guarded.life);
     return isVoter || this.#historyGuard.admits({ source, target: this.#parts.me, message }, guarded);
   }
 
-  /** Handles an out-of-band message. Returns `false` if it is not a report. */
+  /** Handles an out-of-band message. Returns `false` if it is neither a report nor a vote. */
   receive(source: EndPoint, bytes: Uint8Array): boolean {
     const message = digestIn(bytes);
-    if (message?.report === undefined) return false;
+    if (message?.report === undefined) return this.#receiveVote(source, bytes);
     const { birth, report } = message;
-    if (this.#isStopped || birth !== this.#parts.birth || report.from !== source || !this.#knows(source)) return true;
+    if (!this.#accepts(source, birth, report.from)) return true;
+    this.#dispute?.heard(source, report.life);
     this.#tally.reported(message, report, this.#guard?.survey ?? -1);
     this.#exchange.received(report);
     if (report.asks) this.#startTicking();
     this.#settle();
     return true;
+  }
+
+  #receiveVote(source: EndPoint, bytes: Uint8Array): boolean {
+    const vote = voteIn(bytes);
+    if (vote === undefined) return false;
+    if (!this.#accepts(source, vote.birth, vote.from)) return true;
+    this.#dispute?.receive(vote);
+    this.#settle();
+    this.#dispute?.proceed();
+    return true;
+  }
+
+  #accepts(source: EndPoint, birth: number, from: EndPoint): boolean {
+    return !this.#isStopped && birth === this.#parts.birth && from === source && this.#knows(source);
+  }
+
+  get #canAnswer(): boolean {
+    const isStalled = this.#disputedTicks >= ticks.dispute || this.#dispute?.pausesRequests === true;
+    return !this.#isAwaited && !isStalled && !this.held.isFull;
   }
 
   get #isOn(): boolean {
@@ -235,7 +285,7 @@ export class Confirmation<M> {
     this.held.discard();
     this.#needed = -1;
     this.#disputedTicks = 0;
-    this.#tally = new Tally(this.#now);
+    this.#tally = new Tally(this.#now, this.#now.trail?.histories());
     this.#setMembers();
   }
 
@@ -298,6 +348,7 @@ export class Confirmation<M> {
     this.#exchange.sync();
     this.#settle();
     this.#exchange.tellAll(waits);
+    this.#dispute?.tick();
   }
 
   /** One node's setting turns confirmation on, once that node leads. Only all that report can turn it off. */

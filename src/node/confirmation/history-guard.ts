@@ -20,7 +20,7 @@ export interface GuardParts<M> {
   readonly deliver: (packet: Packet<M>) => void;
 }
 
-type Wanted = Exclude<Guarded, { readonly asks: 'result' }>;
+type Wanted = Exclude<Guarded, { readonly asks: 'result' | 'failure' }>;
 
 /** Something that a sender has asked for. */
 interface Case<M> {
@@ -37,10 +37,12 @@ interface Case<M> {
 
 const casesMax = 256;
 
+const stateKey = (source: EndPoint): string => `state ${source}`;
+
 const keyOf = (wanted: Wanted, source: EndPoint): string => {
   if (wanted.asks === 'change') return wanted.asks;
   // A transfer that is kept waiting starts again with a later state, which must not start the grace period again.
-  return wanted.asks === 'state' ? `state ${source}` : `vote ${source} ${wanted.life}`;
+  return wanted.asks === 'state' ? stateKey(source) : `vote ${source} ${wanted.life}`;
 };
 
 /** A survey asks each member for a link that it reached after the question, so that no delayed report can answer it. */
@@ -62,6 +64,12 @@ export class HistoryGuard<M> {
   /** Whether a message waits for the peers' reports. */
   get isWaiting(): boolean {
     return this.#openCount > 0;
+  }
+
+  /** Whether `member` has asked for a state that it has not been given. */
+  withholdsStateFrom(member: EndPoint): boolean {
+    const known = this.#cases.get(stateKey(member));
+    return known !== undefined && !this.#isConfirmed(known.wanted) && this.#parts.tally().isDisputed;
   }
 
   /** Whether the message may reach the host now. If not, the guard delivers it later. */

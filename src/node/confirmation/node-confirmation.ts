@@ -50,6 +50,7 @@ export const startConfirmation = <T extends HostTypes>(
     heldBytesMax: settings.heldBytesMax,
     timers,
     periodMs: askPeriodMs,
+    isAdministrator: (source) => access.administrators?.(judge.constants).includes(source) === true,
     draw,
     sendAside: (target, message) => transport.sendAside(target, message),
   };

@@ -28,10 +28,6 @@ export class OwnHistory {
     this.#changes = [changeOf(start)];
   }
 
-  get last(): Link {
-    return { position: this.position, digest: this.#lastChange.digest };
-  }
-
   /** The position since which the service's state has been the same. */
   get changedAt(): number {
     return this.#lastChange.position;

@@ -72,12 +72,18 @@ export class ReportExchange {
     this.sync();
   }
 
-  /** A link counts only on disk. Otherwise a replica could crash, and execute its batch again with another result. */
+  /**
+   * A link counts only on disk. Otherwise a replica could crash, and execute its batch again with another result. After
+   * an abstention it does not count at all, because the others may fail the position.
+   */
   sync(): void {
     const tally = this.#parts.tally();
-    if (this.#syncing?.tally === tally && this.#syncing.position === tally.own.position) return;
-    const link = tally.own.last;
-    this.#syncing = { tally, position: link.position };
+    const abstentions = this.#parts.executed().trail?.abstentions ?? [];
+    const position = abstentions.reduce((last, from) => Math.min(last, from - 1), tally.own.position);
+    const digest = tally.own.digestAt(position);
+    if (digest === undefined || (this.#syncing?.tally === tally && this.#syncing.position === position)) return;
+    const link = { position, digest };
+    this.#syncing = { tally, position };
     this.#parts.afterSync(() => {
       if (tally !== this.#parts.tally()) return;
       tally.durable = link;

@@ -11,6 +11,8 @@ export interface Member extends Voter {
   agreed: number;
   /** The lowest position above `agreed` at which it had another history. */
   differsAt: number | undefined;
+  /** The position at which it has promised not to vote. */
+  abstainsAt: number | undefined;
   /** The last survey that it has answered, and its position then. */
   answered: { readonly survey: number; readonly position: number } | undefined;
   /** Its links that this replica has not reached. */
@@ -47,8 +49,14 @@ export class Tally {
   /** Links that peers know to be confirmed, and that this replica has not reached. */
   #claims: Link[] = [];
 
-  constructor(start: HistoryAt) {
-    this.own = new OwnHistory(start);
+  /** `earlier` are the histories that lead to `now`, as far as they are known. */
+  constructor(now: HistoryAt, earlier: readonly HistoryAt[] = []) {
+    this.own = new OwnHistory(earlier[0] ?? now);
+    for (const batch of [...earlier, now]) this.own.executed(batch);
+  }
+
+  get isMember(): boolean {
+    return this.#isMember;
   }
 
   get others(): readonly Member[] {
@@ -68,9 +76,11 @@ export class Tally {
     return this.confirmed?.position ?? -1;
   }
 
-  /** Whether a member has another history, and no majority has confirmed this one that far. */
+  /** Whether a member has another history or abstains, and no majority has confirmed this one that far. */
   get isDisputed(): boolean {
-    return this.#others.some(({ differsAt = -1 }) => differsAt > this.confirmedPosition);
+    return this.#others.some(
+      ({ differsAt = -1, abstainsAt = -1 }) => Math.max(differsAt, abstainsAt) > this.confirmedPosition,
+    );
   }
 
   get differences(): readonly Difference[] {
@@ -99,6 +109,7 @@ export class Tally {
             life,
             agreed: -1,
             differsAt: undefined,
+            abstainsAt: undefined,
             answered: undefined,
             ahead: [],
           },
@@ -110,13 +121,13 @@ export class Tally {
     const member = this.#others.find((other) => other.address === from && other.life === life);
     if (member === undefined) return;
     if (echo === survey && member.answered?.survey !== survey) member.answered = { survey, position: link.position };
-    this.#compare(member, link);
+    this.compare(member, link);
   }
 
   /** Call it after `own` has advanced. */
   compareAhead(): void {
     for (const member of this.#others)
-      if (member.ahead.length > 0) for (const link of member.ahead.splice(0)) this.#compare(member, link);
+      if (member.ahead.length > 0) for (const link of member.ahead.splice(0)) this.compare(member, link);
     if (this.#claims.length > 0) for (const link of this.#claims.splice(0)) this.#compareClaim(link);
   }
 
@@ -129,7 +140,8 @@ export class Tally {
     if (digest !== undefined) this.confirmed = { position, digest };
   }
 
-  #compare(member: Member, link: Link): void {
+  /** Takes a link that is on the member's disk. */
+  compare(member: Member, link: Link): void {
     const { position, digest } = link;
     // A delayed report may describe a history that the member has since replaced by a state transfer.
     if (position <= member.agreed) return;

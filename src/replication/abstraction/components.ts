@@ -8,6 +8,7 @@ import type { ServiceRoles } from '../host/service-host.js';
 import type { Inbound, Outbound, ServiceReplica } from '../protocol/state.js';
 import type { DoneRecord } from '../shared/messages.js';
 import { hasLongReply } from '../shared/session-parts.js';
+import { outlineOf } from '../shared/trail.js';
 
 type Components = readonly Component<ServiceRoles, ServiceReplica>[];
 
@@ -81,6 +82,7 @@ const scalars: Components = [
       ended: [e.sessions.ended.first, e.sessions.ended.next],
       logStart: e.logStart,
       logBytes: e.logBytes,
+      trail: outlineOf(e.trail, e.opsComplete),
     }),
     protocol: ({ executor: e }) => ({
       opsComplete: e.opsComplete,
@@ -92,6 +94,7 @@ const scalars: Components = [
       ended: [e.machine.sessions.ended.first, e.machine.sessions.ended.next],
       logStart: e.logStart,
       logBytes: e.logBytes,
+      trail: outlineOf(e.trail, e.opsComplete),
     }),
   },
   {

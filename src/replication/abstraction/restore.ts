@@ -39,6 +39,7 @@ const restoreExecutor = ({ executor }: ServiceRoles, { executor: e }: ServiceRep
   fill(executor.log, e.log);
   executor.logStart = e.logStart;
   executor.logBytes = e.logBytes;
+  executor.trail = e.trail;
 };
 
 const restoreTransfer = ({ transfer }: ServiceRoles, { transfer: t }: ServiceReplica): void => {

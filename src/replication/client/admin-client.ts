@@ -10,6 +10,7 @@ import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '.
 import { noAdministratorAddress } from '../../system/config/client-config.js';
 import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
+import { rollbackRequest } from '../shared/verdicts.js';
 import { fateOf, membershipIn, orderFor } from './admin-commands.js';
 
 /** The interval between polls for the outcome of an admin command. */
@@ -127,5 +128,21 @@ const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) 
   }
 };
 
+const failBatch: NonNullable<MembershipAdmin['failBatch']> = async (config, replicas, position) => {
+  const transport = await openAdministrator(config);
+  if (E.isLeft(transport)) return transport;
+  try {
+    // The first answers complete the handshakes. Each node fills in the other values, if it accepts the command.
+    await look(transport.right, replicas, lookMs);
+    const command = serviceCodec.encode(rollbackRequest({ opn: 0, position, digest: 0 }));
+    for (const replica of replicas) transport.right.send(replica, command);
+    transport.right.flush();
+    await sleep(pollMs);
+    return E.right(undefined);
+  } finally {
+    await transport.right.close();
+  }
+};
+
 /** The admin commands that list and change the members of a replicated service. */
-export const serviceMembershipAdmin: MembershipAdmin = { ask, order };
+export const serviceMembershipAdmin: MembershipAdmin = { ask, order, failBatch };

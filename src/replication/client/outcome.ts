@@ -36,7 +36,7 @@ export const replyTooLarge: ClientError = {
   tag: 'ReplyTooLarge',
   known: 'not executed',
   message:
-    'REPLY_TOO_LARGE: the replies to this operation and those sent with it are too large for one message, or together they exceed the budget of a request; none of them was executed',
+    'REPLY_TOO_LARGE: the replies to this operation and those sent with it are too large for one message, or together they exceed the budget of a request, or the replicas computed different results for them; none of them was executed',
 };
 
 /** Another value was executed under the request's seqno: another program uses the session. */

@@ -12,6 +12,8 @@ export const keyOf = (request: Request, window: number): number | string => {
   if (request.tag === 'replace') return `${request.configuration}/${request.member}/${request.life}`;
   if (request.tag === 'upgrade' && request.quotaBytes !== undefined) return `q${request.quotaBytes}`;
   if (request.tag === 'upgrade' && request.command !== undefined) return `${request.command} ${request.values?.join()}`;
+  if (request.tag === 'upgrade' && request.verdict !== undefined)
+    return `${request.verdict} ${request.position} ${request.values?.join()}`;
   if (request.tag === 'upgrade') return `v${request.version}`;
   if (request.tag === 'tick') return 'tick';
   if (request.tag === 'change') {

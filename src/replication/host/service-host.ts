@@ -5,6 +5,7 @@ import type { Budget } from '../../key-value/budget.js';
 import { quotaVersion } from '../../key-value/quota.js';
 import { stepWorkBytesMax } from '../../platform/work.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { verdictVersion } from '../../spec/result-history.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { AnyApplication, Applied } from '../shared/application.js';
 import { budgetAfter, chargeOfRead } from '../shared/budgets.js';
@@ -22,6 +23,7 @@ import {
   wireMax,
 } from '../shared/messages.js';
 import { explicitJoinVersion, streamingVersion } from '../shared/streaming.js';
+import { isVerdictInput } from '../shared/verdicts.js';
 import type { ServiceAction } from './action.js';
 import { ApplicationFailure } from './application-failure.js';
 import { Cluster } from './cluster.js';
@@ -89,6 +91,14 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
       case 'change':
         return this.members.orderOf(source, message);
       case 'upgrade':
+        if (isVerdictInput(message)) {
+          if (source === versionSource) this.executor.inform(message);
+          return undefined;
+        }
+        if (message.verdict !== undefined) {
+          const isActive = this.members.version >= Math.max(verdictVersion, message.version);
+          return isActive && source === versionSource ? message : undefined;
+        }
         if (message.quotaBytes !== undefined || message.command !== undefined) {
           const since = message.command === undefined ? quotaVersion : managedVersion;
           const isActive = this.members.version >= since && message.version <= this.members.version;

@@ -15,6 +15,7 @@ import {
   sessionIdsMax,
   sessionsCodec,
 } from '../shared/messages.js';
+import type { UndoneRequest } from '../shared/rollback.js';
 import { type ByteParts, hasLongReply, sessionParts } from '../shared/session-parts.js';
 import type { Cluster } from './cluster.js';
 import { executeKey } from './keys.js';
@@ -123,6 +124,18 @@ export class Sessions {
     this.#dropDone(id, session.floor, Math.min(floor - 1, session.high));
     session.floor = floor;
     this.#scope.touch('executor.sessions', id);
+  }
+
+  /** Replaces the reply to a request that a rollback has failed, or forgets that it was executed. */
+  undo({ session: id, seqno, high, failure }: UndoneRequest): void {
+    const session = this.live.get(id);
+    if (session === undefined) return;
+    const record = this.outcomeOf(id, seqno);
+    if (record !== undefined) this.#dropDone(id, seqno, seqno);
+    if (failure === undefined) {
+      session.high = high;
+      this.#scope.touch('executor.sessions', id);
+    } else if (record !== undefined) this.#setDone({ ...record, reply: failure });
   }
 
   /** Notes the reply to a request of a live session, which was executed at `time`, and makes room for it. */

@@ -2,6 +2,7 @@
 
 import { quotaVersion } from '../../key-value/quota.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { verdictVersion } from '../../spec/result-history.js';
 import { versionSource } from '../../spec/version-source.js';
 import { type Limits, limitNames } from '../shared/configuration.js';
 import {
@@ -16,6 +17,7 @@ import {
   versionOf,
 } from '../shared/messages.js';
 import { explicitJoinVersion } from '../shared/streaming.js';
+import { rollbackIn } from '../shared/verdicts.js';
 import { answerAgain, endedAnswer, refusal } from './machine.js';
 import { changed } from './membership.js';
 import { doneOf, slotOf } from './sessions.js';
@@ -108,6 +110,8 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
     case 'change':
       return { request: changeRequest(s, source, m) };
     case 'upgrade':
+      if (m.verdict !== undefined)
+        return m.verdict === 'rollBack' ? admitSetting(s, source, m, verdictVersion) : ignored;
       if (m.quotaBytes !== undefined) return admitSetting(s, source, m, quotaVersion);
       if (m.command !== undefined) return admitSetting(s, source, m, managedVersion);
       return source === versionSource && isOwed(s, m) ? { request: { tag: 'upgrade', version: m.version } } : ignored;
@@ -119,7 +123,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
 export const isOwed = (s: ServiceReplica, r: Request): boolean => {
   const { sessions, time, membership } = s.executor.machine;
   if (isOfMembers(r)) return r.configuration === membership.configuration;
-  if (r.tag === 'upgrade') return r.version > versionOf(membership);
+  if (r.tag === 'upgrade') return r.version > versionOf(membership) || rollbackIn(r)?.opn === s.executor.opsComplete;
   if (r.tag === 'tick') return r.opn >= s.executor.opsComplete;
   if (r.tag !== 'execute') return !(r.tag === 'close' || sessions.tokens.has(r.token));
   const session = sessions.live.get(r.session);
@@ -140,6 +144,7 @@ export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
   if (r.tag === 'upgrade' && r.command !== undefined) return `${r.command} ${r.values}`;
+  if (r.tag === 'upgrade' && r.verdict !== undefined) return `${r.verdict} ${r.position} ${r.values}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'tick') return 'tick';
   if (r.tag === 'change')

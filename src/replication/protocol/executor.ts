@@ -3,12 +3,15 @@
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { successor } from '../../spec/nat.js';
 import type { Request, View } from '../shared/messages.js';
-import { switchesBuild } from '../shared/requests.js';
+import { switchesBuild, versionOf } from '../shared/requests.js';
 import { logAllowance } from '../shared/streaming.js';
+import { type Trail, withoutStages } from '../shared/trail.js';
+import { hasVerdicts, nothingSkipped } from '../shared/verdicts.js';
 import { reportExecution } from './execution-report.js';
-import { type Answer, batchIn, ran } from './machine.js';
+import { type Answer, batchIn, type Machine, ran } from './machine.js';
 import { expectsNewcomer } from './members.js';
 import { type Decided, type Executor, indexOf, type ServiceReplica, type Transfer } from './state.js';
+import { concluded } from './verdicts.js';
 
 /**
  * Appends a batch to the executed log and trims the log. Batches that no member needs are kept while the log fits one
@@ -53,18 +56,27 @@ const transferAfter = (t: Transfer, opn: number): Transfer => {
   return supplied === t.supplied && inbound === t.inbound ? t : { ...t, supplied, inbound };
 };
 
+/** Completes a new executor. Without a trail it lacks the field, as in the checkpoints of earlier releases. */
+const withTrail = (
+  made: { -readonly [Name in keyof Executor]: Executor[Name] },
+  trail: Trail | undefined,
+): Executor => {
+  if (trail !== undefined) made.trail = trail;
+  return made;
+};
+
 /** Copies `e` with `decided` as its next batch. Listing the fields keeps a single V8 object shape, unlike a spread. */
 export const withDecided = (
-  { opsComplete, machine, log, logStart, logBytes }: Executor,
+  { opsComplete, machine, log, logStart, logBytes, trail }: Executor,
   decided: Decided,
-): Executor => ({
-  opsComplete,
-  machine,
-  decided,
-  log,
-  logStart,
-  logBytes,
-});
+): Executor => withTrail({ opsComplete, machine, decided, log, logStart, logBytes }, trail);
+
+/** The executor that has copied `machine`, the state after `opn` batches. */
+export const installedExecutor = ({ trail }: Executor, opn: number, machine: Machine): Executor =>
+  withTrail(
+    { opsComplete: opn, machine, decided: null, log: PersistentMap.empty(), logStart: opn, logBytes: 0 },
+    trail && withoutStages(trail),
+  );
 
 // Not simulated: of the engines, only WormPaxos calls this.
 /**
@@ -88,24 +100,36 @@ export interface Execution {
 
 /**
  * Executes the decided batch; `undefined` if there is none. `firstNeeded` is the first position that another replica
- * may still ask for.
+ * may still ask for. `skipped` has the places of the batch that this replica cannot compute.
  */
-export const execute = (s: ServiceReplica, firstNeeded: number): Execution | undefined => {
+export const execute = (s: ServiceReplica, firstNeeded: number, skipped = nothingSkipped): Execution | undefined => {
   const { decided, opsComplete, machine } = s.executor;
   if (decided === null) return undefined;
   const { configuration } = s.constants;
   const batch = batchIn(decided.batch);
-  const { machine: after, answers } = ran(configuration, machine, opsComplete, batch);
-  const { log, logStart, logBytes } = batch.requests.some(switchesBuild)
-    ? // Not simulated: only a user's service has builds.
-      { log: PersistentMap.empty<number, Uint8Array>(), logStart: successor(opsComplete), logBytes: 0 }
-    : logged(s, decided.batch, firstNeeded);
+  const skips = hasVerdicts(configuration.app, machine.app, versionOf(machine.membership)) ? skipped : undefined;
+  const run = ran(configuration, machine, opsComplete, batch, skips);
+  const { answers } = run;
+  const { machine: after, trail } = concluded(s, decided.batch, batch, run, skips);
+  const hasRolledBack = trail?.rolledBackAt === opsComplete + 1;
+  const { log, logStart, logBytes } =
+    hasRolledBack || batch.requests.some(switchesBuild)
+      ? // Not simulated: only a user's service has builds.
+        { log: PersistentMap.empty<number, Uint8Array>(), logStart: successor(opsComplete), logBytes: 0 }
+      : logged(s, decided.batch, firstNeeded);
   const mine = decided.ballot !== null && decided.ballot.proposer === indexOf(s);
-  const executor = { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes };
+  const executor = withTrail(
+    { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes },
+    trail,
+  );
+  const transfer = transferAfter(s.transfer, opsComplete);
   reportExecution(executor, { from: machine, batch: decided.batch, answers });
   return {
     executor,
-    transfer: transferAfter(s.transfer, opsComplete),
+    // A snapshot from before the rollback may hold a result that has failed.
+    transfer: hasRolledBack
+      ? { ...transfer, outbound: PersistentMap.empty(), outboundApps: PersistentMap.empty() }
+      : transfer,
     requests: batch.requests,
     answers: mine ? answers : [],
   };

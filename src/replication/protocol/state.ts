@@ -7,6 +7,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { Configuration, ServiceParameters } from '../shared/configuration.js';
 import type { Ballot, Cursor, Member, Membership, ServiceMessage } from '../shared/messages.js';
 import type { Stream } from '../shared/streaming.js';
+import type { Trail } from '../shared/trail.js';
 import { initMachine, type Machine } from './machine.js';
 import { type Queue, queueOf } from './queue.js';
 
@@ -30,6 +31,8 @@ export interface Executor {
   readonly log: PersistentMap<number, Uint8Array>;
   readonly logStart: number;
   readonly logBytes: number;
+  /** Absent until the cluster confirms results under protocol version 9. */
+  readonly trail?: Trail;
 }
 
 /** A state that this replica is receiving. `sessions` holds the pieces of the encoded sessions, by offset. */

@@ -1,11 +1,20 @@
 /** Shows a node the history of its service, so that it can confirm results (README.md, "Confirmed results"). */
 import { confirmedVersion } from '../../refinement/service-control.js';
-import type { Executed, Guarded, ResultAccess, Voter } from '../../refinement/service-results.js';
+import type {
+  Executed,
+  Guarded,
+  ResultAccess,
+  TrailView,
+  VerdictInputs,
+  Voter,
+} from '../../refinement/service-results.js';
 import { choice, type ParameterTable, rolledOut } from '../../spec/constants.js';
-import type { HistoryAt } from '../../spec/result-history.js';
+import { type HistoryAt, verdictVersion } from '../../spec/result-history.js';
 import { historyCommand } from '../service/history.js';
 import type { AnyApplication } from '../shared/application.js';
-import { type Membership, type ServiceMessage, serviceCodec } from '../shared/messages.js';
+import { type Membership, type ServiceMessage, serviceCodec, versionOf } from '../shared/messages.js';
+import { emptyTrail, historiesIn, type Trail } from '../shared/trail.js';
+import { rollbackIn, rollbackRequest } from '../shared/verdicts.js';
 import type { EngineTypes, ServiceTypes } from './types.js';
 
 /** How an engine differs from the library's own state transfer and membership. */
@@ -32,6 +41,7 @@ interface HostReplica {
     readonly app: unknown;
     readonly opsComplete: number;
     readonly decided: unknown;
+    readonly trail?: Trail | undefined;
     readonly sessions: { readonly uses: number; readonly nextId: number };
     readonly members: { readonly life: number; readonly current: Membership };
     takeHistories(): readonly HistoryAt[];
@@ -56,9 +66,26 @@ const guardedInLibrary = (message: ServiceMessage): Guarded | undefined => {
       return { asks: 'vote', life: message.life };
     case 'change':
       return { asks: 'change', removes: message.remove };
+    case 'upgrade': {
+      const rollback = rollbackIn(message);
+      return rollback && { asks: 'failure', position: rollback.position };
+    }
     default:
       return undefined;
   }
+};
+
+const viewOf = (application: AnyApplication, membership: Membership, trail = emptyTrail): TrailView | undefined => {
+  if (versionOf(membership) < verdictVersion) return undefined;
+  const { decided, failedAt, rolledBackAt, abstentions, stages } = trail;
+  const histories = (): readonly HistoryAt[] => historiesIn(trail, application);
+  return { decided, failedAt, rolledBackAt, abstentions, start: stages[0]?.position, histories };
+};
+
+const verdicts: VerdictInputs<ServiceMessage> = {
+  release: (position) => ({ tag: 'upgrade', version: verdictVersion, verdict: 'release', position, values: [] }),
+  abstain: (position) => ({ tag: 'upgrade', version: verdictVersion, verdict: 'abstain', position, values: [] }),
+  rollBack: rollbackRequest,
 };
 
 type Access = ResultAccess<ServiceTypes['state'], ServiceTypes['message']>;
@@ -71,7 +98,7 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
     return app.historyOf && { isWanted: confirmResults === 1, since, heldBytesMax: parameters.heldBytesMax };
   },
   inState: (state): Executed => {
-    const { opsComplete, machine, decided } = state.executor;
+    const { opsComplete, machine, decided, trail } = state.executor;
     return {
       position: opsComplete,
       history: state.constants.configuration.app.historyOf?.(machine.app),
@@ -80,6 +107,7 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
       voters: voters?.inState(state) ?? machine.membership.members,
       hasDecided: decided !== null,
       isNew: machine.sessions.uses === machine.sessions.nextSession,
+      trail: viewOf(state.constants.configuration.app, machine.membership, trail),
     };
   },
   inHost: (host) => {
@@ -94,6 +122,7 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
       voters: voters?.inHost(host as ServiceTypes['host']) ?? members.current.members,
       hasDecided: executor.decided !== undefined,
       isNew: sessions.uses === sessions.nextId,
+      trail: viewOf(executor.application, members.current, executor.trail),
     };
     return { now, batches: executor.takeHistories() };
   },
@@ -103,4 +132,6 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
   },
   guarded: (message) => guardedInLibrary(message) ?? guarded?.(message),
   input: (isOn) => ({ tag: 'upgrade', version: confirmedVersion, ...historyCommand(isOn) }),
+  verdicts,
+  administrators: (constants) => (constants as ServiceTypes['constants']).administrators ?? [],
 });

@@ -5,6 +5,7 @@ import type { HostRefinement } from '../../refinement/host/host-refinement.js';
 import type { ServiceReplica } from '../protocol/state.js';
 import { streamingVersion } from '../shared/streaming.js';
 import { restoredTransfer, storedTransfer } from './stored-snapshots.js';
+import { withStoredTrail } from './stored-trail.js';
 import type { EngineTypes } from './types.js';
 
 const without = <S extends ServiceReplica>(s: S): S => {
@@ -16,7 +17,7 @@ const without = <S extends ServiceReplica>(s: S): S => {
 
 /** The part `stored` of an engine: it leaves out the constants, and keeps state transfers out of checkpoints. */
 export const storedReplica = <T extends EngineTypes>(): HostRefinement<T>['trace'] => {
-  const { strip, restore } = storedWithout<T>(['constants']);
+  const { strip, restore } = withStoredTrail<T['state']>(storedWithout<T>(['constants']));
   return {
     strip: (state) => ({ ...(strip(state) as object), transfer: storedTransfer(state) }),
     restore: (initial, stripped) => {

@@ -18,6 +18,7 @@ import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../share
 import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';
 import { executeCommand } from './commands.js';
+import { containmentOf } from './containment.js';
 import { editMistake } from './edits.js';
 import { applyOperation, fireTimers, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
@@ -146,6 +147,7 @@ export const serviceApplication = (
     expiry: timersOf(code),
     quota,
     comparedReply,
+    containment: containmentOf(code),
     storedCopies: storedCopiesOf(code),
     restoredService: (app) => restored(code, isManaged(app) ? withHistory(app, false) : app),
     upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),

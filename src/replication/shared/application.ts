@@ -135,6 +135,38 @@ export interface StoredCopies extends CopiedRecord {
   executesIn(state: unknown): boolean;
 }
 
+/** One call of a user's code for the log. */
+export interface LoggedCall {
+  /** The position after its batch, and its place in that batch. */
+  readonly position: number;
+  readonly place: number;
+  /** Its operation, or else its kind. */
+  readonly subject: Uint8Array | 'timer' | 'migration';
+  /** Multiplies the limit on CPU time. */
+  readonly scale: number;
+}
+
+/** A node's limits on the CPU time and the memory of a user's code. */
+export interface CallLimits {
+  /** Outside `completes`, a call that exceeds a limit ends the process. */
+  run<A>(call: LoggedCall, work: () => A): A;
+  /** Returns `false` if a `run` within `work` was aborted. */
+  completes(work: () => void): boolean;
+  hasEndedProcess(position: number, place: number): boolean;
+}
+
+/** What a service does with the requests that fail outside its own code (README.md, "Failed positions"). */
+export interface Containment {
+  /** `undefined` where nothing limits the code, as in a tool. */
+  limits(): CallLimits | undefined;
+  /** The result of an operation that this replica cannot compute. It is a failure, which the history covers. */
+  skipped(state: unknown, operation: Uint8Array): Applied<unknown>;
+  /** The reply to an operation at a failed position. */
+  disputed(state: unknown, operation: Uint8Array): Uint8Array;
+  /** The state after a tick at a failed position. Without this, the next tick would cause the same dispute. */
+  withTimersFailed(state: unknown, timeMs: number): unknown;
+}
+
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
   /** Built-in applications charge their work to `budget`, which the operations of a request share. */
@@ -176,6 +208,8 @@ export interface AnyApplication extends Application<unknown> {
    * `apply` cannot do that, because `applyMany` skips its intermediate states and a read must change nothing.
    */
   recorded?(before: unknown, after: unknown, reply: Uint8Array): unknown;
+  /** Services only. */
+  readonly containment?: Containment;
   /** Services only: replicas trust a stored copy of a build less than the build itself. */
   readonly storedCopies?: StoredCopies;
   /** Users' code only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */

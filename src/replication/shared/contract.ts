@@ -62,6 +62,7 @@ export const heldToContractWith = <A>(
     expiry: _expiry,
     quota: _quota,
     command: _command,
+    containment: _containment,
     ...fields
   } = application as AnyApplication;
   return {

@@ -15,6 +15,7 @@ import {
   protocolVersion,
   replicasMax,
   replyFields,
+  type UpgradeRequest,
   upgradeSchema,
   wireMax,
 } from './requests.js';
@@ -135,6 +136,8 @@ export type ServiceMessage =
       readonly quotaBytes?: number;
       readonly command?: ServiceCommand['command'];
       readonly values?: readonly number[];
+      readonly verdict?: NonNullable<UpgradeRequest['verdict']>;
+      readonly position?: number;
     };
 
 /** One message of a kind. */

@@ -69,4 +69,10 @@ export interface MembershipAdmin {
     change: MemberChange,
     timeoutMs: number,
   ) => Promise<E.Either<string, ChangeEnd>>;
+  /** Sends `replicas` the command to fail a disputed batch. Their reports show whether it took effect. */
+  readonly failBatch?: (
+    config: ClusterConfig,
+    replicas: readonly EndPoint[],
+    batch: number,
+  ) => Promise<E.Either<string, void>>;
 }

@@ -119,6 +119,10 @@ export interface NodeView {
     readonly heldMs: number;
     /** Whether a member has other results, and no majority has this node's. */
     readonly isDisputed: boolean;
+    /** Set if only `ironkeel resolve` or one of the `absent` members can end the dispute. */
+    readonly deadlock?: { readonly batch: number; readonly absent: readonly string[] } | undefined;
+    /** The last batch that has failed, because no majority could agree on it. */
+    readonly failedBatch?: number | undefined;
     /** The members with other results. The first batch that differs is between `batch` and `lastBatch`. */
     readonly differences: readonly {
       readonly peer: string;

@@ -74,6 +74,7 @@ export interface EventFields {
   runtimeWarning: Described & { name: string; code: string | undefined };
   confirmResults: { isOn: boolean };
   resultsAgree: Described;
+  batchFailed: Described & { batch: number };
   resultsDiffer: Described & { peers: readonly string[]; batch: number };
   serviceBlocked: Described & { active: number; supported: number };
   serviceVersion: { service: string; version: number; build?: string | undefined };

@@ -5,9 +5,9 @@ import { forgetting } from './election.js';
 import { type Effect, packetTo, type Replica, withRoles } from './state.js';
 
 /** Executes the next batch. Returns `undefined` if it is not decided yet. */
-export const executed = (s: Replica): Effect | undefined => {
+export const executed = (s: Replica, skipped?: readonly number[]): Effect | undefined => {
   const { decided, opsComplete } = s.executor;
-  const execution = decided === null ? undefined : execute(s, Math.min(...s.acceptor.checkpoints));
+  const execution = decided === null ? undefined : execute(s, Math.min(...s.acceptor.checkpoints), skipped);
   if (execution === undefined) return undefined;
   const { executor, transfer, requests, answers } = execution;
   const state = withRoles(s, {

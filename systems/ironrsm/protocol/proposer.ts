@@ -3,6 +3,7 @@
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { admit } from '../../../src/replication/protocol/admission.js';
 import { appended, dropped, type Queue, queueOf } from '../../../src/replication/protocol/queue.js';
+import { informed } from '../../../src/replication/protocol/verdicts.js';
 import { measuredSince, measurementBytes } from '../../../src/replication/shared/measured-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
@@ -74,9 +75,12 @@ export const held = (s: Replica, r: Request): Effect => {
 
 /** Handles a message that may become a request. Followers hold most requests too, so the next leader proposes them. */
 export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage): Effect => {
+  const executor = informed(s, source, m);
+  if (executor !== undefined) return nothing(withRoles(s, { executor }));
   const { answer, request } = admit(s, source, m);
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
-  // A follower drops quotas and service commands, because only those from the leader's own node count.
+  // A follower drops quotas and service commands, because only those from the leader's own node count. It holds
+  // a rollback, so that it suspects a leader that is too far behind to propose one.
   if (m.tag === 'upgrade' && (m.quotaBytes ?? m.command) !== undefined && !isMine(s)) return nothing(s);
   // A follower drops a `close`, because a pending close must not make it suspect the leader. If the close is lost, the
   // idle session can be evicted later.

@@ -1,6 +1,6 @@
 /** The state of a replica of the system `raft`: the replicated service, and the core that orders its log. */
 
-import { E, type EndPoint, type Packet, PersistentMap, type Successor } from '../../../src/protocol/index.js';
+import { E, type EndPoint, type Packet, type Successor } from '../../../src/protocol/index.js';
 import {
   batchIn,
   decodeSessions,
@@ -8,6 +8,7 @@ import {
   encodeSessionParts,
   indexIn,
   initService,
+  installedExecutor,
   isTableFull,
   membershipOf,
   packetTo,
@@ -106,19 +107,11 @@ export const serviceFront: Front<Replica> = {
     if (E.isLeft(decoded) || verifies?.({ headState: sessionTablesOf(decoded.right), app }) === false) return undefined;
     const { time, sessions, membership } = decoded.right;
     const machine = { time, app, sessions, membership };
-    return withParts(s, {
-      executor: {
-        opsComplete: index,
-        machine,
-        decided: null,
-        log: PersistentMap.empty(),
-        logStart: index,
-        logBytes: 0,
-      },
-    });
+    return withParts(s, { executor: installedExecutor(s.executor, index, machine) });
   },
   // Not simulated: only a user's service has builds. The executor's own log starts right after a switch to one.
-  baseMin: ({ constants, executor: { logStart }, raft }) => {
+  baseMin: ({ constants, executor: { logStart, trail }, raft }) => {
+    if (trail?.rolledBackAt === logStart) return logStart;
     const entry = constants.configuration.app.command && raft.log.entries.get(logStart);
     return entry &&
       batchIn(entry.data).requests.some(

@@ -9,6 +9,7 @@ import {
   execute,
   fittingCount,
   indexIn,
+  informed,
   isMember,
   isTickDue,
   itemsOf,
@@ -57,6 +58,8 @@ const reconfigured = (s: Replica, request: ChangeRequest, nowMs: number): Replic
 
 /** Every replica queues a request: it may be the next leader. */
 export const admitted = (s: Replica, { source, message }: Packet<AdmittedMessage>, nowMs: number): Effect => {
+  const executor = informed(s, source, message);
+  if (executor !== undefined) return nothing(withParts(s, { executor }));
   const { answer, request } = admit(s, source, message);
   if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
   if (request === undefined) return nothing(s);
@@ -140,8 +143,8 @@ export const decided = (s: Replica): Effect | undefined => {
   return nothing(withParts(s, { executor: withDecided(s.executor, { ballot, batch: entry.data }) }));
 };
 
-export const executed = (s: Replica): Effect | undefined => {
-  const execution = execute(s, Infinity);
+export const executed = (s: Replica, skipped?: readonly number[]): Effect | undefined => {
+  const execution = execute(s, Infinity, skipped);
   if (execution === undefined) return undefined;
   const { executor, transfer, answers } = execution;
   const raft = versionOf(executor.machine.membership) >= measuredVersion ? measuring(s.raft) : s.raft;

@@ -11,9 +11,17 @@ import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
 import { quorumSize, type ServiceReplica } from '../../protocol/state.js';
 import type { ServiceTypes } from '../../refinement/types.js';
-import type { AnyApplication } from '../../shared/application.js';
-import { parted, type ServiceMessage } from '../../shared/messages.js';
-import { type Acknowledged, ledgerApplication, marksIn, type Outcome, oneHistory, usualOutcome } from './ledger.js';
+import type { AnyApplication, CallLimits, Containment } from '../../shared/application.js';
+import { applicationTime, parted, type ServiceMessage } from '../../shared/messages.js';
+import {
+  type Acknowledged,
+  failedText,
+  ledgerApplication,
+  marksIn,
+  type Outcome,
+  oneHistory,
+  usualOutcome,
+} from './ledger.js';
 import { latestMembership } from './progress.js';
 
 type Cluster = SimulatedCluster<ServiceTypes>;
@@ -30,7 +38,9 @@ class Deviations {
   readonly #kinds: number;
   readonly #chance: number;
   /** For each write, the outcomes of the kinds that deviate. */
-  readonly #outcomes = new Map<number, ReadonlyMap<number, Outcome>>();
+  readonly #outcomes = new Map<string, ReadonlyMap<number, Outcome>>();
+  /** For each call in the log, the kinds that cannot compute it. */
+  readonly #failing = new Map<string, readonly number[]>();
 
   constructor(random: Random, kinds: number) {
     this.#random = random;
@@ -46,7 +56,20 @@ class Deviations {
     return this.#random.int(0, this.#kinds - 1);
   }
 
-  outcomeOf(kind: number, write: number): Outcome {
+  /** Mostly all kinds fail, as they do at a loop. Otherwise one does, as at a heap that is smaller than the others. */
+  cannotCompute(kind: number, call: string): boolean {
+    const random = this.#random;
+    const draw = (): readonly number[] => {
+      if (this.isHealed || !random.chance(this.#chance / 4)) return [];
+      return random.chance(0.7) ? Array.from({ length: this.#kinds }, (_, i) => i) : [this.drawKind()];
+    };
+    const kinds = this.#failing.get(call) ?? draw();
+    this.#failing.set(call, kinds);
+    this.hasDeviated ||= kinds.length > 0;
+    return kinds.includes(kind);
+  }
+
+  outcomeOf(kind: number, write: string): Outcome {
     const outcomes = this.#outcomes.get(write) ?? this.#draw();
     this.#outcomes.set(write, outcomes);
     return outcomes.get(kind) ?? usualOutcome;
@@ -56,6 +79,8 @@ class Deviations {
     const random = this.#random;
     if (this.isHealed || !random.chance(this.#chance)) return new Map();
     const field = random.pick(['mark', 'note'] as const);
+    const all = Array.from({ length: this.#kinds }, (_, i) => i);
+    if (random.chance(0.4)) return new Map(all.map((kind) => [kind, { ...usualOutcome, [field]: String(kind) }]));
     const kinds = random.chance(0.6) ? [this.drawKind()] : [this.drawKind(), this.drawKind()];
     return new Map(kinds.map((kind) => [kind, { ...usualOutcome, [field]: random.pick(['x', 'x', 'y']) }]));
   }
@@ -65,46 +90,59 @@ class Deviations {
 class Machine {
   readonly application: AnyApplication;
   #kind: number;
-  readonly #computed: Outcome[] = [];
+  /** By the log's time, and then by the number of earlier writes. After a rollback, only the time is new. */
+  readonly #computed = new Map<number, Map<number, Outcome>>();
   readonly #deviations: Deviations;
 
   /** Without `isAlwaysFaulty`, it deviates only while results are confirmed, as they are not before an upgrade. */
   constructor(kind: number, deviations: Deviations, isAlwaysFaulty: boolean) {
-    let mayDeviate = false;
-    const ledger = ledgerApplication((write) => (mayDeviate ? this.#outcomeAt(write) : usualOutcome));
+    let timeMs: number | undefined;
+    const ledger = ledgerApplication((write) => (timeMs === undefined ? usualOutcome : this.#outcomeAt(timeMs, write)));
+    const limits: CallLimits = {
+      run: (_, work) => work(),
+      completes: (work) => {
+        work();
+        return true;
+      },
+      hasEndedProcess: (position, place) => deviations.cannotCompute(this.#kind, `${position} ${place}`),
+    };
     this.#kind = kind;
     this.#deviations = deviations;
     this.application = {
       ...ledger,
+      containment: { ...(ledger.containment as Containment), limits: () => limits },
       apply: (app, operation, nowMs) => {
-        mayDeviate = isAlwaysFaulty || ledger.historyOf?.(app) !== undefined;
-        return ledger.apply(app, operation, nowMs);
+        timeMs = isAlwaysFaulty || ledger.historyOf?.(app) !== undefined ? nowMs : undefined;
+        const applied = ledger.apply(app, operation, nowMs);
+        timeMs = undefined;
+        return applied;
       },
     };
   }
 
-  /** A new process may have other inputs, and executes again the `writes` that its disk has lost. */
-  restarts(writes: number, kind: number | undefined): void {
-    this.#computed.length = Math.min(this.#computed.length, writes);
+  /** A new process may have other inputs, and executes again the writes after `timeMs`, which its disk has lost. */
+  restarts(timeMs: number, kind: number | undefined): void {
+    for (const time of this.#computed.keys()) if (time > timeMs) this.#computed.delete(time);
     this.#kind = kind ?? this.#kind;
   }
 
-  #outcomeAt(write: number): Outcome {
-    const known = this.#computed[write];
+  #outcomeAt(timeMs: number, write: number): Outcome {
+    const computed = this.#computed.get(timeMs) ?? new Map<number, Outcome>();
+    const known = computed.get(write);
     if (known !== undefined) return known;
-    const outcome = this.#deviations.outcomeOf(this.#kind, write);
+    const outcome = this.#deviations.outcomeOf(this.#kind, `${timeMs} ${write}`);
     if (outcome.mark !== usualOutcome.mark) this.#deviations.count('replica computes another state');
     if (outcome.note !== usualOutcome.note) this.#deviations.count('replica computes another reply');
     this.#deviations.hasDeviated ||= outcome !== usualOutcome;
-    this.#computed[write] = outcome;
+    this.#computed.set(timeMs, computed.set(write, outcome));
     return outcome;
   }
 }
 
 const textsIn = (value: Uint8Array): readonly string[] =>
-  parted(value).flatMap((part) => {
+  parted(value).map((part) => {
     const reply: unknown = JSON.parse(Buffer.from(part).toString());
-    return typeof reply === 'string' ? [reply] : [];
+    return typeof reply === 'string' ? reply : failedText;
   });
 
 const keyOf = ({ source, message }: Packet<ServiceMessage>): string =>
@@ -157,12 +195,16 @@ class Replies {
 const digestOf = ({ constants, executor }: ServiceReplica): number | undefined =>
   constants.configuration.app.historyOf?.(executor.machine.app)?.digest;
 
+/** A difference may precede the switch of versions, or a change of members, after which it takes an operator. */
+const canRollBack = ({ executor: { trail, machine } }: ServiceReplica): boolean =>
+  trail !== undefined && trail.decided > 0 && trail.decided + 1 >= machine.membership.since;
+
 /** Each host's digest when it last had executed a number of batches. */
 type Histories = ReadonlyMap<EndPoint, Map<number, number | undefined>>;
 
 /**
  * Whether the running voters are too few, or no majority has one state and one of them is disputed. A member that is
- * ahead or has gone down disputes it too, and a voter that lags gets no state then.
+ * ahead or has gone down disputes it too. If all members run and can fail a position, they must end any dispute.
  */
 const lacksMajority = (histories: Histories, { running, stateOf }: Healed<ServiceReplica>): boolean => {
   const hosts = [...histories.keys()];
@@ -172,6 +214,7 @@ const lacksMajority = (histories: Histories, { running, stateOf }: Healed<Servic
   );
   const voters = all.filter((host) => running.includes(host));
   const quorum = quorumSize(members.length);
+  if (voters.length === members.length && voters.every((host) => canRollBack(stateOf(host)))) return false;
   const digests = voters.map((host) => digestOf(stateOf(host)));
   const isShared = (digest: number | undefined): boolean => digests.filter((one) => one === digest).length >= quorum;
   const differ = (behind: EndPoint, ahead: EndPoint): boolean => {
@@ -182,6 +225,15 @@ const lacksMajority = (histories: Histories, { running, stateOf }: Healed<Servic
   };
   const isDisputed = (voter: EndPoint): boolean => all.some((other) => differ(voter, other) || differ(other, voter));
   return voters.length < quorum || (!digests.some(isShared) && voters.some(isDisputed));
+};
+
+const countVerdicts = ({ before, step, after }: Transition<ServiceTypes>, deviations: Deviations): void => {
+  const was = before.executor.trail;
+  const is = after.executor.trail;
+  if (step.tag === 'execute' && 'witness' in step) deviations.count('replica skips a call');
+  if (is === undefined) return;
+  if (is.rolledBackAt > (was?.rolledBackAt ?? 0)) deviations.count('replica rolls back');
+  if (is.abstentions.length > (was?.abstentions.length ?? 0)) deviations.count('replica abstains');
 };
 
 /** `cluster`, whose application must be a `ledgerApplication`, on machines that deviate. */
@@ -204,8 +256,8 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
     }),
     onProcess: (process) => {
       cluster.onProcess?.(process);
-      const { length } = marksIn(process.state().executor.machine.app);
-      machines.get(process.host)?.restarts(length, random.chance(0.3) ? deviations.drawKind() : undefined);
+      const timeMs = applicationTime(process.state().executor.machine);
+      machines.get(process.host)?.restarts(timeMs, random.chance(0.3) ? deviations.drawKind() : undefined);
     },
     mayDiffer: (host) => {
       deviations.count('outvoted replica stops');
@@ -228,6 +280,9 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
         tally?.observe(transition, isPartitioned);
         replies.stepped(transition);
         const { after } = transition;
+        countVerdicts(transition, deviations);
+        if (after.executor.trail?.rolledBackAt === after.executor.opsComplete)
+          histories.get(after.constants.me)?.clear();
         histories.get(after.constants.me)?.set(after.executor.opsComplete, digestOf(after));
       },
       counts: () => ({ ...tally?.counts(), ...deviations.counts, 'acknowledged result': replies.acknowledged.length }),

@@ -43,6 +43,9 @@ export const ledgerApplication = (outcomeAt: (writes: number) => Outcome): AnyAp
 
 export const marksIn = (app: unknown): string => (ownStateOf(app) as { readonly marks: string }).marks;
 
+/** Stands for any error reply. Such a write must have no other reply. */
+export const failedText = 'failed';
+
 /** A reply that a client received. */
 export interface Acknowledged {
   /** Equal for a write and its retries; absent for a read. */
@@ -60,13 +63,17 @@ export const oneHistory = (replies: readonly Acknowledged[]): Check => {
   let longest = '';
   for (const { request, text, mark = '' } of replies) {
     const [before = '', note] = text.split('|');
+    if (request !== undefined && (replyTo.get(request) ?? text) !== text)
+      return violated('INVARIANT', rule, { request, reply: replyTo.get(request), 'and then': text });
+    if (text === failedText) {
+      if (request !== undefined) replyTo.set(request, text);
+      continue;
+    }
     const marks = note === undefined ? before : before + mark;
     if (!marks.startsWith(longest) && !longest.startsWith(marks))
       return violated('INVARIANT', rule, { acknowledged: longest, 'but also': marks });
     if (marks.length > longest.length) longest = marks;
     if (note === undefined || request === undefined) continue;
-    if ((replyTo.get(request) ?? text) !== text)
-      return violated('INVARIANT', rule, { request, reply: replyTo.get(request), 'and then': text });
     if ((requestAt.get(before.length) ?? request) !== request)
       return violated('INVARIANT', rule, { write: before.length, of: [requestAt.get(before.length), request] });
     replyTo.set(request, text);

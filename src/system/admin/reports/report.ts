@@ -54,6 +54,10 @@ const results = t.type({
   differences: t.readonlyArray(
     t.type({ peer: t.string, batch: t.number, lastBatch: t.number, request: optional(t.string) }),
   ),
+  /** Set if only `ironkeel resolve` or one of the absent members can end the dispute. */
+  deadlock: optional(t.type({ batch: t.number, absent: t.readonlyArray(t.string) })),
+  /** The last batch that has failed, because no majority could agree on it. */
+  failedBatch: optional(t.number),
 });
 
 const state = t.type({

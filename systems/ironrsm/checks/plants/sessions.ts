@@ -101,7 +101,7 @@ export const sessionPlants: readonly RsmPlant[] = [
     patches: [
       {
         file: library('protocol/executor'),
-        find: 'ran(configuration, machine, opsComplete, batch)',
+        find: 'ran(configuration, machine, opsComplete, batch, skips)',
         replace:
           'ran({ ...configuration, parameters: { ...configuration.parameters, clock: s.election.epochEndMs } }, machine, opsComplete, batch)',
       },
