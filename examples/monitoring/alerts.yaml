@@ -106,3 +106,35 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is close to its limit of Redis connections"
           description: Look for clients that leak connections, or raise the limit on open files.
+      - alert: IronkeelCertificateExpires
+        expr: ironkeel_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.role }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: Renew it, as in docs/guides/secure.md. Clients cannot connect after it has expired.
+      - alert: IronkeelBackupOverdue
+        # A restart sets the metric to 0, so the rule looks back. It leaves a new cluster 26 hours for its first backup.
+        expr: >-
+          time() - max by (job, cluster) (max_over_time(ironkeel_backup_timestamp_seconds[26h])) > 26 * 3600
+          and on (job, cluster) max_over_time(ironkeel_backup_timestamp_seconds[1d] offset 26h)
+          and on (job, cluster) ironkeel_backup_timestamp_seconds
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has had no complete backup for 26 hours"
+          description: Read the log of the scheduled backup, or set one up as in docs/guides/backup-and-restore.md.
+      - alert: IronkeelLoginsRefused
+        expr: rate(ironkeel_logins_refused_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing a {{ $labels.credential }}"
+          description: A client still uses an old credential, or someone is guessing.
+      - alert: IronkeelRequestsFailing
+        # A series appears with the first request of its name, and increase would miss that request.
+        expr: >-
+          increase(ironkeel_service_requests_total{outcome="failed"}[10m]) > 0
+          or (ironkeel_service_requests_total{outcome="failed"} > 0 unless ironkeel_service_requests_total offset 10m)
+        labels: { severity: warning }
+        annotations:
+          summary: "The request {{ $labels.request }} fails on {{ $labels.instance }}"
+          description: The service has a bug. The event requestFailed in the node's log has the stack.

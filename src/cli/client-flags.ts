@@ -5,7 +5,7 @@ import type { NameOptions } from '../network/names/options.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
 import { unlistedClientAdvice } from '../system/config/client-config.js';
-import { isReadableByAll, readersOf } from '../system/config/key-file.js';
+import { isReachableByAll, readersOf } from '../system/config/key-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
@@ -42,7 +42,7 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
       `The cluster accepts only the client keys listed in ${file}. Pass your secret key file with --key${unlistedClientAdvice(loaded.config)}.`,
     );
   const own = key === undefined ? undefined : keyIn(key);
-  if (key !== undefined && isReadableByAll(key)) process.stderr.write(`ironkeel: ${readersOf(key)}.\n`);
+  if (key !== undefined && isReachableByAll(key)) process.stderr.write(`ironkeel: ${readersOf(key)}.\n`);
   // A command may open several sockets, and each learns the same.
   const printed = new Set<string>();
   const onNews: ClientKeys['onNews'] = ({ message }) => {

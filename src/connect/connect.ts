@@ -9,7 +9,7 @@ import type { Connection, ConnectOptions, Opener, ServiceMethods } from './conne
  */
 export const connect = async <Calls extends ServiceCalls = Record<never, never>>(
   configFile: string | URL,
-  options: ConnectOptions & { readonly api?: (AnyService & { readonly calls?: Calls }) | undefined } = {},
+  options: ConnectOptions & { readonly api?: (AnyService & { readonly calls?: Calls }) | null | undefined } = {},
 ): Promise<Connection & ServiceMethods<Calls>> => {
   const path = configFile instanceof URL ? fileURLToPath(configFile) : configFile;
   if (typeof path !== 'string')

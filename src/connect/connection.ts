@@ -15,7 +15,7 @@ export interface CallSettings {
 /** The options of `connect`. */
 export interface ConnectOptions extends CallSettings {
   /** The cluster's service, which gives the connection a typed method for each request. */
-  readonly api?: AnyService | undefined;
+  readonly api?: AnyService | null | undefined;
   /** The file of this client's secret key, for a cluster that accepts only listed clients. */
   readonly keyFile?: string | undefined;
   /** The cluster's system, if the program has imported it. The configuration's module is then not loaded. */

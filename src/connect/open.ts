@@ -1,5 +1,6 @@
 /** Opens a connection: loads the configuration, the system and the key as the command line does. */
 
+import { existsSync } from 'node:fs';
 import { timeoutProblem } from '../client/failure.js';
 import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
 import { operationsOf, serviceOf } from '../registry/operations.js';
@@ -96,11 +97,16 @@ const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
 };
 
 /** The given service must be the cluster's. Another one could send requests that mean something else there. */
-const serviceFor = async (loaded: LoadedCluster, given: AnyService | undefined): Promise<AnyService | undefined> => {
+const serviceFor = async (loaded: LoadedCluster, given: ConnectOptions['api']): Promise<AnyService | undefined> => {
+  if (given === null) return loaded.system.api;
   const own = isBundled && given !== undefined ? loaded.system.api : await serviceOf(loaded);
+  const { system, application = '' } = loaded.config;
+  if ((given ?? own) === undefined && isModulePath(application) && !existsSync(application.replace(/#.*/, '')))
+    throw new UsageError(
+      `The application's module ${application} does not exist on this machine. Copy it there, or pass the service as "api". To send only raw requests, pass "api: null".`,
+    );
   if (given === undefined) return own;
   const { name } = definitionOf(given);
-  const { system, application = '' } = loaded.config;
   if (own === undefined ? isModulePath(application) : own.name === name) return given;
   throw new UsageError(
     `"api" is the service ${name}, but the cluster runs ${own?.name ?? system}. Pass the cluster's service, or omit "api".`,

@@ -7,6 +7,8 @@ import type { Host } from '../host/host.js';
 export interface NodeTimes {
   /** A step of the host, or of the protocol if it runs instead. */
   readonly step: Durations;
+  /** Whether such a step is in progress. */
+  readonly host?: { isRunning: boolean };
   /** The judgement of a step. */
   readonly judge: Durations;
   /** A disk sync. */
@@ -18,17 +20,26 @@ export interface NodeTimes {
 /** Empty measurements. */
 export const newNodeTimes = (): Required<NodeTimes> => ({
   step: new Durations(),
+  host: { isRunning: false },
   judge: new Durations(),
   sync: new Durations(),
   diskCalls: new Int32Array(new SharedArrayBuffer(4)),
 });
 
 /** `host`, each of whose steps adds to `times`. */
-export const timedHost = <M, W>(host: Host<M, W>, times: Durations): Host<M, W> => ({
+export const timedHost = <M, W>(
+  host: Host<M, W>,
+  { step, host: state = { isRunning: false } }: NodeTimes,
+): Host<M, W> => ({
   next: (io) => {
     const sinceMs = performance.now();
-    host.next(io);
-    times.add(performance.now() - sinceMs);
+    state.isRunning = true;
+    try {
+      host.next(io);
+    } finally {
+      state.isRunning = false;
+    }
+    step.add(performance.now() - sinceMs);
   },
   wakeAtMs: () => host.wakeAtMs(),
 });

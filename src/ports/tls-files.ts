@@ -26,6 +26,8 @@ export type PemTexts = ReadonlyMap<PemFile, string>;
 export interface Credentials {
   readonly texts: PemTexts;
   readonly certificate: X509Certificate;
+  /** The rest of its chain, and the authorities of clients. */
+  readonly authorities: readonly X509Certificate[];
   readonly options: SecureContextOptions;
 }
 
@@ -122,7 +124,7 @@ export const credentialsIn = (files: TlsFiles, texts: PemTexts): Credentials => 
   };
   // OpenSSL has checks of its own, such as the size of the key.
   createSecureContext(options);
-  return { texts, certificate: chain[0], options };
+  return { texts, certificate: chain[0], authorities: [...chain.slice(1), ...(authorities ?? [])], options };
 };
 
 /** One sentence for an error that a function of this file has thrown. */

@@ -30,6 +30,10 @@ export class TlsRenewal {
     this.#install = install;
   }
 
+  get inUse(): Credentials {
+    return this.#inUse;
+  }
+
   /** Applies the files as they are now. */
   async reload(): Promise<Renewed> {
     this.#lastRead = await this.#read();

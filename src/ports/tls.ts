@@ -1,6 +1,8 @@
 /** TLS for a gateway: turns accepted sockets into encrypted ones. */
+
 import type { Socket } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
+import { sendSignal } from '../platform/signals.js';
 import { E } from '../spec/prelude.js';
 import { codeOf, credentialsIn, problemOf, readTexts, type TlsFiles, validityWarning } from './tls-files.js';
 import { TlsRenewal } from './tls-renewal.js';
@@ -48,6 +50,8 @@ const setUp = (
   });
   server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
     const code = codeOf(error);
+    if (socket.authorizationError || code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE')
+      sendSignal({ tag: 'loginRefused', credential: 'certificate' });
     // Node.js reports a client whose certificate it has rejected as a reset.
     if (socket.authorizationError) onFailure(`the client's certificate was rejected (${socket.authorizationError})`);
     else if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') onFailure(`the client does not use TLS; ${advice}`);

@@ -1,4 +1,5 @@
 /** The Redis commands about the connection, as far as client libraries need them to connect. */
+import { sendSignal } from '../platform/signals.js';
 import { type Args, databaseError, int64Of, lower, quoted, syntaxError, textOf, wrongNumber } from './arguments.js';
 import {
   type ConnectionCommand,
@@ -23,7 +24,10 @@ const wrongPass = errorReply('WRONGPASS invalid username-password pair or user i
 const logIn = (connection: ConnectionState, name: string, password: Uint8Array): Reply | undefined => {
   const { users } = connection;
   const isRight = users === undefined ? name === 'default' : isPasswordOf(users, name, password);
-  if (!isRight) return wrongPass;
+  if (!isRight) {
+    sendSignal({ tag: 'loginRefused', credential: 'password' });
+    return wrongPass;
+  }
   connection.user = name;
   return undefined;
 };

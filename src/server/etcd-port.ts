@@ -6,6 +6,7 @@ import { measuredVersion } from '../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../spec/endpoint.js';
 import { defaultStoreBytes } from '../system/config/memory-limit.js';
 import { UsageError } from '../system/define/tools/outcome.js';
+import type { Log } from '../system/monitoring/events.js';
 import { connectionBudget } from './connection-budget.js';
 import { checkClientUrls, retentionOf } from './etcd-settings.js';
 import {
@@ -62,6 +63,17 @@ const tlsPort = { name: 'etcd', flag: '--etcd', advice: 'use an https:// endpoin
 export const versionMinOf = (application: string | undefined): number | undefined =>
   application === 'etcd' ? measuredVersion : undefined;
 
+/** Such a client retries without end, so the cause is logged once. */
+const invalidHeadersLog = (log: Log): (() => void) => {
+  let isLogged = false;
+  return () => {
+    const message =
+      "the etcd port refused a request with invalid HTTP/2 headers. etcd's Go client 3.5.0, as in CoreDNS 1.8.4, sends such an :authority: upgrade the client";
+    if (!isLogged) log('warn', 'invalidHeaders', { message });
+    isLogged = true;
+  };
+};
+
 /** Opens the port of `--etcd` for the node at `me`, if that flag is given. Throws a `UsageError` if it cannot. */
 export const openEtcdPort = async (
   flags: EtcdFlags,
@@ -93,6 +105,7 @@ export const openEtcdPort = async (
     // An HTTP/2 session takes several times the memory of a Redis connection.
     memory: gatewayMemory(log, 2),
     handshake,
+    onInvalidHeaders: invalidHeadersLog(log),
     onAnswered,
   });
   const onError = throttled((reason) => {

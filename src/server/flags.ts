@@ -16,6 +16,7 @@ export interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly join?: boolean;
   readonly autoJoin?: boolean;
   readonly acceptCopy?: boolean;
+  readonly acceptReadableKey?: boolean;
   readonly acceptUnlocked?: boolean;
   readonly check: string;
   readonly monitor?: string;

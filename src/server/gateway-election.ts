@@ -1,10 +1,12 @@
 /** Connects a node's Redis gateway to those of the other members, so that they name the same Sentinel master. */
+
 import { connect, isIPv4 } from 'node:net';
 import type { GatewayAddress } from '../ports/address.js';
 import type { GatewayChannel } from '../redis/sentinel/election.js';
 import type { RespPort } from '../redis/server.js';
 import { addressOf, isHostName } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { certificateOfPort } from './certificate-ends.js';
 import type { ServeFlags } from './flags.js';
 import { localAddressOf } from './host-names.js';
 
@@ -40,5 +42,15 @@ export const startElection = async (
 ): Promise<void> => {
   if (channel === undefined) return;
   const address = { host: await announcedHost(port.host, addressOf(channel.me)), port: port.port };
-  port.election.start({ channel, address, settings: settingsOf(flags), isRefused });
+  const name = addressOf(channel.me);
+  const resolved = isHostName(name) ? await localAddressOf(name) : undefined;
+  const isNamed = resolved !== undefined && E.isRight(resolved) && resolved.right === address.host;
+  // A client verifies the master's certificate against the host that a Sentinel has given it.
+  const usesNames = (): boolean => {
+    const certificate = certificateOfPort('Redis');
+    if (!isNamed || certificate === undefined || certificate.checkIP(address.host.replace(/%.*/, '')) !== undefined)
+      return false;
+    return certificate.checkHost(name.replace(/\.$/, '')) !== undefined;
+  };
+  port.election.start({ channel, address, usesNames, settings: settingsOf(flags), isRefused });
 };

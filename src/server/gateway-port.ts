@@ -16,6 +16,7 @@ import { UsageError } from '../system/define/tools/outcome.js';
 import { packageVersion } from '../system/modules/package-root.js';
 import { byteWords } from '../system/monitoring/byte-words.js';
 import type { Log } from '../system/monitoring/events.js';
+import { watchCertificateEnds } from './certificate-ends.js';
 import { followCertificate } from './certificates.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';
@@ -141,6 +142,7 @@ export const handshakeOf = async (
   if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
   if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
   followCertificate(port.name, tls.right.renewal, log);
+  watchCertificateEnds(port.name, tls.right.renewal, log);
   return tls.right.handshake;
 };
 

@@ -1,12 +1,15 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
+import { onSignal } from '../platform/signals.js';
 import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 import type { Log } from '../system/monitoring/events.js';
+import { expiredCertificate } from './certificate-ends.js';
 import { listenAddress } from './host-names.js';
 import type { Measured } from './metrics.js';
 import type { OpenPort } from './metrics-port.js';
 import { logSettings } from './process-log.js';
+import { SignalCounts } from './signal-counts.js';
 
 /** Parses `--metrics`. */
 export const metricsAddress = (text: string): GatewayAddress => {
@@ -29,8 +32,10 @@ export const openMetricsPort = async (
     import('./metrics-thread/thread.js'),
   ]);
   const { observer, dataDir } = measured;
-  const metrics = async () => (await import('./metrics.js')).metricsOf(measured);
-  const answerTo = (path: string) => answerOf({ unready: () => observer.unreadyForClients(), metrics }, path);
+  const signals = new SignalCounts(() => observer.times.host.isRunning);
+  const unready = (): string | undefined => observer.unreadyForClients() ?? expiredCertificate();
+  const metrics = async () => (await import('./metrics.js')).metricsOf(measured, signals);
+  const answerTo = (path: string) => answerOf({ unready, metrics }, path);
   const takeHere = () => MetricsPort.take(address, answerTo, connectionsMax);
   const warn = ({ name, message, code }: NodeJS.ErrnoException): void =>
     log('warn', 'runtimeWarning', { message: `the thread of the metrics port failed: ${message}`, name, code });
@@ -49,5 +54,10 @@ export const openMetricsPort = async (
       `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`,
     );
   log('info', 'metrics', { port: taken.port });
-  return taken;
+  const stopCounting = onSignal((signal) => signals.receive(signal));
+  const close = (): Promise<void> => {
+    stopCounting();
+    return taken.close();
+  };
+  return { port: taken.port, close };
 };

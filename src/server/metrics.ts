@@ -1,4 +1,5 @@
 /** A node's Prometheus metrics, read from its current state at each scrape. */
+
 import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
 import { isSystemError } from '../host/disk.js';
@@ -10,7 +11,9 @@ import { setAsideAmong } from '../storage/set-aside.js';
 import type { NodeObserver } from '../system/monitoring/node-observer.js';
 import { progressOf } from '../system/monitoring/transfer-watch.js';
 import type { NodeStats, ObservedNode } from '../system/real-node/serve.js';
+import { certificateEnds, expiredCertificate } from './certificate-ends.js';
 import { droppedOutputLines } from './process-log.js';
+import type { SignalCounts } from './signal-counts.js';
 
 /** The sources of a node's metrics. */
 export interface Measured {
@@ -25,18 +28,25 @@ export interface Measured {
 
 const prefix = 'ironkeel_';
 
-/** Converts `Durations` to a Prometheus histogram, whose buckets are cumulative. */
-const durationMetric = (name: string, help: string, { counts, sumMs }: Durations): Metric => {
+type Labels = Readonly<Record<string, string>>;
+
+/** Converts `Durations` to the samples of a Prometheus histogram, whose buckets are cumulative. */
+const samplesOf = (name: string, labels: Labels, { counts, sumMs }: Durations) => {
   let count = 0;
   const buckets = Array.from(counts, (of, i) => {
     count += of;
-    return { labels: { le: durationBounds[i] ?? '+Inf' }, value: count, metricName: `${name}_bucket` };
+    return { labels: { ...labels, le: durationBounds[i] ?? '+Inf' }, value: count, metricName: `${name}_bucket` };
   });
-  const sums = [
-    { labels: {}, value: sumMs / 1000, metricName: `${name}_sum` },
-    { labels: {}, value: count, metricName: `${name}_count` },
+  return [
+    ...buckets,
+    { labels, value: sumMs / 1000, metricName: `${name}_sum` },
+    { labels, value: count, metricName: `${name}_count` },
   ];
-  const told = { name, help, type: 'histogram', aggregator: 'sum', values: [...buckets, ...sums] };
+};
+
+const durationMetric = (name: string, help: string, series: readonly (readonly [Labels, Durations])[]): Metric => {
+  const values = series.flatMap(([labels, durations]) => samplesOf(name, labels, durations));
+  const told = { name, help, type: 'histogram', aggregator: 'sum', values };
   // The registry needs only these two members. The library's `Histogram` cannot take precomputed counts.
   return { name, get: async () => told } as unknown as Metric;
 };
@@ -59,7 +69,11 @@ class Figures {
   }
 
   durations(name: string, help: string, durations: Durations): void {
-    this.registry.registerMetric(durationMetric(prefix + name, help, durations));
+    this.labeledDurations(name, help, [[{}, durations]]);
+  }
+
+  labeledDurations(name: string, help: string, series: readonly (readonly [Labels, Durations])[]): void {
+    if (series.length > 0) this.registry.registerMetric(durationMetric(prefix + name, help, series));
   }
 }
 
@@ -185,18 +199,43 @@ const addVersions = (figures: Figures, { observer }: Measured, observed: Observe
     });
 };
 
+const addSignals = (figures: Figures, { about, dataDir }: Measured, signals: SignalCounts, stats?: NodeStats): void => {
+  for (const { port, role, serial, atMs } of certificateEnds()) {
+    const labels = { port: port.toLowerCase(), role, serial };
+    figures.add('certificate_expiry_timestamp_seconds', 'When a certificate in use expires', atMs / 1000, labels);
+  }
+  if (dataDir !== undefined) {
+    const help = 'When a complete backup last included this node; 0 if none has since it started';
+    figures.add('backup_timestamp_seconds', help, signals.backupAtMs / 1000, { cluster: about.cluster });
+  }
+  const refused = { ...signals.refusedLogins, key: stats?.network.droppedKey ?? 0 };
+  for (const [credential, count] of Object.entries(refused))
+    figures.add('logins_refused_total', 'Passwords, keys and certificates that were refused', count, { credential });
+  const requests = [...signals.requests];
+  for (const [request, { outcomes }] of requests)
+    for (const [outcome, count] of Object.entries(outcomes))
+      figures.add('service_requests_total', "A service's requests that the node executed", count, { request, outcome });
+  const durations = requests.map(([request, counts]) => [{ request }, counts.durations] as const);
+  figures.labeledDurations(
+    'service_request_seconds',
+    "Time that the node took to execute a service's request",
+    durations,
+  );
+};
+
 /** A node's metrics in the Prometheus text format, with the content type. */
-export const metricsOf = async (measured: Measured) => {
+export const metricsOf = async (measured: Measured, signals: SignalCounts) => {
   const { about, observer, gateway } = measured;
   const { node, times } = observer;
   const observed = node?.observed();
-  const isReady = observer.unreadyForClients() === undefined;
+  const isReady = (observer.unreadyForClients() ?? expiredCertificate()) === undefined;
   const figures = new Figures();
   figures.add('info', 'Version, cluster, system, ID and group of this node', 1, about);
   figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));
   addProcess(figures, node?.stats());
   addObserved(figures, measured, observed);
   addVersions(figures, measured, observed);
+  addSignals(figures, measured, signals, node?.stats());
   addMonitor(figures, observed?.monitor);
   addResults(figures, measured, observed?.confirmation);
   addStorage(figures, measured, observed?.syncs?.pendingMs);

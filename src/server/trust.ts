@@ -2,7 +2,7 @@
 import { gatewayAddressOf } from '../ports/address.js';
 import { addressOf, isLoopback } from '../spec/endpoint.js';
 import type { ClusterConfig } from '../system/config/cluster-file.js';
-import { isReachableByAll, isReadableByAll, nodeKeyFile } from '../system/config/key-file.js';
+import { isReachableByAll, nodeKeyFile } from '../system/config/key-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 
 const ports = ['nodes', 'resp', 'etcd'] as const;
@@ -22,6 +22,7 @@ export interface TrustFlags {
   readonly etcd?: string;
   readonly etcdCa?: string;
   readonly etcdKey?: string;
+  readonly acceptReadableKey?: boolean;
   readonly trustNetwork?: boolean | readonly TrustedPort[];
 }
 
@@ -31,6 +32,8 @@ interface Exposure {
   readonly finding: string;
   readonly fix: string;
   readonly risk: string;
+  /** Whether `--accept-readable-key` accepts it, which leaves the other checks of its port in force. */
+  readonly isKeyFile?: boolean;
 }
 
 /** Parses the ports in `--trust-network=PORTS`, and adds it to that of an earlier such flag. */
@@ -55,12 +58,15 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
     ...ofEtcd(config, flags),
     ...ofKeyFiles(config, flags),
   ];
-  const refused = exposures.filter(({ port }) => !trusted.includes(port));
+  const refused = exposures.filter(
+    ({ port, isKeyFile }) => !trusted.includes(port) && !(isKeyFile && flags.acceptReadableKey),
+  );
   if (refused.length > 0)
     throw new UsageError(
-      ...refused.map(
-        ({ port, finding, fix, risk }) => `${finding}. ${fix}, or pass --trust-network=${port} to accept that ${risk}.`,
-      ),
+      ...refused.map(({ port, finding, fix, risk, isKeyFile }) => {
+        const flag = isKeyFile ? '--accept-readable-key' : `--trust-network=${port}`;
+        return `${finding}. ${fix}, or pass ${flag} to accept that ${risk}.`;
+      }),
     );
   if (exposures.length === 0) return undefined;
   return `this node trusts its network: ${exposures.map(({ risk }) => risk).join('; ')}`;
@@ -136,16 +142,17 @@ const ofEtcd = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] =
 
 const ofKeyFiles = ({ keys }: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
   const nodeKey = keys && (flags.key ?? nodeKeyFile(flags.config, flags.node));
-  // Tools that issue certificates often protect the directory of a key instead of the file.
+  // Docker's secrets, and tools that issue certificates, protect the directory of a key instead of the file.
   const files = [
-    { port: 'nodes', path: nodeKey, isOpen: isReadableByAll },
-    { port: 'resp', path: flags.respKey, isOpen: isReachableByAll },
-    { port: 'etcd', path: flags.etcdKey, isOpen: isReachableByAll },
+    { port: 'nodes', path: nodeKey },
+    { port: 'resp', path: flags.respKey },
+    { port: 'etcd', path: flags.etcdKey },
   ] as const;
   return files
-    .filter(({ path, isOpen }) => path !== undefined && isOpen(path))
+    .filter(({ path }) => path !== undefined && isReachableByAll(path))
     .map(({ port, path }) => ({
       port,
+      isKeyFile: true,
       finding: `Every user of this machine can read the secret key in ${path}`,
       fix: `Run chmod 600 ${path} (for a mounted secret, set its mode to 0440)`,
       risk: `anyone who reads ${path} can pose as this node`,

@@ -4,7 +4,7 @@
  * volume but not their ports.
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, constants as fileFlags, openSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
 import { isSystemError, systemDisk } from '../host/disk.js';
@@ -41,6 +41,9 @@ const lock = (fd: number, load: () => Koffi): LockOutcome => {
   }
 };
 
+/** libuv's `UV_FS_O_EXLOCK` and `UV_FS_O_TEMPORARY` on Windows: no other process can open the file, and closing deletes it. */
+const exclusiveOnWindows = fileFlags.O_CREAT | fileFlags.O_RDWR | 0x1000_0000 | 0x40;
+
 /** An exclusive lock on a data directory. */
 export class DirectoryLock {
   readonly #load: () => Koffi;
@@ -54,6 +57,7 @@ export class DirectoryLock {
   take(directory: string): LockOutcome {
     try {
       systemDisk.makeFolder(directory);
+      if (process.platform === 'win32') return this.#takeFile(directory);
       this.#fd = openSync(directory, 'r');
     } catch (error) {
       // The code that opens the directory next will report this error.
@@ -61,6 +65,17 @@ export class DirectoryLock {
       throw error;
     }
     return lock(this.#fd, this.#load);
+  }
+
+  /** Windows cannot lock a directory. The file lies beside it, because a new data directory must be empty. */
+  #takeFile(directory: string): LockOutcome {
+    try {
+      this.#fd = openSync(`${realpathSync.native(directory)}.lock`, exclusiveOnWindows);
+      return 'taken';
+    } catch (error) {
+      if (!isSystemError(error)) throw error;
+      return error.code === 'EBUSY' ? 'held' : 'unavailable';
+    }
   }
 
   /** Idempotent, and safe to call without `take`. */

@@ -18,12 +18,11 @@ const read = async (misses: number, timeout: number): Promise<readonly [unknown,
   return [result, ask.mock.calls.map(([, ms]) => ms)];
 };
 
-it('retries once, with twice the timeout, if no node answers', async () => {
+it('retries with twice the time while no node answers', async () => {
   expect(await read(0, 60_000)).toEqual([view, [1000]]);
-  expect(await read(1, 60_000)).toEqual([view, [1000, 2000]]);
-  expect(await read(2, 60_000)).toEqual(['silent', [1000, 2000]]);
+  expect(await read(4, 60_000)).toEqual([view, [1000, 2000, 4000, 8000, 8000]]);
 });
 
-it('does not retry if that would exceed --timeout', async () => {
-  expect(await read(1, 2999)).toEqual(['silent', [1000]]);
+it('gives up once --timeout has passed', async () => {
+  expect(await read(9, 4500)).toEqual(['silent', [1000, 2000, 1500]]);
 });

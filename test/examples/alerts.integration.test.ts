@@ -31,6 +31,18 @@ const causes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   SessionsEvicted: { ironkeel_sessions_missed_total: counter },
   MemoryQuota: { ironkeel_store_used_bytes: gauge(1, 9), ironkeel_store_quota_bytes: '10x115' },
   ConnectionLimit: { ironkeel_gateway_connections: gauge(1, 10), ironkeel_gateway_connections_max: '10x115' },
+  CertificateExpires: { ironkeel_certificate_expiry_timestamp_seconds: gauge(1e8, 86_400) },
+  LoginsRefused: { 'ironkeel_logins_refused_total credential="key"': counter },
+  RequestsFailing: { 'ironkeel_service_requests_total outcome="failed"': counter },
+};
+
+/** A backup at hour 1, a restart at hour 10, and the next backup at hour 40. The other cluster never has one. */
+const backups = {
+  interval: '1m',
+  input_series: [
+    { series: 'ironkeel_backup_timestamp_seconds{job="late",cluster="a"}', values: '0x59 3600x540 0x1799 144000x600' },
+    { series: 'ironkeel_backup_timestamp_seconds{job="never",cluster="b"}', values: '0x3000' },
+  ],
 };
 
 const seriesOf = (values: Readonly<Record<string, string>>, job: string): readonly object[] =>
@@ -48,7 +60,7 @@ const firing = (time: string, alerts: readonly (readonly [alert: string, job: st
 it('has a cause for every alert', () => {
   const { groups } = parse(rules) as { groups: { rules: { alert: string }[] }[] };
   const alerts = groups.flatMap((group) => group.rules.map(({ alert }) => alert.replace('Ironkeel', '')));
-  expect(alerts).toEqual(Object.keys(causes));
+  expect(alerts.toSorted()).toEqual([...Object.keys(causes), 'BackupOverdue'].toSorted());
 });
 
 it.runIf(spawnSync('promtool', ['--version']).status === 0)('each alert fires while its cause lasts (promtool)', () => {
@@ -60,6 +72,17 @@ it.runIf(spawnSync('promtool', ['--version']).status === 0)('each alert fires wh
     interval: '1m',
     input_series: Object.entries(causes).flatMap(([alert, values]) => seriesOf(values, alert)),
     promql_expr_test: [firing('4m', []), firing('25m', all), firing('90m', all), firing('114m', [])],
+  };
+  const late = ['BackupOverdue', 'late'] as const;
+  const never = ['BackupOverdue', 'never'] as const;
+  const overdue = {
+    ...backups,
+    promql_expr_test: [
+      firing('25h', []),
+      firing('1600m', [never]),
+      firing('28h', [late, never]),
+      firing('41h', [never]),
+    ],
   };
   const longOutages = {
     interval: '1m',
@@ -77,7 +100,7 @@ it.runIf(spawnSync('promtool', ['--version']).status === 0)('each alert fires wh
   };
   const file = bench.file(
     'test.yaml',
-    JSON.stringify({ rule_files: ['alerts.yaml'], tests: [eachCause, longOutages] }),
+    JSON.stringify({ rule_files: ['alerts.yaml'], tests: [eachCause, overdue, longOutages] }),
   );
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   expect(status, stdout + stderr).toBe(0);

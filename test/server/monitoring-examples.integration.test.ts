@@ -31,17 +31,17 @@ const scrape = async (node: Running): Promise<string> =>
 beforeAll(async () => {
   const [replicated, sharded, ofService] = benches;
   const config = await replicated.cluster(2);
-  const flags = ['--metrics', '0', '--resp', '0', '--data-dir', join(replicated.folder, 'a')];
+  const pem = (name: string): string => join(replicated.folder, 'tls', `a-${name}.pem`);
+  await replicated.run('config', 'new', 'tls', 'a=localhost', '--dir', join(replicated.folder, 'tls'));
+  const tls = ['--resp-cert', pem('cert'), '--resp-key', pem('key')];
+  const flags = ['--metrics', '0', '--resp', '0', ...tls, '--data-dir', join(replicated.folder, 'a')];
   const replica = replicated.start('serve', '--config', config, '--node', 'a', ...flags);
   replicated.startNode(config, 'b');
   const host = await sharded.serve(await sharded.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
   const seats = fileURLToPath(new URL('../../examples/seats.ts', import.meta.url));
-  const service = await ofService.serve(
-    await ofService.cluster(1, `system: ironrsm\napplication: ${seats}\n`),
-    'a',
-    '--metrics',
-    '0',
-  );
+  const ofSeats = await ofService.cluster(1, `system: ironrsm\napplication: ${seats}\n`);
+  const service = await ofService.serve(ofSeats, 'a', '--metrics', '0');
+  await ofService.run('client', '--config', ofSeats, 'list');
   await replica.printed('"event":"ready"');
   while (!(await scrape(replica)).includes('\nironkeel_peer_up{')) await sleep(100);
   while (!(await scrape(host)).includes('\nironkeel_store_quota_bytes')) await sleep(100);
@@ -53,7 +53,7 @@ afterAll(() => Promise.all(benches.map((bench) => bench.clean())));
 
 /** The selectors of a query that match no series. Prometheus itself adds `up`, `ALERTS` and the label `instance`. */
 const unmatchedIn = (query: string): readonly string[] => {
-  const bare = query.replace(/ (by|on) \([^)]*\) |\[[^\]]*\]|\b(and|or|unless)\b/g, '');
+  const bare = query.replace(/ (by|on) \([^)]*\) |\[[^\]]*\]|\b(and|or|unless|offset \w+)\b/g, '');
   const selectors = [...bare.matchAll(/\b(ALERTS|[a-z_]\w*)\b(?!\()(?:\{([^}]*)\})?/g)].filter(
     ([, name]) => name !== 'up' && name !== 'ALERTS',
   );

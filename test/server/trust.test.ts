@@ -42,19 +42,29 @@ it.each<[string, object, Partial<TrustFlags>, string[]]>([
   expect(refusedPorts(config, flags)).toEqual(ports);
 });
 
-it("a key that every user can read is refused, except in a pod's Secret volume", () => {
-  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const key = join(directory, 'a.key');
-  writeFileSync(key, '');
-  const withMode = (mode: number): readonly string[] => {
-    chmodSync(key, mode);
-    return refusedPorts({ ...local, ...keys }, { key, respKey: key });
-  };
-  expect([0o600, 0o440, 0o644].map(withMode)).toEqual([[], [], ['nodes']]);
-  mkdirSync(join(directory, '..data'));
-  expect(withMode(0o644)).toEqual([]);
-});
+// Windows has no permission bits.
+it.skipIf(process.platform === 'win32')(
+  'a key that every user can read is refused, except in a private directory or a Secret volume',
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const key = join(directory, 'a.key');
+    writeFileSync(key, '');
+    const config = { ...local, ...keys } as unknown as Parameters<typeof trustedNetwork>[0];
+    const start =
+      (mode: number, acceptReadableKey = false) =>
+      () => {
+        chmodSync(key, mode);
+        trustedNetwork(config, { config: 'cluster.yaml', node: 'a', key, acceptReadableKey });
+      };
+    expect(start(0o444)).not.toThrow();
+    chmodSync(directory, 0o755);
+    for (const accepted of [start(0o600), start(0o440), start(0o644, true)]) expect(accepted).not.toThrow();
+    expect(start(0o644)).toThrow('pass --accept-readable-key');
+    mkdirSync(join(directory, '..data'));
+    expect(start(0o644)).not.toThrow();
+  },
+);
 
 it('--trust-network=PORTS adds to the ports of an earlier flag, and refuses other names', () => {
   expect(trustedPortsIn('resp,etcd', ['nodes'])).toEqual(['nodes', 'resp', 'etcd']);

@@ -20,11 +20,14 @@ export const withAdminFlags = (command: Command): Command =>
   command
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for a change to complete', timeoutFlag, 60_000)
+    .option('--timeout <ms>', 'how long to wait for the nodes, and for a change to complete', timeoutFlag, 60_000)
     .option('--json', 'print one JSON object as the last line');
 
 /** How long a node may take to answer a status request. */
 export const answerTimeoutMs = 1000;
+
+/** An attempt waits for every node, so a longer one would delay a command whose cluster has a stopped member. */
+const attemptMsMax = 8000;
 
 /** The error for a change that had no effect. */
 export const refused = (why: string): UsageError => new UsageError(`Nothing was changed: ${why}.`);
@@ -36,6 +39,28 @@ export interface Membership {
   readonly told: MembershipView;
 }
 
+/**
+ * Repeats `ask` until it succeeds or `--timeout` has passed. Each attempt gets twice the time, because a busy node may
+ * need longer than the last one had. Throws a `UsageError` after the first attempt if the nodes refuse the key.
+ */
+export const askPatiently = async <A>(
+  config: ClusterConfig,
+  flags: AdminFlags,
+  ask: (timeoutMs: number) => Promise<E.Either<string, A>>,
+  firstMs = answerTimeoutMs,
+): Promise<E.Either<string, A>> => {
+  let answer = await ask(firstMs);
+  if (E.isLeft(answer)) await assertClientKey(config, flags);
+  for (let spentMs = firstMs, attempt = 1; E.isLeft(answer) && spentMs < flags.timeout; attempt++) {
+    const ms = Math.min(firstMs * 2 ** attempt, attemptMsMax, flags.timeout - spentMs);
+    if (attempt === 2)
+      process.stderr.write(`ironkeel: ${answer.left}. Trying for up to ${flags.timeout} ms (--timeout).\n`);
+    answer = await ask(ms);
+    spentMs += ms;
+  }
+  return answer;
+};
+
 /** Reads the membership. If that fails, it throws the error for a refused key, or else `unreachable(why)`. */
 export const readMembership = async (
   { config, office }: Omit<Membership, 'told'>,
@@ -43,11 +68,8 @@ export const readMembership = async (
   unreachable: (why: string) => UsageError,
   timeoutMs = answerTimeoutMs,
 ): Promise<Membership> => {
-  let told = await office.ask(config, timeoutMs);
-  // On a busy machine, looking up host names or the handshake can take all of the first attempt.
-  if (E.isLeft(told) && flags.timeout >= 3 * timeoutMs) told = await office.ask(config, 2 * timeoutMs);
+  const told = await askPatiently(config, flags, (ms) => office.ask(config, ms), timeoutMs);
   if (E.isRight(told)) return { config, office, told: told.right };
-  await assertClientKey(config, flags);
   throw unreachable(told.left);
 };
 

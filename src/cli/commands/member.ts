@@ -11,12 +11,13 @@ import { type MemberChange, type Objection, objectionTo } from '../../system/adm
 import { addressConflict } from '../../system/config/conflicts.js';
 import { groupOfTwoWarning } from '../../system/config/groups.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey, assertClientKey } from '../../system/define/tools/refused-key.js';
+import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
 import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
 import {
   type AdminFlags,
   answerTimeoutMs,
+  askPatiently,
   type Membership,
   readMembership,
   refused,
@@ -152,11 +153,12 @@ const show = (office: AdminClient, flags: AdminFlags, exitCode: ExitCode = exitC
 const list = async (flags: AdminFlags): Promise<void> => {
   const loaded = await loadAsClient(flags);
   if (loaded.system.groupCodec === undefined) return show(await openAdminClient(loaded, flags), flags);
-  const groups = await askGroups(loaded);
-  if (groups.length === 0) {
-    await assertClientKey(loaded.config, flags);
-    throw new UsageError('Cannot read the member list: no node answers.');
-  }
+  const asked = await askPatiently(loaded.config, flags, async (ms) => {
+    const found = await askGroups(loaded, ms);
+    return found.length === 0 ? E.left('no node answers') : E.right(found);
+  });
+  if (E.isLeft(asked)) throw new UsageError(`Cannot read the member list: ${asked.left}.`);
+  const groups = asked.right;
   const rows = groups.flatMap((group) => memberRows({ ...loaded, ...group }).map((row) => [group.group, ...row]));
   const json = flags.json === true;
   if (!json) process.stdout.write(table(['group', 'id', 'address', 'status'], shownRows(rows)));

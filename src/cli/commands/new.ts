@@ -44,7 +44,7 @@ const nameInProject: Readonly<Record<string, string>> = { gitignore: '.gitignore
 /** Whether `name` is valid both as an npm package name and as a cluster name. */
 const isName = (name: string): boolean => /^[a-z0-9][a-z0-9._-]{0,63}$/.test(name);
 
-const bundle = 'rolldown system.ts --file dist/service.mjs --platform node --external ironkeel';
+const bundle = 'rolldown system.ts --file dist/service.mjs --platform node --external ironkeel --sourcemap';
 
 const manifest = (name: string, ironkeel: string, template: Template): string => {
   const { system } = templates[template];

@@ -57,6 +57,7 @@ const understudyWords = ({ view, understudy: u }: Row): string =>
 const statusByMajority = (
   nodes: ClusterStatus['nodes'],
   isOutdated: (index: number) => boolean,
+  starting: number,
 ): Required<Pick<ClusterStatus, 'exitCode' | 'problems'>> => {
   const answered = nodes.filter((fields) => fields !== undefined).length;
   const outside = nodes.filter((fields, i) => fields && (fields.belongs === false || isOutdated(i))).length;
@@ -65,13 +66,16 @@ const statusByMajority = (
   const [last] = told.sort((a, b) => (b.configuration ?? 0) - (a.configuration ?? 0));
   const isMajority = answered - outside > (last?.members ?? nodes.length) / 2;
   const wait = outside === 0 ? '' : `, of which ${outside} lost their state and must rejoin first`;
+  const early = starting === 0 ? '' : ` (${starting} still starting)`;
   const changed =
     (last?.configuration ?? 1) > 1
       ? '; the configuration file may be missing members, so check ironkeel member list'
       : '';
   return {
     exitCode: isMajority ? exitCodes.ok : exitCodes.inconclusive,
-    problems: isMajority ? [] : [`no quorum: ${answered} of ${nodes.length} nodes answered${wait}${changed}`],
+    problems: isMajority
+      ? []
+      : [`no quorum: ${answered + starting} of ${nodes.length} nodes answered${early}${wait}${changed}`],
   };
 };
 
@@ -89,7 +93,10 @@ const withMajority = (
   if (found.exitCode !== undefined || system.groups === true) return found;
   const isOutdated = (index: number): boolean =>
     nodes.some(({ address, state }) => state === 'outdated' && address === config.nodes[index]?.address);
-  const { exitCode, problems } = statusByMajority(found.nodes, isOutdated);
+  // Such a node answers the request for its report, which the table shows, but not yet its system's.
+  const isStarting = ({ address }: { readonly address: string }, i: number): boolean =>
+    found.nodes[i] === undefined && nodes.some((node) => node.address === address && node.state === 'starting');
+  const { exitCode, problems } = statusByMajority(found.nodes, isOutdated, config.nodes.filter(isStarting).length);
   return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 

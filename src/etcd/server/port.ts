@@ -26,6 +26,8 @@ import { Services, streamsMax } from './services.js';
 
 /** What a port needs. */
 export interface PortOptions extends Omit<NodeFacts, 'health'> {
+  /** Called for a connection whose first requests HTTP/2 has refused. */
+  readonly onInvalidHeaders?: () => void;
   readonly handshake: Handshake | undefined;
   readonly connectionsMax: number;
   readonly memory: ClientMemory;
@@ -76,7 +78,7 @@ export class EtcdPort {
     const serve = (exchange: Exchange): void => dispatch(this.#services, exchange);
     this.#http1 = new Http1Connections(options.memory, serve);
     // Above the node's limit, so that a client gets that error instead of waiting for a free stream.
-    this.#http2 = new Http2Connections(options.memory, 2 * streamsMax, serve);
+    this.#http2 = new Http2Connections(options.memory, 2 * streamsMax, serve, options.onInvalidHeaders);
     const accept = options.handshake?.(this.#route) ?? this.#route;
     this.#listener.maxConnections = options.connectionsMax;
     this.#listener.on('connection', (socket) => {

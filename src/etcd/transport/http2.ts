@@ -32,6 +32,19 @@ const keepAlive = (session: ServerHttp2Session): void => {
   session.on('close', () => clearInterval(timer));
 };
 
+const refusalCheckMs = 1000;
+
+/** Node.js resets a request with invalid headers and emits no event. Only the session's last stream ID shows it. */
+const watchRefusals = (session: ServerHttp2Session, onRefused: () => void): void => {
+  const stop = (): void => clearInterval(timer);
+  const timer = setInterval(() => {
+    if (!session.state.lastProcStreamID) return;
+    stop();
+    onRefused();
+  }, refusalCheckMs).unref();
+  session.once('stream', stop).once('close', stop);
+};
+
 /** Serves sockets that the port has accepted. */
 export class Http2Connections {
   readonly #server: Http2Server;
@@ -39,7 +52,12 @@ export class Http2Connections {
   #streams = 0;
   readonly #onStreamClose = (): void => void this.#streams--;
 
-  constructor(memory: ClientMemory, maxConcurrentStreams: number, serve: (exchange: Http2Exchange) => void) {
+  constructor(
+    memory: ClientMemory,
+    maxConcurrentStreams: number,
+    serve: (exchange: Http2Exchange) => void,
+    onRefused?: () => void,
+  ) {
     this.#server = createServer({ ...limits, settings: { maxConcurrentStreams } });
     const wideWindows = new Gate(memory.bytesMax / 8);
     this.#server.on('session', (session) => {
@@ -48,6 +66,7 @@ export class Http2Connections {
       const guard = limitsResets ? new ResetGuard(() => session.close()) : undefined;
       this.#sessions.add(session);
       keepAlive(session);
+      if (onRefused !== undefined) watchRefusals(session, onRefused);
       session.on('close', () => this.#sessions.delete(session));
       session.on('stream', (stream, headers) => {
         this.#streams++;

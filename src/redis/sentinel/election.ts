@@ -4,7 +4,7 @@
  */
 import { eventLoop } from '../../network/event-loop.js';
 import type { GatewayAddress } from '../../ports/address.js';
-import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
+import { addressOf, type EndPoint, isHostName, isLoopback } from '../../spec/endpoint.js';
 
 /** What a gateway sends to another, with its own address. */
 export interface Heartbeat extends GatewayAddress {
@@ -26,6 +26,8 @@ export interface ElectionParts {
   readonly channel: GatewayChannel;
   /** Where clients on the cluster's network reach this gateway. */
   readonly address: GatewayAddress;
+  /** Whether clients must be given the nodes' host names, because the certificates lack the addresses. */
+  readonly usesNames?: () => boolean;
   /** Describes the node-local settings that clients notice. A gateway names only those with the same ones. */
   readonly settings: string;
   /** Whether the machine of a silent gateway reports that nothing listens there, which proves a crash. */
@@ -113,7 +115,10 @@ export class MasterElection {
   /** The master for a client that reached this gateway at `local`; `undefined` if this gateway cannot serve. */
   masterFor(local: GatewayAddress): GatewayAddress | undefined {
     if (!this.#canServe()) return undefined;
-    return (this.isShared(local) ? this.#senior()?.address : undefined) ?? local;
+    if (this.#parts === undefined || !this.isShared(local)) return local;
+    const { node, address } = this.#senior() ?? { node: this.#parts.channel.me, address: local };
+    const name = addressOf(node);
+    return isHostName(name) && this.#parts.usesNames?.() === true ? { ...address, host: name } : address;
   }
 
   /** Call it when this gateway may have begun or ceased to serve. The others then learn of that at once. */

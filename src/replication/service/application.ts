@@ -1,5 +1,6 @@
 /** A user's service as an engine's application, with versions, timers, a quota and state transfer in pieces. */
 
+import { asOneRequest } from '../../platform/signals.js';
 import { stackSlots } from '../../protocol/purity/call-stack.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';
@@ -137,7 +138,8 @@ export const serviceApplication = (
     get initial() {
       return code.initial;
     },
-    apply: (app, operation, nowMs) => code.repairing(app, () => checked.apply(app, operation, nowMs)),
+    apply: (app, operation, nowMs) =>
+      asOneRequest(() => code.repairing(app, () => checked.apply(app, operation, nowMs))),
     api,
     serviceCode: () => code,
     ...watchedReads(code),

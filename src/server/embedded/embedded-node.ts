@@ -20,6 +20,8 @@ export interface EmbeddedOptions {
   readonly autoJoin?: boolean;
   readonly acceptCopy?: boolean;
   readonly acceptUnlocked?: boolean;
+  /** Starts although every user of the machine can read the key file. */
+  readonly acceptReadableKey?: boolean;
   /** The node's secret key; by default `ID.key` next to the configuration. */
   readonly keyFile?: string;
   readonly trustNetwork?: boolean;

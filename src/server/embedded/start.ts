@@ -19,6 +19,7 @@ const optionTypes: Readonly<Record<keyof EmbeddedOptions, string>> = {
   autoJoin: 'boolean',
   acceptCopy: 'boolean',
   acceptUnlocked: 'boolean',
+  acceptReadableKey: 'boolean',
   keyFile: 'string',
   trustNetwork: 'boolean',
   holdVersion: 'number',

@@ -2,6 +2,7 @@
  * Backs up a running cluster over the network. This process replays the nodes' files into
  * snapshots, and tries a restore before it calls the backup complete (docs/guides/backup-and-restore.md).
  */
+
 import { existsSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { bootstrapCodec } from '../../bootstrap/messages.js';
@@ -13,6 +14,7 @@ import type { ReportSocket } from '../admin/reports/report-client.js';
 import { type ClusterConfig, clientSocketFor } from '../config/cluster-file.js';
 import { type AttemptParts, BackupAttempt } from './backup-attempt.js';
 import { writeManifest } from './backup-directory.js';
+import { reportSaved } from './backup-notice.js';
 import { ClusterCut } from './cluster-cut.js';
 import { handlePendingSignals, withDraft } from './draft-directory.js';
 import type { RestoreReport } from './new-node.js';
@@ -142,7 +144,15 @@ export const backUp = async (request: BackupRequest, steps: BackupSteps): Promis
   const socket = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(socket)) return E.left({ why: socket.left });
   try {
-    return await backUpOver(socket.right, request, steps);
+    const made = await backUpOver(socket.right, request, steps);
+    if (E.isRight(made) && made.right.lacks === undefined) {
+      const saved = config.nodes.filter(({ id }) => made.right.saved.some(({ facts }) => facts.node === id));
+      await reportSaved(
+        socket.right,
+        saved.map(({ address }) => address),
+      );
+    }
+    return made;
   } catch (error) {
     if (!isSystemError(error)) throw error;
     return E.left({ why: `${path} cannot be written: ${refusalWords(error)}` });

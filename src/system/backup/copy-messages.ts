@@ -75,6 +75,8 @@ export type CopyMessage =
   | { readonly tag: 'resume'; readonly token: number }
   | { readonly tag: 'resumed'; readonly nonce: number; readonly wasStill: boolean }
   | { readonly tag: 'openCut'; readonly nonce: number; readonly token: number; readonly wantsLog: boolean }
+  | { readonly tag: 'saved'; readonly nonce: number }
+  | { readonly tag: 'noted'; readonly nonce: number }
   | { readonly tag: 'askOrigin'; readonly nonce: number; readonly padding: Uint8Array }
   | ({ readonly tag: 'origin'; readonly nonce: number } & OriginFacts)
   | { readonly tag: 'openOrigin'; readonly nonce: number; readonly padding: Uint8Array };
@@ -108,6 +110,8 @@ const codec = codecOf(
         resume: S.struct({ tag: S.literal('resume'), token: S.nat }),
         resumed: S.struct({ tag: S.literal('resumed'), nonce: S.nat, wasStill: S.boolean }),
         openCut: S.struct({ tag: S.literal('openCut'), nonce: S.nat, token: S.nat, wantsLog: S.boolean }),
+        saved: S.struct({ tag: S.literal('saved'), nonce: S.nat }),
+        noted: S.struct({ tag: S.literal('noted'), nonce: S.nat }),
       }),
     }),
   ),

@@ -2,9 +2,11 @@
  * A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md).
  * It also gives a joining node the origin of a restored cluster (origin-copy.ts).
  */
+
 import { randomInt } from 'node:crypto';
 import { digestOfSettings } from '../../bootstrap/constants.js';
 import { isSystemError } from '../../host/disk.js';
+import { sendSignal } from '../../platform/signals.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { restoredFrom } from '../../storage/origin.js';
 import { storedIdentity } from '../admin/access/initial-administrators.js';
@@ -95,6 +97,10 @@ export class CopyServer {
         // A refusal is final, but the node gets its turn after `member add`, or when a backup ends.
         if (answer?.tag === 'opened') this.#send(source, answer);
       });
+    if (message?.tag === 'saved' && this.#objectionTo(source, 'open') === undefined) {
+      sendSignal({ tag: 'backupSaved' });
+      this.#send(source, { tag: 'noted', nonce: message.nonce });
+    }
     if (message !== undefined && message.tag !== 'read' && 'token' in message) this.#forCut(source, message);
     if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
     const session = this.#sessions.get(message.token);

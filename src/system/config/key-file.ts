@@ -48,7 +48,7 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
  * Whether the mode of a secret file lets every user read it. Access for a group is deliberate, as with Kubernetes's
  * `fsGroup`. A Secret volume, which has the link `..data`, has mode 0644 by default, but only its pod can see it.
  */
-export const isReadableByAll = (path: string): boolean => {
+const isReadableByAll = (path: string): boolean => {
   if (process.platform === 'win32' || !existsSync(path) || existsSync(join(dirname(path), '..data'))) return false;
   const found = statSync(path);
   return found.isFile() && (found.mode & 0o004) !== 0;

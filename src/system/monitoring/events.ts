@@ -96,6 +96,7 @@ export interface EventFields {
   copyDiscarded: Described & { peer: string; reason: 'differs' | 'refused' };
   transfer: Described & { peer: string; doneBytes: number; totalBytes: number | undefined };
   trustNetwork: Described;
+  invalidHeaders: Described;
   unlocked: Described;
   versionActive: { version: number };
   versionAgreed: { version: number };

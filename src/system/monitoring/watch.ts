@@ -13,6 +13,7 @@ import type { Log } from './events.js';
 import { watchQuota } from './quota-watch.js';
 import { watchResults } from './result-watch.js';
 import { watchService } from './service-watch.js';
+import { withSourceFrames } from './source-frames.js';
 import { watchTransfers } from './transfer-watch.js';
 import { exceptionWithoutData } from './withheld.js';
 
@@ -61,7 +62,8 @@ export class NodeWatch {
     this.#compareQuota = watchQuota(log, nameOf);
     this.#compareService = watchService(log, nameOf);
     this.#compareResults = watchResults(log, nameOf);
-    this.#stopFailures = onRequestFailure(({ request, error, stack }) => {
+    this.#stopFailures = onRequestFailure(({ request, error, stack: bundled }) => {
+      const stack = bundled && withSourceFrames(bundled);
       const thrown = exceptionWithoutData(stack);
       const message = `${request} failed with an internal error${stack === undefined ? '' : `: ${thrown.message}`}`;
       log('error', 'requestFailed', { message, request, stack: thrown.stack }, { message: error, stack });

@@ -1,7 +1,9 @@
 /** Reports a service's bugs to the node's log. A reply cannot carry the stack, which differs between replicas. */
 
 import { channel } from 'node:diagnostics_channel';
+import { isSignalWanted, sendSignal } from '../../platform/signals.js';
 import { framesOf, stackOf } from '../../spec/error-stack.js';
+import { isRefusal } from './api.js';
 import type { Executed } from './definition.js';
 import { isFailure } from './language.js';
 
@@ -27,6 +29,13 @@ export const reportFailure = (service: string, request: string, { reply, thrown 
   const stack = stackOf(thrown);
   last = { error: reply.error, stack };
   failures.publish({ service, request, error: reply.error, stack } satisfies RequestFailure);
+};
+
+/** Gives the metrics the reply to the request with this name. */
+export const reportResult = (name: string, reply: unknown): void => {
+  if (!isSignalWanted()) return;
+  const otherwise = isRefusal(reply) ? 'refused' : 'ok';
+  sendSignal({ tag: 'requestResult', name, outcome: isFailure(reply) ? 'failed' : otherwise });
 };
 
 /** Host and judge each execute a request twice, and a client may repeat it without a pause. */

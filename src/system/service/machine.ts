@@ -4,7 +4,7 @@ import { showValue } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
 import type { AnyService, Request } from './api.js';
 import { definitionOf, execute } from './definition.js';
-import { reportFailure } from './failures.js';
+import { reportFailure, reportResult } from './failures.js';
 import { jsonOf, type Language, refusal } from './language.js';
 import { evidenceOf } from './predicates.js';
 
@@ -45,6 +45,7 @@ export const machineOf = <A>(api: AnyService, service = definitionOf(api)): Serv
       if (E.isLeft(request)) return { state: before, reply: bytesOf(jsonOf(refusal(request.left))) };
       const executed = execute(service, before, request.right);
       reportFailure(service.name, request.right.tag, executed);
+      reportResult(request.right.tag, executed.reply);
       return { state: executed.state as A, reply: bytesOf(executed.replyJson ?? jsonOf(executed.reply)) };
     },
     invariants: Object.fromEntries(invariants),

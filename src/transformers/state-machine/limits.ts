@@ -1,5 +1,6 @@
 /** How the transformers of a state machine keep a service within its limits, and confirm results. */
 
+import { asOneRequest } from '../../platform/signals.js';
 import { isStackOverflow } from '../../protocol/purity/call-stack.js';
 import { seekingHiddenWrites } from '../../protocol/purity/hidden-writes.js';
 import { reloading } from '../../protocol/purity/reloaded.js';
@@ -19,7 +20,7 @@ import {
   ignoredWriteFailure,
   overflowFailure,
 } from '../../system/service/definition.js';
-import { reportFailure } from '../../system/service/failures.js';
+import { reportFailure, reportResult } from '../../system/service/failures.js';
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
 import {
@@ -127,7 +128,7 @@ const confirming = <A>(
   apply: LimitedApply<A>,
 ): Pick<MachineLimits<A>, 'apply' | 'historyInput' | 'digestOf'> => ({
   apply: (usage, before, request, timeMs) => {
-    const limited = apply(usage, before, request, timeMs);
+    const limited = asOneRequest(() => apply(usage, before, request, timeMs));
     if (usage.history === undefined) return limited;
     const history = historyAfter(usage.history, comparing, { ...limited, before, request });
     return history === usage.history ? limited : { ...limited, usage: { ...limited.usage, history } };
@@ -139,19 +140,28 @@ const confirming = <A>(
 const withinLimits =
   <A>(service: Definition, machine: StateMachine<A>): LimitedApply<A> =>
   (usage, before, request, timeMs) => {
-    const refused = (reply: unknown): Limited<A> => ({ state: before, reply: bytesOf(jsonOf(reply)), usage });
+    const refused = (name: string, reply: unknown): Limited<A> => {
+      if (service.requests.has(name)) reportResult(name, reply);
+      return { state: before, reply: bytesOf(jsonOf(reply)), usage };
+    };
     const marked = request[0] === overflowMark.charCodeAt(0) ? textOf(request).slice(1) : '';
-    if (service.requests.has(marked)) return refused(overflowFailure(marked));
-    if (marked !== '' && textOf(request).startsWith(writeMark))
-      return refused(ignoredWriteFailure(textOf(request).slice(writeMark.length)));
+    if (service.requests.has(marked)) return refused(marked, overflowFailure(marked));
+    if (marked !== '' && textOf(request).startsWith(writeMark)) {
+      const name = textOf(request).slice(writeMark.length);
+      return refused(name, ignoredWriteFailure(name));
+    }
     const cause =
       marked !== '' && namesAborts(usage) && abortCauses.find((one) => textOf(request).startsWith(abortMark(one)));
-    if (cause) return refused(abortFailure(textOf(request).slice(abortMark(cause).length), cause));
+    if (cause) {
+      const name = textOf(request).slice(abortMark(cause).length);
+      return refused(name, abortFailure(name, cause));
+    }
     const { state, reply } = underVersion(usage, () => machine.apply(before, request, timeMs));
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };
     const { bytes, entries } = growthOf(before, state);
-    if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor)) return refused(outOfMemory);
+    if (bytes > 0 && usedBytes + bytes > limitBytes * (entries > 0 ? 1 : drainingFactor))
+      return refused(textOf(request).split(' ', 1).join(), outOfMemory);
     return { state, reply, usage: { ...usage, usedBytes: usedBytes + bytes } };
   };
 

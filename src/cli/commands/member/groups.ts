@@ -6,8 +6,7 @@ import { E } from '../../../spec/prelude.js';
 import { groupMembershipAdmin } from '../../../system/admin/groups/membership-admin.js';
 import type { MembershipAdmin, MembershipView } from '../../../system/admin/membership-admin.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
-
-const answerTimeoutMs = 1000;
+import { answerTimeoutMs } from '../admin.js';
 
 interface AskedGroup {
   readonly group: string;
@@ -16,11 +15,14 @@ interface AskedGroup {
 }
 
 /** The members of each group that answers. */
-export const askGroups = async ({ config, system: { groupCodec } }: LoadedCluster): Promise<readonly AskedGroup[]> => {
+export const askGroups = async (
+  { config, system: { groupCodec } }: LoadedCluster,
+  timeoutMs = answerTimeoutMs,
+): Promise<readonly AskedGroup[]> => {
   if (groupCodec === undefined) return [];
   const asked = groupsOf(config.nodes).map(async ({ name: group }) => {
     const office = groupMembershipAdmin(groupCodec, group);
-    const told = await office.ask(config, answerTimeoutMs);
+    const told = await office.ask(config, timeoutMs);
     return E.isLeft(told) ? [] : [{ group, office, told: told.right }];
   });
   return (await Promise.all(asked)).flat();
