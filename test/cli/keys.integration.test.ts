@@ -102,14 +102,17 @@ describe('a node with keys', () => {
 
     bench.file('cluster.yaml', readFileSync(config, 'utf8').replace('keys: {', 'keys: { clients: any,'));
     served.child.kill('SIGHUP');
-    await served.printed('"event":"reloaded"');
+    await served.printed('Changed: keys.clients.');
     expect(await ask()).toMatchObject({ code: 0, stdout: '2\n' });
+    served.child.kill('SIGHUP');
+    await served.printed('None of them has changed.');
   });
 
   it('does not start with a key that every user can read, and creates no data directory', async () => {
     const config = await clusterOf(await newKey('a'));
     const [key, dataDir] = [join(bench.folder, 'a.key'), join(bench.folder, 'data')];
     chmodSync(key, 0o644);
+    chmodSync(bench.folder, 0o755);
     const refused = await bench.run('serve', '--config', config, '--node', 'a', '--data-dir', dataDir);
     expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining(`chmod 600 ${key}`) });
     expect(existsSync(dataDir)).toBe(false);

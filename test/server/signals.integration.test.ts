@@ -58,7 +58,19 @@ const tlsFlags = (port: string): string[] => [
 it('a secured node shows its certificate, refused logins and backups, and names a certified master', async () => {
   const config = await generate();
   await certify('localhost', 4000 * 86_400_000);
-  const node = await bench.serve(config, 'a', '--data-dir', at('data'), '--metrics', '0', ...tlsFlags('resp'));
+  const node = bench.start(
+    'serve',
+    '--config',
+    config,
+    '--node',
+    'a',
+    '--data-dir',
+    at('data'),
+    '--metrics',
+    '0',
+    ...tlsFlags('resp'),
+  );
+  await node.printed('"event":"ready"');
   const end = () => metric(node, 'certificate_expiry_timestamp_seconds{port="redis",role="server"');
   expect(await end()).toBeLessThan(Date.now() / 1000);
   expect(await page(node, 'readyz')).toContain('has expired');
@@ -111,7 +123,7 @@ it('an etcd node counts a client without a certificate, and logs invalid headers
 }, 120_000);
 
 const entry = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
-const service = `import { S, service } from ${JSON.stringify(entry)};
+const service = `import { S, raft, service } from ${JSON.stringify(entry)};
 const api = service({ name: 'till', init: 0, requests: {
   pay: { args: { sum: S.nat }, apply: (total, { sum }) => {
     if (sum === 13) throw new Error('unlucky');
@@ -120,14 +132,18 @@ const api = service({ name: 'till', init: 0, requests: {
   total: { returns: S.nat, read: (total) => total },
 } });
 export default api;
+export const system = raft(api);
 `;
 
-it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
+it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos', 'raft(api)')])(
   '%s counts each request of a service once, by name and outcome',
   { timeout: 120_000 },
   async (engine) => {
     const module = bench.file('till.mjs', service);
-    const config = await bench.cluster(1, `system: ${engine}\napplication: ${module}\n`);
+    const config = await bench.cluster(
+      1,
+      engine === 'raft(api)' ? `system: ${module}#system\n` : `system: ${engine}\napplication: ${module}\n`,
+    );
     const node = await bench.serve(config, 'a', '--metrics', '0');
     const client = await connect(config);
     onTestFinished(() => client.close());
@@ -138,9 +154,11 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
     );
     expect(await Promise.all(counts)).toEqual([3, 2, 33]);
     expect(await metric(node, 'service_request_seconds_count{request="total"}')).toBe(1);
-
-    const elsewhere = bench.file('elsewhere.yaml', readFileSync(config, 'utf8').replace('till.mjs', 'missing.mjs'));
-    await expect(connect(elsewhere)).rejects.toThrow('missing.mjs does not exist');
-    await (await connect(elsewhere, { api: null })).close();
   },
 );
+
+it("connect refuses a configuration whose application's module is missing, unless it is told to do without", async () => {
+  const config = await bench.cluster(1, 'system: ironrsm\napplication: ./missing.mjs\n');
+  await expect(connect(config)).rejects.toThrow('missing.mjs does not exist');
+  await (await connect(config, { api: null })).close();
+});

@@ -13,6 +13,18 @@ interface ReloadFlags {
   readonly node: string;
 }
 
+/** Names the reloadable settings that differ. An operator who has edited another copy of the file must notice that. */
+const changesBetween = (before: ClusterConfig, after: ClusterConfig): string => {
+  const changed = Object.entries<(config: ClusterConfig) => unknown>({
+    nodes: ({ nodes }) => nodes.map(({ address }) => address),
+    "the nodes' keys": ({ keys }) => keys?.members,
+    'keys.clients': ({ keys }) => keys?.clients,
+    'keys.administrators': ({ keys }) => keys?.administrators.keys,
+    administrators: ({ administrators }) => administrators,
+  }).flatMap(([name, of]) => (isDeepStrictEqual(of(before), of(after)) ? [] : [name]));
+  return changed.length === 0 ? 'None of them has changed.' : `Changed: ${changed.join(', ')}.`;
+};
+
 /** Reloads after each SIGHUP, and logs the outcome. `started` is the configuration with which `node` started. */
 export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: ReloadFlags, log: Log): void => {
   const { address } = nodeIn(started, flags.config, flags.node);
@@ -23,6 +35,7 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
     network: ({ network }) => network,
   });
   const refuse = (why: string): void => log('error', 'reloadRefused', { message: `Nothing was changed: ${why}` });
+  let inEffect = started;
   const reload = async (): Promise<void> => {
     await reloadCertificates();
     const { config } = await loadCluster(flags.config);
@@ -30,7 +43,8 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
     if (E.isLeft(applied)) return refuse(`${applied.left}.`);
     const pending = readOnce.flatMap(([name, of]) => (isDeepStrictEqual(of(started), of(config)) ? [] : [name]));
     const advice = pending.length === 0 ? '' : ` Restart the node to change ${pending.join(', ')}.`;
-    const message = `The keys and administrators in ${flags.config} are in effect.${advice}`;
+    const message = `The keys and administrators in ${flags.config} are in effect. ${changesBetween(inEffect, config)}${advice}`;
+    inEffect = config;
     log(pending.length === 0 ? 'info' : 'warn', 'reloaded', { message });
   };
   // One at a time, so that an older file cannot overwrite a newer one.
