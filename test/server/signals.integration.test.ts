@@ -123,7 +123,12 @@ it('an etcd node counts a client without a certificate, and logs invalid headers
 }, 120_000);
 
 const entry = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url));
-const service = `import { S, raft, service } from ${JSON.stringify(entry)};
+const raft = fileURLToPath(new URL('../../dist/systems/raft/index.js', import.meta.url));
+const wrapped = `import { raft } from ${JSON.stringify(raft)};
+import api from './till.mjs';
+export default raft(api);
+`;
+const service = `import { S, service } from ${JSON.stringify(entry)};
 const api = service({ name: 'till', init: 0, requests: {
   pay: { args: { sum: S.nat }, apply: (total, { sum }) => {
     if (sum === 13) throw new Error('unlucky');
@@ -132,7 +137,6 @@ const api = service({ name: 'till', init: 0, requests: {
   total: { returns: S.nat, read: (total) => total },
 } });
 export default api;
-export const system = raft(api);
 `;
 
 it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos', 'raft(api)')])(
@@ -142,7 +146,9 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos', 'raft(api)')])(
     const module = bench.file('till.mjs', service);
     const config = await bench.cluster(
       1,
-      engine === 'raft(api)' ? `system: ${module}#system\n` : `system: ${engine}\napplication: ${module}\n`,
+      engine === 'raft(api)'
+        ? `system: ${bench.file('system.mjs', wrapped)}\n`
+        : `system: ${engine}\napplication: ${module}\n`,
     );
     const node = await bench.serve(config, 'a', '--metrics', '0');
     const client = await connect(config);
