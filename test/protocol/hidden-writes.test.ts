@@ -3,6 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { messagesOf, PersistentMap, service } from '../../src/index.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { replayAsWritten } from '../../src/protocol/purity/caught-writes.js';
+import { hiddenWriteOf } from '../../src/protocol/purity/hidden-writes.js';
+import { inMode } from '../../src/protocol/purity/mode.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
@@ -147,4 +149,16 @@ it("a log that lost a library's write replays as it was written", () => {
   expect(afterMessage(handling(change, withApi), { version: 4 }).n).toBe(0);
   const replay = () => (afterMessage(handling(change)).n === 0 ? E.right('equal') : E.left('differs'));
   expect([replayAsWritten(replay), replay()]).toEqual([E.right('equal'), E.left('differs')]);
+});
+
+it.each([
+  ['a new log', {}, 'ignored'],
+  ['a new protocol version', { seeksHiddenWrites: true, reloads: true }, 'ignored'],
+  ['a log of release 0.8.0', { ignoresReloads: true }, undefined],
+  ['a protocol version of release 0.8.0', { seeksHiddenWrites: true }, undefined],
+])('a write through Reflect.set has its verdict under %s', (_, mode, verdict) => {
+  forgetUserCode();
+  noteUserCode({ indirect: 'system.mjs:1 uses Reflect' });
+  const step = (state: object) => [Reflect.set(state, 'n', 1), state];
+  expect(inMode(mode, () => hiddenWriteOf([Object.freeze({ n: 0 })], step))).toBe(verdict);
 });

@@ -38,7 +38,7 @@ it.each([
 
 it.each(['E.tryCatch(f, g)', 'Reflect.set(a, b, c)', 'Reflect.deleteProperty(a, b)', 'eval(a)'])(
   'finds that a write may fail silently in %s',
-  (source) => expect(inModule(source)).toEqual({ nonStrict: expect.stringMatching(/^a\.js:1 uses \w+$/) }),
+  (source) => expect(inModule(source)).toEqual({ indirect: expect.stringMatching(/^a\.js:1 uses \w+$/) }),
 );
 
 it.each([

@@ -8,7 +8,7 @@ import { isPlainObject } from '../values/kind.js';
 import { withoutUsingReadings } from './ambient.js';
 import { keepsCaughtWrites, mayCatchWrites } from './caught-writes.js';
 import { Copies } from './copies.js';
-import { mayImportCommonJs, runsOn } from './ignored-writes.js';
+import { mayLoseWrites, runsOn } from './ignored-writes.js';
 import { mayWriteState, warnOfWrite } from './in-place.js';
 import { type Conversion, inMode, stepMode } from './mode.js';
 import { reachedCopy } from './reached-copy.js';
@@ -61,7 +61,7 @@ export type HiddenWrite = 'bytes' | 'bytes in maps' | 'ignored';
 export const hiddenWriteOf = <A extends readonly unknown[]>(args: A, given: Run<A>): HiddenWrite | undefined => {
   // A checker's states are small, so `watchWrites` reports their writes to bytes.
   const watchesBytes = mayHoldBytes() && mayWriteState();
-  if (!isFreezing() || !(watchesBytes || mayImportCommonJs() || mayCatchWrites())) return undefined;
+  if (!isFreezing() || !(watchesBytes || mayLoseWrites() || mayCatchWrites())) return undefined;
   const run: Run<A> = (...own) => withoutUsingReadings(() => given(...own));
   const views = new Views(true, true);
   const each = (convert: (part: unknown) => unknown): A =>
@@ -74,7 +74,7 @@ export const hiddenWriteOf = <A extends readonly unknown[]>(args: A, given: Run<
   const viewed = each((part) => views.of(part));
   const hasRun = under({ inward, outward: (value) => views.of(value) }, () => runsOn(views, viewed, run));
   if (views.hasChangedBytes) return watchesBytes ? (views.hasReachedMap ? 'bytes in maps' : 'bytes') : undefined;
-  const mayBeIgnored = mayImportCommonJs() && (!hasRun || views.hasWrite);
+  const mayBeIgnored = mayLoseWrites() && (!hasRun || views.hasWrite);
   if (!mayBeIgnored && !(views.hasThrownWrite && keepsCaughtWrites())) return undefined;
   let expected: unknown;
   try {

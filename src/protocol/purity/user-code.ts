@@ -7,8 +7,10 @@
 export interface UserCode {
   /** CommonJS that an ES module imports, unless it and all that it requires are strict and catch nothing. */
   readonly commonJs?: string | undefined;
-  /** Code whose writes may fail without an error, however it was loaded. */
+  /** A library outside strict mode, however it was loaded. */
   readonly nonStrict?: string | undefined;
+  /** Code that may hide a write in another way, such as `Reflect.set`. Release 0.8.0 did not look for it. */
+  readonly indirect?: string | undefined;
   /** Code that may catch the error of a write. */
   readonly catches?: string | undefined;
 }
@@ -23,13 +25,14 @@ export const noteUserCode = (found: UserCode): void => {
   known = {
     commonJs: known.commonJs ?? found.commonJs,
     nonStrict: known.nonStrict ?? found.nonStrict,
+    indirect: known.indirect ?? found.indirect,
     catches: known.catches ?? found.catches,
   };
 };
 
 /** The sentence that tells a user why steps run once more; `undefined` if no file causes that. */
 export const extraRunNotice = (): string | undefined => {
-  const cause = known.commonJs ?? known.catches ?? known.nonStrict;
+  const cause = known.commonJs ?? known.catches ?? known.nonStrict ?? known.indirect;
   return (
     cause &&
     `${cause}, which can hide a write to the state. Each checked step runs once more to find such writes (docs/pure-steps.md)`

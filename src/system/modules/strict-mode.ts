@@ -79,11 +79,16 @@ export const noteCodeOf = (url: string): void => {
   const commonJs = hidingCommonJs(withRequired(roots));
   // The files that such CommonJS requires are unknown, and may have a `catch`.
   if (commonJs !== undefined) noteUserCode({ commonJs, catches: commonJs });
-  else noteUserCode({ nonStrict: hidingCommonJs(withRequired(new Set(loadedBy.get(url)))) });
-  // Nothing more can be found, and each further copy of a module would be parsed again.
-  if (userCode().catches !== undefined) return;
+  else {
+    const required = loadedBy.get(url) ?? [];
+    const sloppy = required.find(lacksStrictMode);
+    noteUserCode({ nonStrict: sloppy && notStrict(sloppy), indirect: hidingCommonJs(withRequired(new Set(required))) });
+  }
   const modules = reached.flatMap(({ file, suspect }): SourceFile[] =>
     suspect === undefined ? [] : [{ file, format: 'module', source: suspect }],
   );
-  noteUserCode(findingsIn(modules, undefined));
+  // Such CommonJS already causes every extra run, so parsing the rest would only slow the start.
+  if (commonJs === undefined) noteUserCode(findingsIn(modules, undefined));
+  // Release 0.8.0 gave every TypeScript module the extra run, so its logs hold the effects of these writes too.
+  if (reached.some(({ file }) => /\.m?ts$/.test(file))) noteUserCode({ nonStrict: userCode().indirect });
 };

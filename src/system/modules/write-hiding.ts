@@ -96,13 +96,13 @@ const findingsInWords = (one: SourceFile, words: readonly Word[] | undefined): U
     const doubt = `${nameOf(one.file)} is not parsed, and may catch an error`;
     return catchWord.test(one.source)
       ? { catches: doubt }
-      : { nonStrict: helperWord.test(one.source) ? doubt : undefined };
+      : { indirect: helperWord.test(one.source) ? doubt : undefined };
   }
   const catching = words.find(isCatch);
   const helper = words.find(isHelper);
   return {
     catches: catching && `${placeOf(one, catching.start)} has a ${catching.text}`,
-    nonStrict: helper && `${placeOf(one, helper.start)} uses ${helper.text}`,
+    indirect: helper && `${placeOf(one, helper.start)} uses ${helper.text}`,
   };
 };
 
@@ -123,11 +123,9 @@ const commonJsFinding = (one: SourceFile): string | undefined => {
   const words = wordsOf(one);
   if (words === undefined) return `${nameOf(one.file)} is CommonJS that is not parsed`;
   if (!/^['"]use strict['"]$/.test(words[0]?.text ?? '')) return notStrict(one.file);
-  const { catches, nonStrict } = findingsInWords(one, words);
+  const { catches, indirect } = findingsInWords(one, words);
   const loading = words.find((_, i) => loadsUnknownCode(one, words, i));
-  return (
-    catches ?? nonStrict ?? (loading && `${placeOf(one, loading.start)} loads code that may not be in strict mode`)
-  );
+  return catches ?? indirect ?? (loading && `${placeOf(one, loading.start)} loads code that may not be in strict mode`);
 };
 
 /** The first CommonJS among `files` that can hide a write. `files` may grow during the search. */
@@ -141,14 +139,17 @@ export const hidingCommonJs = (files: Iterable<SourceFile>): string | undefined 
 
 /** The findings in `files`. `commonJs` is the result of `hidingCommonJs`. */
 export const findingsIn = (files: readonly SourceFile[], commonJs: string | undefined): UserCode => {
-  let nonStrict: string | undefined;
+  let indirect: string | undefined;
+  let catches: string | undefined;
   for (const one of files) {
-    if (isMonitor(one) || !mayHideWrites(one.source)) continue;
+    const mayAddHelper = (indirect ?? commonJs) === undefined && helperWord.test(one.source);
+    const mayAddCatch = catches === undefined && catchWord.test(one.source);
+    if (isMonitor(one) || !(mayAddHelper || mayAddCatch)) continue;
     const found = findingsInWords(one, wordsOf(one));
-    nonStrict ??= found.nonStrict;
-    if (found.catches !== undefined) return { commonJs, nonStrict, catches: found.catches };
+    indirect ??= found.indirect;
+    catches ??= found.catches;
   }
   // The word may be in a string that is run as code. Logs of release 0.8.0 hold requests that failed for this reason.
   const hasWord = files.some(({ source }) => catchWord.test(source));
-  return { commonJs, nonStrict, catches: hasWord ? (nonStrict ?? commonJs) : undefined };
+  return { commonJs, indirect, catches: catches ?? (hasWord ? (indirect ?? commonJs) : undefined) };
 };
