@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { EtcdPort } from '../etcd/server/port.js';
 import { directoryProblem, privateFileMode, reportsResourceFault } from '../host/directories.js';
 import { systemDisk } from '../host/disk.js';
+import { extraRunNotice } from '../protocol/purity/user-code.js';
 import type { RespGateway, RespPort } from '../redis/server.js';
 import { monitorRefused } from '../refinement/monitor/monitor.js';
 import { dataDirOf, type LoadedCluster, nodeIn } from '../registry/cluster-config.js';
@@ -377,6 +378,10 @@ export class NodeServer {
     this.#etcd?.release();
     const { address } = node;
     const { cluster, application } = config;
+    // Only now, because a stored build may be the cause.
+    const message = extraRunNotice();
+    if (message !== undefined)
+      this.#log('info', 'runtimeWarning', { message, name: 'Notice', code: 'IRONKEEL_EXTRA_RUN' });
     this.#log('info', 'ready', {
       address,
       ...(port !== undefined && { resp: port.port }),

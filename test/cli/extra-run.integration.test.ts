@@ -48,8 +48,10 @@ it.each([
   expect(stderr.split('\n')).toContain(outcome);
 });
 
-it('check names the line with a catch', async () => {
+it('check and a node name the line with a catch', async () => {
   const file = bench.file('system.ts', system('\ntry { JSON.parse("1"); } catch {}'));
   const { stdout } = await bench.start('check', file, '--seconds', '1', '--json').ended;
   expect(lastJson(stdout).warnings).toContainEqual(expect.stringContaining('system.ts:2 has a catch'));
+  const node = await bench.serve(await bench.cluster(1, `system: ${file}\n`), 'a');
+  expect(node.stderr).toMatch(/system\.ts:2 has a catch.*IRONKEEL_EXTRA_RUN/);
 });
