@@ -33,6 +33,16 @@ interface Known extends Words {
   readonly items: readonly (Known | undefined)[];
   /** Empty unless the value is a plain object. */
   readonly entries: readonly KnownEntry[];
+  /** Only for a map. */
+  readonly sum: KnownSum | undefined;
+}
+
+type AnyMap = MapValue<string | number, unknown>;
+
+/** The sum of the hashes of a map's entries. */
+interface KnownSum extends Words {
+  readonly map: AnyMap;
+  readonly count: number;
 }
 
 /** The hash of an entry, and the intermediate hash after its key. */
@@ -237,7 +247,7 @@ export class Fingerprint {
       this.#word(value.length);
       for (let i = 0; i < value.length; i++) this.#value(value[i], depth, near?.items[i]);
     } else if (value instanceof Uint8Array) this.#bytes(value);
-    else if (value instanceof MapValue) this.#map(value, depth);
+    else if (value instanceof MapValue) this.#map(value, depth, near?.sum);
     else if (isPlainObject(value)) this.#object(value, depth, near);
     else throw unsupported(value);
   }
@@ -258,7 +268,8 @@ export class Fingerprint {
         }
       }
     }
-    const near = { value: items, hi: 0, lo: 0, count: 0, items, entries };
+    const sum = value instanceof MapValue ? this.#sumOf(value, depth + 1) : undefined;
+    const near = { value: items, hi: 0, lo: 0, count: 0, items, entries, sum };
     this.#alone(value, depth, near);
     return { ...near, value, hi: this.hi, lo: this.lo, count: this.#count - before };
   }
@@ -302,18 +313,43 @@ export class Fingerprint {
     this.#sum(kinds.object, size, sumHi, sumLo);
   }
 
-  #map(value: MapValue<string | number, unknown>, depth: number): void {
-    let sumHi = 0;
-    let sumLo = 0;
+  #map(value: AnyMap, depth: number, near: KnownSum | undefined): void {
     const { hi, lo } = this;
-    for (const [key, item] of value) {
-      this.#entry(key, item, depth);
-      sumHi = (sumHi + this.hi) | 0;
-      sumLo = (sumLo + this.lo) | 0;
-    }
+    const sum = (near && this.#sumBeside(near, value, depth)) ?? this.#sumOf(value, depth);
     this.hi = hi;
     this.lo = lo;
-    this.#sum(kinds.map, value.size, sumHi, sumLo);
+    this.#sum(kinds.map, value.size, sum.hi, sum.lo);
+  }
+
+  #sumOf(map: AnyMap, depth: number): KnownSum {
+    let hi = 0;
+    let lo = 0;
+    const before = this.#count;
+    for (const [key, item] of map) {
+      this.#entry(key, item, depth);
+      hi = (hi + this.hi) | 0;
+      lo = (lo + this.lo) | 0;
+    }
+    return { map, hi, lo, count: this.#count - before };
+  }
+
+  /** Corrects the sum of a similar map, such as the packets before a step. `undefined` if that would not be cheaper. */
+  #sumBeside(near: KnownSum, map: AnyMap, depth: number): Words | undefined {
+    const changed = map === near.map ? [] : map.diff(near.map);
+    if (2 * changed.length > map.size) return undefined;
+    let { hi, lo } = near;
+    if (changed.length > 0) this.#count += near.count;
+    const add = (sign: 1 | -1, key: string | number, item: unknown): void => {
+      if (item === undefined) return;
+      this.#entry(key, item, depth);
+      hi = (hi + sign * this.hi) | 0;
+      lo = (lo + sign * this.lo) | 0;
+    };
+    for (const key of changed) {
+      add(-1, key, near.map.get(key));
+      add(1, key, map.get(key));
+    }
+    return { hi, lo };
   }
 
   /** Hashes one entry. Callers sum the results, so the order of entries does not matter. */

@@ -23,6 +23,7 @@ import {
 import type { ExplorationEntry, ModelNumber } from '../../system/define/checks/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { table } from '../../system/define/tools/table.js';
+import { isModulePath } from '../../system/modules/modules.js';
 import { withJunit } from '../output/junit.js';
 import { goalLabel, modelLabel } from '../output/labels.js';
 import { ProgressLine } from '../output/progress.js';
@@ -318,8 +319,9 @@ const addWeakeningOptions = (command: Command): Command =>
 
 /** Adds `explore` to the command line. */
 export const registerExplore = async (program: Command, argv: readonly string[] = []): Promise<void> => {
-  // Loading every system's models takes longer than checking a small TLA+ spec.
-  const needsModels = !isTlaFile(argv[1] ?? '') || argv.includes('--help') || argv.includes('-h');
+  // Loading every system's models takes longer than checking a small spec or module.
+  const [, subject = ''] = argv;
+  const needsModels = !(isTlaFile(subject) || isModulePath(subject)) || argv.includes('--help') || argv.includes('-h');
   const explorations = needsModels ? await loadExplorations() : {};
   const command = program
     .command('explore')

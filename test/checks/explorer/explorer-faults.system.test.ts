@@ -1,4 +1,5 @@
 /** Models that cannot be explored as they are. */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { collisionProbability, Fingerprint } from '../../../src/checks/explorer/fingerprint.js';
 import { always, type Exploration, explore, type StateModel, sometimes } from '../../../src/checks/explorer/index.js';
@@ -224,6 +225,29 @@ describe('fingerprints', () => {
         expect(`${fingerprint.hi} ${fingerprint.lo}`).toBe(of(other));
       }
     }
+  });
+
+  it('of a map do not depend on the map beside which they are computed', () => {
+    const entry = fc.tuple(
+      fc.oneof(fc.nat(20), fc.constantFrom('1', 'a')),
+      fc.option(fc.jsonValue({ maxDepth: 2 }), { nil: undefined }),
+    );
+    const edited = (map: PersistentMap<string | number, unknown>, edits: readonly [string | number, unknown][]) =>
+      edits.reduce((all, [key, item]) => (item === undefined ? all.delete(key) : all.set(key, item)), map);
+    const fingerprint = new Fingerprint();
+    fc.assert(
+      fc.property(
+        fc.array(entry, { minLength: 10, maxLength: 40 }),
+        fc.array(entry, { maxLength: 4 }),
+        (entries, edits) => {
+          const map = edited(PersistentMap.empty(), entries);
+          const next = { map: edited(map, edits) };
+          fingerprint.nearTo({ map });
+          fingerprint.of(next);
+          expect(`${fingerprint.hi} ${fingerprint.lo}`).toBe(of(next));
+        },
+      ),
+    );
   });
 
   it('are uniformly distributed in each word', () => {
