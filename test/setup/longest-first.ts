@@ -3,6 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** From the list that .ci/run prints. */
 const longest = [
+  'counts/counts.integration',
   'web/pages.integration',
   'contract/processes.integration',
   'confirmation/nodes.integration',

@@ -1,0 +1,83 @@
+/** A preload for `serve`. It runs a workload against the node in virtual time, and then kills the process. */
+import { type Client, clientOf, type Ports } from './clients.ts';
+import { keptBytes, order, report, reportCalls, reportFiles, startCounting, takeCalls } from './meter.ts';
+import { sleep, spendCpu, useVirtualTime } from './virtual-time.ts';
+
+const entryAt = (i: number, bytes = 128): readonly [string, string] => [
+  `key:${String(i).padStart(12, '0')}`,
+  String(i).padStart(bytes, 'v'),
+];
+
+const entries = (from: number, count: number) => Array.from({ length: count }, (_, i) => entryAt(from + i));
+
+/** Each request finds the node at rest, so that no race decides what shares a batch or a sync. */
+const repeat = async (count: number, send: (i: number) => Promise<void>, cpuMsEach = 1): Promise<void> => {
+  for (let i = 0; i < count; i++) {
+    await sleep(1);
+    spendCpu(cpuMsEach);
+    await send(i);
+  }
+  await sleep(1);
+};
+
+/** The protocol version rises, and results are confirmed, some time after a new cluster is ready. */
+const settleMs = 3_000;
+
+const requestCount = 200;
+const batchSize = 100;
+const largeEntry = entryAt(0, 100_000);
+const largeReadCpuMs = 10;
+
+const workloads: Readonly<Record<string, (client: Client) => Promise<void>>> = {
+  requests: async (client) => {
+    await sleep(settleMs);
+    await client.write([entryAt(-1)]);
+    await repeat(1, () => client.read(entryAt(-1)));
+    takeCalls();
+    await repeat(requestCount, (i) => client.write([entryAt(i)]));
+    reportCalls(`${order.name}: ${requestCount} writes`);
+    await repeat(requestCount, (i) => client.read(entryAt(i)));
+    reportCalls(`${order.name}: ${requestCount} reads`);
+    await repeat(10, (i) => client.write(entries(requestCount + i * batchSize, batchSize)));
+    reportCalls(`${order.name}: 10 batches of ${batchSize} writes`);
+  },
+  memory: async (client) => {
+    const keptAfter = async (from: number, count: number): Promise<number> => {
+      await repeat(count / batchSize, (i) => client.write(entries(from + i * batchSize, batchSize)));
+      await sleep(settleMs);
+      return keptBytes();
+    };
+    const before = await keptAfter(0, 5_000);
+    const value = (await keptAfter(5_000, 20_000)) - before;
+    report({ row: `${order.name}: 20,000 more keys`, unit: 'bytes', value, parts: {} });
+  },
+  'large reads': async (client) => {
+    await sleep(settleMs);
+    await client.write([entryAt(1), largeEntry]);
+    await sleep(settleMs);
+    await repeat(420, () => client.read(largeEntry), largeReadCpuMs);
+    // A write syncs the reads before it too.
+    await client.write([entryAt(2)]);
+  },
+  restart: async (client) => {
+    await client.read(entryAt(1));
+    reportCalls(order.name);
+  },
+};
+
+const run = async (ports: Ports): Promise<void> => {
+  await sleep(1);
+  if (order.workload === 'requests') reportFiles(`${order.name}: files that serve loads`, takeCalls());
+  await workloads[order.workload ?? '']?.(await clientOf(ports));
+  process.stdout.write('finished\n', () => process.kill(process.pid, 'SIGKILL'));
+};
+
+useVirtualTime();
+if (order.workload === 'requests' || order.workload === 'restart') startCounting();
+
+const write = process.stderr.write.bind(process.stderr);
+process.stderr.write = (line: string, ...rest: never[]): boolean => {
+  // The node reports an unhandled rejection, and exits.
+  if (String(line).includes('"event":"ready"')) void run(JSON.parse(String(line)) as Ports);
+  return write(line, ...rest);
+};
