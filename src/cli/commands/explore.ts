@@ -52,6 +52,7 @@ const entryOf = async (explorations: Explorations, model: string): Promise<Explo
 
 /** A pinned bare name is not refused if another system has such a model too, but the user must learn which one runs. */
 const noteNamesakes = async (name: string): Promise<void> => {
+  if (isModulePath(name)) return;
   const full = await fullModelName(name);
   const namesakes = (await modelsCalled(name)).filter((other) => other !== full);
   if (namesakes.length > 0)
