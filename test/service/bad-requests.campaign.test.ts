@@ -4,6 +4,9 @@ import { causes, expectCleanLog, expectFailure, supervised, trigger } from './ba
 import { eventually } from './releases.js';
 
 const kinds = ['loop', 'heap', 'exit', 'crash'] as const;
+const { IRONKEEL_TEST_CPU_MS: cpuMs } = process.env;
+/** A lower limit shortens a run on a busy machine. */
+const settings = cpuMs === undefined ? '' : `parameters: { requestCpuMsMax: ${cpuMs} }\n`;
 const timeoutMs = 600_000;
 
 it.each([
@@ -12,7 +15,7 @@ it.each([
 ])(
   'three replicas of %s survive a %s in a write, a read, a timer and a migration',
   async (engine, bug) => {
-    const cluster = await supervised(`application on ${engine}`, 3, bug);
+    const cluster = await supervised(`application on ${engine}`, 3, bug, settings);
     const { client, pauseDuring, status } = cluster;
     const shows = (text: string) => eventually(async () => expect(await status()).toContain(text));
     const write = await pauseDuring(() => expectFailure(() => client.add({ n: trigger })));
@@ -55,7 +58,7 @@ it.each(
 )(
   'the form %s survives a %s in a write and a read',
   async (form, bug, size) => {
-    const cluster = await supervised(form, size, bug);
+    const cluster = await supervised(form, size, bug, settings);
     const write = await cluster.pauseDuring(() => expectFailure(() => cluster.client.add({ n: trigger })));
     const read = await cluster.pauseDuring(() => expectFailure(() => cluster.client.plus({ n: trigger })));
     console.log(form, bug, 'longest pauses in ms:', { write, read }, 'restarts:', cluster.restarts());

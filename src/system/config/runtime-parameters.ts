@@ -13,7 +13,7 @@ interface Shape {
 
 /** All that a configuration may set under `parameters`. */
 export const configurableParameters = ({ parameters, applicationFiles, api }: Shape): ParameterTable =>
-  applicationFiles === true || api !== undefined ? { ...parameters, ...runtimeParameterTable } : parameters;
+  applicationFiles === true || api !== undefined ? { ...runtimeParameterTable, ...parameters } : parameters;
 
 /** Separates the runtime's parameters from those of the system. */
 export const splitParameters = (
