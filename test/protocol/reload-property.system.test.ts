@@ -1,4 +1,4 @@
-/** Whatever state a service may store comes back from a checkpoint, a snapshot and a transfer so that no program can tell. */
+/** No program can tell a service's state from what a checkpoint, a snapshot or a transfer gives back. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { systemDisk } from '../../src/host/disk.js';
 import { OrderedMap, PersistentMap, service } from '../../src/index.js';
 import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { SequenceMap } from '../../src/protocol/maps/sequence-map.js';
-import { equalValues } from '../../src/refinement/values/index.js';
+import { copied, equalValues } from '../../src/refinement/values/index.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { readSnapshot, writeSnapshot, writeVerifiable } from '../../src/storage/state-file.js';
@@ -194,6 +194,8 @@ const assertReloads = (
     checkpoint: fromFile(writeSnapshot, true),
     'checkpoint in JSON': fromFile(writeSnapshot, false),
     snapshot: fromFile(writeVerifiable, true),
+    "the host's copy of a checkpoint": (own: unknown) => copied(fromFile(writeSnapshot, true)(own)),
+    "the host's copy of a replayed state": copied,
     transfer: (own: unknown) => transferred(engine, own, 1 << 20),
     'transfer in small pieces': (own: unknown) => transferred(engine, own, 9000),
   };

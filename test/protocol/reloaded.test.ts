@@ -57,6 +57,11 @@ describe.each(Object.keys(formsOf(initial, change)))('%s', (form) => {
     expect(plainText(state)).not.toMatch(/#bare|#hole/);
   });
 
+  it('keeps holes and missing prototypes in the simulator under any version', () => {
+    const { first, next } = formsOf(() => ({}), initial, '0.8.0')[form];
+    expect(plainText(reportingWrites(() => next(first)).own)).toMatch(/#bare.*#hole/);
+  });
+
   it('fails a request that would lose a property, or drops the property if only the node could fail', () => {
     const { first, next } = formsOf(
       () => ({ all: [] }),

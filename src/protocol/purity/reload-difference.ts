@@ -34,7 +34,7 @@ const placesIn = (root: unknown): readonly Place[] => {
   return places.slice(1);
 };
 
-/** Whether one of the first objects in `state` occurs twice. A `Buffer` would explain any difference, and has a warning. */
+/** Whether one of the first objects in `state` occurs twice. A state with a `Buffer` differs anyway, and is skipped. */
 export const hasSharedPart = (state: unknown): boolean => {
   const objects = placesIn(state).filter(({ value }) => typeof value === 'object');
   if (objects.some(({ value }) => Buffer.isBuffer(value))) return false;

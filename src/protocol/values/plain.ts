@@ -1,9 +1,9 @@
 /**
  * A JSON form of protocol values, for traces and journals. As in the ITF format of Apalache and Quint, types that JSON
  * lacks become objects with one tagged key: `{"#map": [[key, value], ...]}`, `{"#ordered": ...}` for an `OrderedMap`,
- * `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}` and `{"#undefined": true}`. Exact forms add `{"#bare": pairs}` and
- * `{"#hole": true}`. An object with a key
- * that starts with `#` becomes `{"#object": [[key, value], ...]}`. -0 is written as 0, which equals it.
+ * `{"#bytes": base64}`, `{"#bigint": digits}`, `{"#number": "NaN"}` and `{"#undefined": true}`. Exact forms add
+ * `{"#bare": pairs}` and `{"#hole": true}`. An object with a key that starts with `#` becomes `{"#object": [[key,
+ * value], ...]}`. -0 is written as 0, which equals it.
  */
 
 import { E } from '../../spec/prelude.js';

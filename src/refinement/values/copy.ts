@@ -6,7 +6,10 @@ import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
+import { isStoredState } from '../../protocol/purity/storable.js';
+import { isStoredBare, isStoredSparse, keepingForm, madeBare } from '../../protocol/values/exact-forms.js';
 import { kindIfAny, type PlainObject } from '../../protocol/values/kind.js';
+import { isLoaded, noteLoaded } from '../../protocol/values/loaded.js';
 
 const pool = new BytePool();
 
@@ -16,8 +19,14 @@ function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<read
 
 const copiedFields = (value: PlainObject, copyOf: (field: unknown) => unknown): PlainObject => {
   const copy: Record<string, unknown> = { ...value };
-  for (const name in copy) if (typeof fieldAt(copy, name) === 'object') copy[name] = copyOf(fieldAt(copy, name));
-  return copy;
+  for (const name in copy) {
+    const field = fieldAt(copy, name);
+    if (typeof field !== 'object' || field === null) continue;
+    copy[name] = copyOf(field);
+    // A user's state would otherwise be copied once more, at the first request after a restart.
+    if (isLoaded(field) || isStoredState(field)) noteLoaded(copy[name], 0);
+  }
+  return isStoredBare(value) ? madeBare(copy) : copy;
 };
 
 /**
@@ -30,8 +39,10 @@ export const copied = (value: unknown): unknown => {
     case 'bytes':
       // Use the pool only if the original is a view too. Other code may assume that the bytes fill their buffer.
       return v.value.byteOffset > 0 ? pool.copy(v.value) : new Uint8Array(v.value);
-    case 'array':
-      return v.value.map((item) => copied(item));
+    case 'array': {
+      const items = v.value.map((item) => copied(item));
+      return isStoredSparse(v.value) ? keepingForm(items) : items;
+    }
     case 'object':
       return copiedFields(v.value, copied);
     case 'map':

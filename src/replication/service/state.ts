@@ -86,6 +86,6 @@ export const codeIn = ({ version, build, switches, earlier, isExact }: ManagedSt
 /** The state that the service's code sees. */
 export const ownStateOf = (app: unknown): unknown => (isManaged(app) ? app.state : app);
 
-/** `ownStateOf`, in the form in which a request gets it. The first call after the switch to `reloadsVersion` copies it. */
+/** `ownStateOf`, as a request gets it. The first call after the switch to `reloadsVersion` copies it. */
 export const seenStateOf = (app: unknown): unknown =>
   isManaged(app) && app.reloads ? asReloaded(app.state) : ownStateOf(app);
