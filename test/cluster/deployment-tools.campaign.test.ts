@@ -34,7 +34,7 @@ const apiServer = async (bench: Bench) => {
     `--etcd-servers=${store} --bind-address=127.0.0.1 --secure-port=${port} --advertise-address=127.0.0.1
      --endpoint-reconciler-type=none --tls-cert-file=${pem}-cert.pem --tls-private-key-file=${pem}-key.pem
      --token-auth-file=${bench.file('tokens', 'test,test,1,system:masters\n')} --service-account-issuer=test
-     --service-account-key-file=${pem}-key.pem --service-account-signing-key-file=${pem}-key.pem`,
+     --service-account-key-file=${pem}-cert.pem --service-account-signing-key-file=${pem}-key.pem`,
   );
   const server = [
     `--kubeconfig=${bench.file('kubeconfig', '')}`,
@@ -45,7 +45,7 @@ const apiServer = async (bench: Bench) => {
   ];
   const kubectl = (words: string, input = '') =>
     spawnSync('kubectl', [...server, ...words.split(' ')], { cwd: bench.folder, encoding: 'utf8', input });
-  await expect.poll(() => kubectl('get --raw /readyz').stdout, { timeout: 90_000, interval: 2000 }).toBe('ok');
+  await expect.poll(() => kubectl('get --raw /readyz').stdout, { timeout: 60_000, interval: 2000 }).toBe('ok');
   return kubectl;
 };
 

@@ -133,5 +133,7 @@ it('the command caches by default, and exits with 4 for a part of the proof', ()
     stdout: expect.stringMatching(/^INCONCLUSIVE.*only 4 of 12/),
   });
   expect(prove()).toMatchObject({ status: 0, stdout: expect.stringContaining('The cache had the proof of 1 goal;') });
+  const staged = spawnSync('sh', ['-c', 'git init -q; git add .; git ls-files'], { cwd, encoding: 'utf8' });
+  expect(staged.stdout).toBe('Base.tla\nM.tla\n');
   expect(prove('--no-cache')).toMatchObject({ status: 0, stdout: expect.not.stringContaining('cache had') });
 });
