@@ -1,7 +1,6 @@
 /** What the runtime of a `raft(api)` node sees of its service. The host and the protocol name these fields alike. */
 
 import type { Packet } from '../../../src/protocol/index.js';
-import type { Rehearser } from '../../../src/refinement/call-limiter.js';
 import type { Applied } from '../protocol/machine.js';
 import type { Executable, MachineMessage, Usage } from '../shared/machine.js';
 
@@ -19,6 +18,6 @@ export const runningService = <A>(
   { role }: { readonly role: string },
 ) => ({
   replica: { position: count, timeMs: time, state: app },
-  screen: (packet: Packet<MachineMessage>, rehearser?: Rehearser) =>
+  screen: (packet: Packet<MachineMessage>, rehearser?: object) =>
     role === 'follower' ? undefined : serviceLimits?.screen(app, packet, rehearser),
 });

@@ -14,7 +14,6 @@ import {
   schema,
   type TypeOf,
 } from '../../../src/host/index.js';
-import type { Rehearser } from '../../../src/refinement/call-limiter.js';
 import { type CapturedImage, coreParameterTable, type Image, type Pieces, type Verifier } from './core.js';
 import { type PeerMessage, peerFields } from './messages.js';
 import { isSplit } from './split-image.js';
@@ -81,7 +80,7 @@ export interface ServiceLimits<A> extends Omit<Pieces, 'initial'> {
     request: Uint8Array,
     timeMs: number,
   ): { readonly state: A; readonly reply: Uint8Array; readonly usage: Usage };
-  screen(state: A, packet: Packet<MachineMessage>, rehearser?: Rehearser): Packet<MachineMessage> | undefined;
+  screen(state: A, packet: Packet<MachineMessage>, rehearser?: object): Packet<MachineMessage> | undefined;
   readonly confirmedSince: number;
   readonly historyInput: (isOn: boolean) => number;
 }

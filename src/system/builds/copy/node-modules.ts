@@ -205,9 +205,18 @@ export class NodeModules {
     if (key === 'stdin' || (key === 'mainModule' && member() !== undefined)) inputs.miss(`uses process.${key}`);
     const value = member();
     if (pureOfProcess.test(key) || value === undefined) return value;
+    if (ending.test(`process.${key}`)) return this.#ending(key, this.#unusable(`process.${key}`, value) as Callable);
     return typeof value === 'function'
       ? this.#unusable(`process.${key}`, value)
       : inputs.value(`process.${key}`, member);
+  }
+
+  /** The node's limiter fails a request that tries to end the process. A missed input would stop the node instead. */
+  #ending(key: string, unusable: Callable): Callable {
+    return (...args) => {
+      const endsThis = !this.#isSilent && (key !== 'kill' || args[0] === realProcess.pid);
+      return endsThis ? Reflect.apply(Reflect.get(realProcess, key), realProcess, args) : unusable(...args);
+    };
   }
 
   #loadEnvFile(file: unknown): void {
