@@ -1,7 +1,7 @@
 /** A clean checkout has no timings, and a long file that starts last would leave the other workers idle. */
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** From the list that .ci/run prints. */
+/** From the list that `npm run test:costs` prints. */
 const longest = [
   'counts/counts.integration',
   'web/pages.integration',
@@ -19,14 +19,16 @@ const longest = [
   'code-changes/libraries.integration',
   'plants/share.integration',
   'cli/simulate.integration',
+  'proofs/plants.integration',
   'package/tutorial.package',
   'package/new.package',
   'package/consumers.package',
+  'code-changes/installed.package',
   'upgrade/fixture-versions',
+  'upgrade/data-directories.system',
   'confirmation/simulation.system',
   'ironkv/gateway-simulation.system',
   'contract/refinement-examples.system',
-  'upgrade/data-directories.system',
   'checks/simulator/simulation-campaign.system',
   'checks/counterexamples/schedule-clients.system',
   'checks/simulator/links.system',
