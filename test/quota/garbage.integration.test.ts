@@ -13,10 +13,11 @@ const youngGenerationGrows = async (flags: readonly string[]): Promise<boolean> 
     import { limitYoungGeneration } from '${garbage}';
     limitYoungGeneration();
     const size = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
-    // The first collection commits the second of its two halves.
-    const [bytesMax, kept] = [2 * Math.max(size(), 2 ** 20), []];
-    for (let i = 0; i < 100 && size() <= bytesMax; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
-    console.log(size() > bytesMax);`;
+    // The first collection commits the second of its two halves, and from Node 24 on any collection may add a few
+    // pages for a while. Only growth doubles both halves.
+    const [grownBytes, kept] = [4 * Math.max(size(), 2 ** 20), []];
+    for (let i = 0; i < 100 && size() < grownBytes; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
+    console.log(size() >= grownBytes);`;
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program]);
   return stdout.includes('true');
 };
@@ -42,7 +43,7 @@ it.runIf(Number.parseInt(process.versions.node, 10) >= 24).for([
   const flags = [...asUnderParentLimit(limit), '--input-type=module', '-e', program];
   const bytes = Number((await promisify(execFile)(process.execPath, flags)).stdout);
   expect(bytes).toBeGreaterThan(0);
-  expect(bytes <= 2 ** 21, `it has ${bytes} bytes`).toBe(isSmall);
+  expect(bytes < 2 ** 22, `it has ${bytes} bytes`).toBe(isSmall);
 });
 
 it('short-lived garbage causes no full collection close to the limit', async () => {
