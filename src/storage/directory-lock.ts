@@ -41,7 +41,7 @@ const lock = (fd: number, load: () => Koffi): LockOutcome => {
   }
 };
 
-/** libuv's `UV_FS_O_EXLOCK` and `UV_FS_O_TEMPORARY` on Windows: no other process can open the file, and closing deletes it. */
+/** libuv's `UV_FS_O_EXLOCK` and `UV_FS_O_TEMPORARY` on Windows: nobody else can open it, and closing deletes it. */
 const exclusiveOnWindows = fileFlags.O_CREAT | fileFlags.O_RDWR | 0x1000_0000 | 0x40;
 
 /** An exclusive lock on a data directory. */

@@ -41,7 +41,7 @@ export const createFile = (path: string, content: Content, mode: number): void =
     }
   });
 
-/** Replaces the file that `path` leads to, and keeps its mode and, if permitted, its owner. Throws the system's error. */
+/** Replaces the file that `path` leads to, and keeps its mode and, if permitted, its owner. Throws OS errors. */
 export const replaceFile = (path: string, content: Content): void => {
   if (!existsSync(path)) {
     createFile(path, content, 0o666);

@@ -26,7 +26,7 @@ export class BackupSeries {
     this.#prefix = `${cluster}-`;
   }
 
-  /** The newest complete backup of the last `ageMs`. One from the future does not count, so a wrong clock stops none. */
+  /** The newest complete backup of the last `ageMs`. A wrong clock's backup from the future does not count. */
   recent(nowMs: number, ageMs: number): string | undefined {
     return this.#backups('').find(({ atMs }) => atMs <= nowMs && nowMs - atMs < ageMs)?.path;
   }
