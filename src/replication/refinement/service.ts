@@ -159,7 +159,8 @@ export const batchService = (c: Configuration): ServiceCheck<ServiceTypes> => {
     if (decoded === undefined || E.isLeft(decoded) || decoded.right.requests.length === 0) return undefined;
     const batch = decoded.right;
     // The spec has a deterministic application. The runs with deviating machines check skipped calls and rollbacks.
-    if ('witness' in step || after.executor.trail?.rolledBackAt === after.executor.opsComplete) return undefined;
+    const hasRolledBack = after.executor.trail?.rolledBackAt === before.executor.opsComplete + 1;
+    if ('witness' in step || hasRolledBack) return undefined;
     // Checking an eviction needs all sessions, so it is left to the cluster-wide checks.
     const isFull = machine.sessions.live.size + batch.requests.length > machine.membership.limits.sessionsMax;
     const opens = batch.requests.filter((r) => r.tag === 'open');

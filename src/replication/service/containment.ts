@@ -3,7 +3,7 @@ import type { CallLimiter, UserCall } from '../../refinement/call-limiter.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
 import { failure, jsonOf } from '../../system/service/language.js';
-import { bytesOf, textOf } from '../../system/service/machine.js';
+import { bytesOf } from '../../system/service/machine.js';
 import type { CallLimits, Containment, LoggedCall } from '../shared/application.js';
 import { activeDefinition, requestOf, timersPerTickMax, withTimerFailed } from './execution.js';
 import { recorded, withReply } from './history.js';
@@ -41,11 +41,16 @@ class NamedCall implements UserCall {
     this.#subject = subject;
   }
 
-  /** Any other word than a request's name may be a user's data. */
+  /**
+   * Any other word than a request's name may be a user's data. The watchdog reads this in the middle of the call. V8
+   * crashes if a regular expression starts while another is interrupted, so this must not use one.
+   */
   get name(): string {
     const subject = this.#subject;
     if (typeof subject === 'string') return subject === 'timer' ? 'a timer' : 'migrate';
-    const [word = ''] = /[\w-]+/.exec(textOf(subject.subarray(0, nameBytesMax))) ?? [];
+    const head = String.fromCharCode(...subject.subarray(0, nameBytesMax));
+    const [versioned = ''] = head.split(' ');
+    const [word = ''] = versioned.split('@');
     return this.#code.configured.latest.requests.has(word) ? word : 'a request';
   }
 
