@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-/** `differ` has another result on each machine, for an input that no sample has. `fire` misbehaves only once `arm` has executed. */
+/** `differ` has a result for each machine, for an input that no sample has. `fire` misbehaves only after `arm`. */
 const source = `import { S, service } from 'ironkeel';
 const at = process.argv.indexOf('--node');
 const machine = at < 0 ? 0 : process.argv[at + 1].charCodeAt(0);
@@ -22,7 +22,7 @@ export default service({ name: 'till', init: { sales: [], isArmed: false }, requ
   differ: { args: { how: S.text(9) }, apply: (s, { how }) => [{ ...s, sales: [...s.sales.slice(1), { cents: how === ['ap', 'art'].join('') ? machine : 0 }] }, 'ok'] },
   arm: { args: { isArmed: S.boolean }, apply: (s, { isArmed }) => [{ ...s, isArmed }, 'ok'] },
   fire: { args: { how: S.text(4) }, apply: (s, { how }) => [{ ...s }, s.isArmed && misbehave[how] ? misbehave[how]() : 'ok'] },
-  scan: { args: { length: S.nat }, apply: (s, { length }) => [{ ...s }, length === 601 && /a*a*b/.test('a'.repeat(length)) ? 'found' : 'ok'] },
+  scan: { args: { length: S.nat }, apply: (s, { length }) => [{ ...s }, length === 301 && /a*a*b/.test('a'.repeat(length)) ? 'found' : 'ok'] },
   total: { returns: S.nat, read: (s) => s.sales.reduce((sum, { cents }) => sum + cents, 0) },
 } });`;
 
@@ -47,7 +47,7 @@ const disagreed = /differ was in a batch for which no majority .* nothing was ch
 it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
   'on %s, a write fails alone if each replica has another result, or none can compute it in the log',
   async (engine) => {
-    const cluster = await tills(engine, 'requestCpuMsMax: 600');
+    const cluster = await tills(engine, 'requestCpuMsMax: 400');
     const [call, other] = [await cluster.client(), await cluster.client()];
     expect([await call('sell'), await other('total')]).toEqual([1, 100]);
     expect(await call('differ', 'apart')).toMatch(disagreed);
@@ -65,7 +65,7 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
         expect(await replies).toEqual(['ok', expect.stringMatching(/fire took too much .* nothing was changed/)]);
       });
     // The watchdog names a slow call in the middle of its regular expression, which no second one may interrupt.
-    expect([await call('scan', 601), await call('sell')]).toEqual(['ok', 3]);
+    expect([await call('scan', 301), await call('sell')]).toEqual(['ok', 3]);
     await cluster.stop('abc');
     await cluster.serve('abc', cluster.module);
     expect([await call('sell'), await other('total')]).toEqual([4, 400]);

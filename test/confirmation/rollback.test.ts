@@ -46,6 +46,15 @@ describe('a patch', () => {
     );
   });
 
+  it('depends on no identity, and puts no object in two places', () => {
+    const job = () => ({ tries: [0] });
+    const source = { jobs: [job(), 1, job()], map: PersistentMap.of([['a', job()]]) };
+    const wanted = { jobs: [...source.jobs.slice(1), job(), job()], map: source.map.set('b', job()) };
+    const copy = { jobs: structuredClone(wanted.jobs), map: PersistentMap.of(['b', 'a'].map((name) => [name, job()])) };
+    expect(patchOf(source, copy)).toEqual(patchOf(source, wanted));
+    expect(new Set(patched(source, patchOf(source, copy)).jobs).size).toBe(4);
+  });
+
   it('does not grow with the parts that both versions share', () => {
     const queue = Array.from({ length: 10_000 }, (_, id) => ({ id }));
     const fields = Object.fromEntries(queue.map((job) => [`job${job.id}`, job]));

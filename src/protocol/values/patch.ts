@@ -1,4 +1,8 @@
-/** Describes one version of a value by another, in space that is proportional to the parts that they do not share. */
+/**
+ * Describes one version of a value by another, in space that is proportional to their difference. A patch depends on
+ * values and never on identity, so that a recovered state has the same stored form as the original.
+ */
+import { equalBytes } from '../../spec/bytes.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { PersistentMap } from '../maps/persistent-map.js';
 import { isPlainObject, type PlainObject } from './kind.js';
@@ -19,70 +23,91 @@ const isMap = (value: unknown): value is AnyMap => value instanceof PersistentMa
 const isFields = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && isPlainObject(value);
 
-const indexed = (items: readonly unknown[]): ((item: unknown) => number | undefined) => {
-  let indices: Map<unknown, number> | undefined;
-  return (item) => {
-    indices ??= new Map(items.map((one, i) => [one, i]));
-    return indices.get(item);
-  };
+const areLikeMaps = (a: AnyMap, b: AnyMap): boolean => a instanceof OrderedMap === b instanceof OrderedMap;
+
+const areEqualItems = (a: readonly unknown[], b: readonly unknown[]): boolean => {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (!isEqual(a[i], b[i])) return false;
+  return true;
 };
 
-/** Writes `count` items as runs of the source's items, and the rest through `change`. */
-const writeRuns = (
-  out: unknown[],
-  count: number,
-  isSame: (at: number, sourceAt: number) => boolean,
-  find: (at: number) => number | undefined,
-  change: (at: number, sourceAt: number) => void,
-): void => {
-  for (let at = 0, expected = 0; at < count; ) {
-    const start = isSame(at, expected) ? expected : (find(at) ?? expected);
+/** The order of fields and the sign of zero count, and identity does not. */
+const isEqual = (a: unknown, b: unknown): boolean => {
+  if (Object.is(a, b)) return true;
+  if (Array.isArray(a)) return Array.isArray(b) && areEqualItems(a, b);
+  if (a instanceof Uint8Array) return b instanceof Uint8Array && equalBytes(a, b);
+  if (isMap(a)) return isMap(b) && areLikeMaps(a, b) && a.equals(b, isEqual);
+  if (!isFields(a) || !isFields(b)) return false;
+  return areEqualItems(Object.keys(a), Object.keys(b)) && areEqualItems(Object.values(a), Object.values(b));
+};
+
+/** Each search may read the rest of an array. After this many, items that have moved count as changed. */
+const searchesMax = 16;
+
+/** How far after `from` the first item that equals `item` is; `Infinity` if there is none. */
+const distanceTo = (items: readonly unknown[], from: number, item: unknown): number => {
+  for (let at = from + 1; at < items.length; at++) if (isEqual(items[at], item)) return at - from;
+  return Infinity;
+};
+
+/** It uses each item of `source` at most once, or the result would have one object in two places. */
+const writeArray = (out: unknown[], source: readonly unknown[], wanted: readonly unknown[]): void => {
+  const isSame = (at: number, from: number): boolean =>
+    at < wanted.length && from < source.length && isEqual(source[from], wanted[at]);
+  const writeChanged = (at: number, from: number): void => {
+    out.push(changedMark, from);
+    write(out, source[from], wanted[at]);
+  };
+  out.push(kinds.array);
+  for (let at = 0, from = 0, searches = 0; at < wanted.length; ) {
     let length = 0;
-    while (at + length < count && isSame(at + length, start + length)) length++;
-    out.push(length || changedMark, start);
-    if (length === 0) change(at, start);
-    at += length || 1;
-    expected = start + (length || 1);
+    while (isSame(at + length, from + length)) length++;
+    if (length > 0) out.push(length, from);
+    at += length;
+    from += length;
+    if (at === wanted.length) break;
+    const mayHaveMoved = from < source.length && !isSame(at + 1, from + 1) && searches++ < searchesMax;
+    const added = mayHaveMoved ? distanceTo(source, from, wanted[at]) : Infinity;
+    const removed = mayHaveMoved ? distanceTo(wanted, at, source[from]) : Infinity;
+    if (added < removed) from += added;
+    else if (removed === Infinity) writeChanged(at++, from++);
+    else for (const end = at + removed; at < end; at++) writeChanged(at, source.length);
   }
   out.push(endMark);
 };
 
-const writeArray = (out: unknown[], source: readonly unknown[], wanted: readonly unknown[]): void => {
-  const indexOf = indexed(source);
-  out.push(kinds.array);
-  writeRuns(
-    out,
-    wanted.length,
-    (at, from) => from < source.length && Object.is(source[from], wanted[at]),
-    (at) => indexOf(wanted[at]),
-    (at, from) => write(out, source[from], wanted[at]),
-  );
+const writeFields = (out: unknown[], source: PlainObject, wanted: PlainObject): void => {
+  const indices = new Map(Object.keys(source).map((key, i) => [key, i]));
+  const keys = Object.keys(wanted);
+  const isSame = (key: string | undefined, from: number): boolean =>
+    key !== undefined && indices.get(key) === from && isEqual(source[key], wanted[key]);
+  out.push(kinds.object);
+  for (let at = 0; at < keys.length; ) {
+    const key = keys[at] as string;
+    const from = indices.get(key) ?? indices.size;
+    let length = 0;
+    while (isSame(keys[at + length], from + length)) length++;
+    out.push(length || changedMark, from);
+    at += length || 1;
+    if (length > 0) continue;
+    out.push(key);
+    write(out, indices.has(key) ? source[key] : undefined, wanted[key]);
+  }
+  out.push(endMark);
 };
 
-const writeFields = (out: unknown[], source: PlainObject, wanted: PlainObject): void => {
-  const sourceKeys = Object.keys(source);
-  const keys = Object.keys(wanted);
-  const indexOf = indexed(sourceKeys);
-  const keyAt = (at: number): string => keys[at] as string;
-  out.push(kinds.object);
-  writeRuns(
-    out,
-    keys.length,
-    (at, from) => sourceKeys[from] === keys[at] && Object.is(source[keyAt(at)], wanted[keyAt(at)]),
-    (at) => indexOf(keys[at]),
-    (at, from) => {
-      out.push(keys[at]);
-      write(out, sourceKeys[from] === keys[at] ? source[keyAt(at)] : undefined, wanted[keyAt(at)]);
-    },
-  );
-};
+const inOrder = (a: string | number, b: string | number): number =>
+  typeof a === typeof b ? Number(a > b) - Number(a < b) : Number(typeof a === 'string') - Number(typeof b === 'string');
 
 const write = (out: unknown[], source: unknown, wanted: unknown): void => {
-  if (Object.is(source, wanted)) out.push(kinds.same);
+  if (isEqual(source, wanted)) out.push(kinds.same);
   else if (Array.isArray(source) && Array.isArray(wanted)) writeArray(out, source, wanted);
   else if (isFields(source) && isFields(wanted)) writeFields(out, source, wanted);
-  else if (isMap(source) && isMap(wanted) && source instanceof OrderedMap === wanted instanceof OrderedMap) {
-    const keys = wanted.diff(source);
+  else if (isMap(source) && isMap(wanted) && areLikeMaps(source, wanted)) {
+    const keys = wanted
+      .diff(source)
+      .filter((key) => !isEqual(source.get(key), wanted.get(key)))
+      .sort(inOrder);
     out.push(kinds.map, keys.length);
     for (const key of keys) {
       out.push(key);

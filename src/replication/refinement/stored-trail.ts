@@ -1,4 +1,4 @@
-/** The stored form of a replica's trail. Its states share most of their parts with the current one, which a file would not. */
+/** The stored form of a replica's trail. Its states share most parts with the current one, which a file would not. */
 import { type Patch, patched, patchOf } from '../../protocol/values/patch.js';
 import type { ServiceReplica } from '../protocol/state.js';
 
