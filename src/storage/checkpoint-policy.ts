@@ -18,7 +18,7 @@ const workInCheckpoints = 20;
 /** The CPU time of a checkpoint that an earlier process wrote, at the speed that was measured for a 5 MB state. */
 export const estimatedCheckpointMs = (stateBytes: number): number => stateBytes / 64_000;
 
-/** The last checkpoint's size and CPU time, and the WAL bytes and CPU time since it started. */
+/** The last checkpoint's size and CPU time, and the WAL bytes and CPU time of the steps since it started. */
 export interface SinceState {
   readonly stateBytes: number;
   readonly checkpointMs: number;

@@ -111,7 +111,7 @@ const ordersOn = async (form: string, size: number) => {
     await node.printed('"event":"ready"');
     return node;
   };
-  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 5 : 8}` };
+  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 6 : 9}` };
 };
 
 const forms = ['ironrsm', 'raft', 'raft(api)'];

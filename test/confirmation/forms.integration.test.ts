@@ -103,8 +103,8 @@ it.runIf(isCampaign && whyNoBuild(releases['0.7.0']) === undefined).each([
   ['raft(api)', '"event":"confirmResults"'],
   ['raft(machine)', '"event":"confirmResults"'],
   ['seqNum(raft(api))', '"event":"confirmResults"'],
-  ['primaryBackup(api)', '"event":"versionActive","version":5'],
-  ['primaryBackup(machine)', '"event":"versionActive","version":2'],
+  ['primaryBackup(api)', '"event":"versionActive","version":6'],
+  ['primaryBackup(machine)', '"event":"versionActive","version":3'],
 ])('%s of 0.7.0 answers throughout a rolling upgrade, and is confirmed afterwards', async (form, event) => {
   const { ids, nodes, serve, kill, ask, leader, logged } = await tills(form);
   await serve(ids, { program: earlierBuild(releases['0.7.0']).bin });

@@ -126,7 +126,7 @@ describe('the switch', () => {
     const encoded = sessionsCodec.encode(second);
     expect(right(sessionsCodec.decode(encoded))).toEqual(second);
     expect(right(sessionsCodec.decode(encoded.subarray(10)))).toStrictEqual(first);
-    expect(sessionsCodec.decode(encoded.with(1, 9))).toEqual(E.left('unsupported protocol version 9'));
+    expect(sessionsCodec.decode(encoded.with(1, 99))).toEqual(E.left('unsupported protocol version 99'));
   });
 });
 

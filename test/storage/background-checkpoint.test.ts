@@ -197,16 +197,19 @@ it('the node pauses once megabytes of steps wait for the next WAL file, even on 
 
 it('steps that add almost nothing to the WAL make a checkpoint due by their CPU time', () => {
   const run = new Run();
-  const checkpointAfter = (cpuMs: number): string | undefined => {
-    run.cpuMs += cpuMs;
+  const checkpointAfter = (stepMs: number): string | undefined => {
+    // The work between steps does not count.
+    run.cpuMs += 5_000;
+    run.node.store.beginStep();
+    run.cpuMs += stepMs;
     run.step();
     run.sync();
     return run.files.find((name) => name.startsWith('state.'));
   };
-  expect([checkpointAfter(5_000), checkpointAfter(900)]).toEqual([undefined, undefined]);
+  expect([checkpointAfter(450), checkpointAfter(450)]).toEqual([undefined, undefined]);
   // This checkpoint takes 100 ms, so the next one waits for two seconds of work.
   run.cpuMsPerReading = 100;
   expect(checkpointAfter(0)).toBe('state.1.2');
   run.cpuMsPerReading = 0;
-  expect([checkpointAfter(1_700), checkpointAfter(100)]).toEqual(['state.1.2', 'state.1.3']);
+  expect([checkpointAfter(1_900), checkpointAfter(100)]).toEqual(['state.1.2', 'state.1.3']);
 });

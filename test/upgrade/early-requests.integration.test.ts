@@ -48,7 +48,7 @@ it.skipIf(whyNoBuild(lastRelease) !== undefined)(
       for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: undefined });
     }
     await replace('r1', { bin: undefined, holdVersion: undefined });
-    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([8, 8, 8]);
+    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([9, 9, 9]);
     await load.answers(20);
 
     const stall = join(cluster.dataDirOf(cluster.node('r1')) as string, 'stall');
@@ -63,7 +63,7 @@ it.skipIf(whyNoBuild(lastRelease) !== undefined)(
     await load.close();
     expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
     await cluster.node('r1').end('SIGTERM');
-    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 8/);
+    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 9/);
   },
 );
 
@@ -72,7 +72,7 @@ const groups = ['g1', 'g1', 'g1'];
 // In CI, rolling.integration.test.ts upgrades a group.
 it
   .skipIf(whyNoBuild(lastRelease) !== undefined)
-  .each(campaignOnly(['raft', 8, { application: 'counter' }], ['ironkv-replicated', 5, { groups }]))(
+  .each(campaignOnly(['raft', 9, { application: 'counter' }], ['ironkv-replicated', 6, { groups }]))(
   '%s rolls back while its version is held, and loses no write with an early append',
   async (system, version, more) => {
     const { bin } = earlierBuild(lastRelease);

@@ -1,6 +1,6 @@
 /** Nodes and clients of the releases before 0.7.0, beside those of this one. */
 import { afterEach, beforeEach, expect, it, onTestFailed } from 'vitest';
-import { earlierBuild, lastRelease, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench, type RunOptions } from '../cli/command-line.js';
 import { end } from '../cluster/durable-clusters.js';
@@ -76,7 +76,7 @@ withHistory.each(systems)('a node of 0.6.0 exchanges no protocol message with a 
 withHistory.each(systems)('a new cluster of %s takes no node of 0.7.0 for outdated, even if held', async (system) => {
   const { start } = await clusterOf(system);
   const held = ['--hold-version', '1'];
-  const started = [start('a', built(lastRelease), ...held), start('b', {}, ...held), start('c')];
+  const started = [start('a', built(releases['0.7.0']), ...held), start('b', {}, ...held), start('c')];
   const nodes = await Promise.all(started.map((node) => node.serving()));
   await nodes[2].process.printed('"event":"versionWaiting"');
   for (const [i, node] of nodes.entries()) expect(await node.ask('INCR', 'n')).toBe(`:${i + 1}`);
