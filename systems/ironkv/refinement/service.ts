@@ -63,11 +63,12 @@ export const requestService = (c: Configuration): ServiceCheck<KvTypes> => {
       if (O.isSome(next)) spec = next.value;
     }
     const outcomes = spec.outcomes.get(requestKey(session, seqno)) ?? [];
+    const named = new Set(keys);
     const isRight =
       keys.every((key) => equalValues(after.table.get(key), spec.table.get(key))) &&
       keys.every((key) => after.ends.has(key) === spec.mortal.has(key)) &&
       keys.every((key) => after.watched?.versions.get(key) === spec.watched?.current.get(key)) &&
-      [...after.table.diff(before.table), ...after.ends.diff(before.ends)].every((changed) => keys.includes(changed)) &&
+      [...after.table.diff(before.table), ...after.ends.diff(before.ends)].every((changed) => named.has(changed)) &&
       reply !== undefined &&
       outcomes.some((outcome) => equalValues(outcome, reply.outcome));
     if (isRight) return holds;
