@@ -97,7 +97,7 @@ const attack = async ({ port, targets, samples, datagrams, seed, ports, apart, h
     if (kind > 5) datagram.set((samples[random(samples.length)] as Uint8Array).subarray(0, 8));
     return datagram;
   };
-  for (let sent = 0; sent < datagrams; ) {
+  for (let sent = 0; sent < datagrams;) {
     for (let i = 0; i < burst && sent < datagrams; i++, sent++) {
       const datagram = one();
       const [to, address] = places[sent % places.length] as readonly [number, string];

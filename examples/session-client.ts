@@ -38,8 +38,7 @@ export type CountMessage =
 
 /** The outcome of an increment. */
 export type CountOutcome =
-  | { readonly tag: 'count'; readonly count: number }
-  | { readonly tag: 'failed'; readonly error: SessionFailure };
+  { readonly tag: 'count'; readonly count: number } | { readonly tag: 'failed'; readonly error: SessionFailure };
 
 /** The options of a client. `window` is the number of seqnos, starting at the floor, that the server accepts. */
 export interface CountClientOptions extends RetryOptions {

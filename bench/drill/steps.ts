@@ -68,7 +68,7 @@ export const unplug = async (
   const others = cluster.nodes.filter((node) => node !== victim).map(({ host }) => host);
   await victim.stop('SIGKILL');
   const plugIn = await cluster.network.unplug(victim.host, others);
-  for (const untilMs = performance.now() + unpluggedMs; performance.now() < untilMs; )
+  for (const untilMs = performance.now() + unpluggedMs; performance.now() < untilMs;)
     await Promise.all([write(), sleep(100)]);
   await plugIn();
   victim.start();

@@ -43,7 +43,7 @@ export class OpenLoad {
 
   async #run(perSecond: number, call: Call): Promise<unknown> {
     const calls: Promise<void>[] = [];
-    for (let dueMs = performance.now(); !this.#isStopped; ) {
+    for (let dueMs = performance.now(); !this.#isStopped;) {
       calls.push(this.#time(call, calls.length));
       dueMs += (2000 * Math.random()) / perSecond;
       await sleep(Math.max(0, dueMs - performance.now()));

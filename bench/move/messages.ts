@@ -21,9 +21,7 @@ export interface LoadOptions {
 
 /** `cut` ends a window of measurement, and begins the next. */
 export type FromParent =
-  | { readonly tag: 'start'; readonly load: LoadOptions }
-  | { readonly tag: 'cut' }
-  | { readonly tag: 'stop' };
+  { readonly tag: 'start'; readonly load: LoadOptions } | { readonly tag: 'cut' } | { readonly tag: 'stop' };
 
 /** How long the answers to what was sent in a window took. */
 export interface WindowResult {

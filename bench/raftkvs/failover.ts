@@ -67,7 +67,7 @@ class YcsbLoad extends RecordedLoad {
 
 /** Only the leader answers a read, so a client that knows a single node finds out whether that node leads. */
 const findLeader = async (cluster: ProcessCluster, tool: StoreTool, context: ToolContext): Promise<NodeProcess> => {
-  for (const deadlineMs = performance.now() + stalledMs; performance.now() < deadlineMs; ) {
+  for (const deadlineMs = performance.now() + stalledMs; performance.now() < deadlineMs;) {
     const answered = await Promise.all(
       context.config.nodes.map((node) =>
         withClient(tool.open({ ...context, config: { ...context.config, nodes: [node] } }, 500), async (store) =>

@@ -48,7 +48,7 @@ export const usingCluster = async (
 
 /** New clients first find the leader and open sessions. etcd's clients also connect before the clock starts. */
 const awaitReplies = async (running: MeasuredLoad, count: number): Promise<void> => {
-  for (let ended = 0; ended < count; ) {
+  for (let ended = 0; ended < count;) {
     running.measure();
     await sleep(20);
     const { answered, errors } = running.result();

@@ -6,8 +6,8 @@ import { createRequire } from 'node:module';
 export const ts = createRequire(import.meta.url)('typescript');
 
 const options = {
-  target: ts.ScriptTarget.ES2023,
-  lib: ['lib.es2023.d.ts'],
+  target: ts.ScriptTarget.ES2025,
+  lib: ['lib.es2025.d.ts'],
   module: ts.ModuleKind.NodeNext,
   types: ['node'],
   strict: true,

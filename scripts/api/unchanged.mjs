@@ -33,7 +33,7 @@ const declarationsIn = memoized((file) => {
 export const unchangedBetween = (oldFile, newFile) => {
   const [old, now] = [declarationsIn(oldFile), declarationsIn(newFile)];
   const changed = new Set([...old.keys(), ...now.keys()].filter((name) => old.get(name)?.text !== now.get(name)?.text));
-  for (let known = 0; known < changed.size; ) {
+  for (let known = 0; known < changed.size;) {
     known = changed.size;
     for (const [name, { mentions }] of old) if ([...mentions].some((other) => changed.has(other))) changed.add(name);
   }

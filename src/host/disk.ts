@@ -164,12 +164,12 @@ export const syncFolderLater = (
 
 /** Writes all of `bytes` at `position` of a file that `systemDisk` opened. */
 export const overwriteFile = (file: number, bytes: Uint8Array, position: number): void => {
-  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, position + at);
+  for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at, bytes.length - at, position + at);
 };
 
 /** Appends the bytes from `from` up to `end` to a file, continuing after partial writes. */
 export const writeAll = (disk: Disk, file: number, bytes: Uint8Array, from: number, end: number): void => {
-  for (let at = from; at < end; ) at += disk.write(file, bytes, at, end - at);
+  for (let at = from; at < end;) at += disk.write(file, bytes, at, end - at);
 };
 
 /** Fills `bytes` from the file at `position`, and returns the part that is filled. It is shorter at the file's end. */

@@ -56,7 +56,7 @@ export const isMatch = (pattern: string, text: string, budget: Budget): boolean 
   let at = 0;
   let star = -1;
   let resumeAt = 0;
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     if (!budget.spend(1)) return false;
     const next = pattern[at] === '*' ? undefined : behind(pattern, at, text[i] as string, budget);
     if (next !== undefined) {

@@ -82,7 +82,7 @@ const keys = async (args: Args, { session, reads }: StoreAt, { replyBytesMax }: 
   const prefix = bytesOfKey(literalPrefixOf(pattern));
   const matches = new Set<string>();
   let bytes = 0;
-  for (let cursor = '0'; ; ) {
+  for (let cursor = '0'; ;) {
     const found = await session.keys(cursor, keysAtOnce, prefix);
     if (typeof found === 'string') return failed(found);
     const page = matching(found.keys, pattern);

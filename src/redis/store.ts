@@ -41,8 +41,7 @@ export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outco
 
 /** The result of a transaction: one outcome per command, or null if a condition failed. */
 export type StoreSettlements =
-  | { readonly tag: 'outcomes'; readonly outcomes: readonly Outcome[] | null }
-  | StoreFailure;
+  { readonly tag: 'outcomes'; readonly outcomes: readonly Outcome[] | null } | StoreFailure;
 
 /** What `all` requires of a key: this version if there is one, and otherwise this value. */
 export interface Condition extends Expected {

@@ -83,7 +83,7 @@ export const readLines = (disk: Disk, file: number, end: number, { onBytes, onLi
   let bytes = Buffer.allocUnsafe(longLineBytes);
   let long: LongLineParser | undefined;
   let filled = 0;
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     if (filled === bytes.length) {
       // A zeroed part of a file has no newline, so the buffer would otherwise grow to hold all of it.
       if (bytes.includes(0)) throw new SyntaxError('a line has a NUL byte');
@@ -100,7 +100,7 @@ export const readLines = (disk: Disk, file: number, end: number, { onBytes, onLi
       onLine(long.value);
       long = undefined;
     }
-    for (let lineEnd = unread.indexOf(newline, used); long === undefined && lineEnd >= 0 && !isDone?.(); ) {
+    for (let lineEnd = unread.indexOf(newline, used); long === undefined && lineEnd >= 0 && !isDone?.();) {
       onLine(JSON.parse(unread.toString('utf8', used, lineEnd)));
       used = lineEnd + 1;
       lineEnd = unread.indexOf(newline, used);

@@ -330,7 +330,7 @@ export class TokenReader {
 
   #longBytes(length: number): Uint8Array {
     const bytes = new Uint8Array(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const part = this.#next();
       if (!(part instanceof Uint8Array)) return invalid('part of a byte string');
       bytes.set(part, at);

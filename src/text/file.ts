@@ -37,7 +37,7 @@ export function* fileChunks(file: string | number, kind?: FileKind): Generator<U
   try {
     const stats = fstatSync(fd);
     if (stats.isFile()) checkSize(stats.size);
-    for (let total = 0, filled = chunkBytes; filled === chunkBytes; ) {
+    for (let total = 0, filled = chunkBytes; filled === chunkBytes;) {
       const chunk = Buffer.allocUnsafe(chunkBytes);
       filled = 0;
       for (let count = 1; count > 0 && filled < chunkBytes; filled += count)

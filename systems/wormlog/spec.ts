@@ -24,8 +24,7 @@ export interface Log {
 
 /** The start or the end of the request `key`. */
 export type LogStep =
-  | { readonly key: string; readonly request: Request }
-  | { readonly key: string; readonly outcome: Outcome };
+  { readonly key: string; readonly request: Request } | { readonly key: string; readonly outcome: Outcome };
 
 export const rules = {
   once: 'an entry is in the log once',

@@ -76,7 +76,7 @@ describe.each(['whole', 'touched'] as const)('kv with the charges %s', (charges)
   const newBudget = (limitBytes = requestBudgetBytes): Budget => requestBudget(limitBytes, charges);
   const empty = kv.upgraded(kv.initial, 8);
 
-  const checkAllocation = (apply: typeof kv.apply): void =>
+  const checkAllocation = async (apply: typeof kv.apply) =>
     fc.assert(
       fc.property(fc.array(commandsUpTo(mebibyte - 700, 100), { maxLength: 3 }), fc.boolean(), (requests, isAtomic) => {
         let state = empty;
@@ -102,7 +102,7 @@ describe.each(['whole', 'touched'] as const)('kv with the charges %s', (charges)
   it('allocates no more than a request is charged', () => checkAllocation(kv.apply));
 
   it('fails that check if each operation of a request has a budget of its own', () =>
-    expect(() => checkAllocation((state, operation) => kv.apply(state, operation, 0))).toThrow(/Property failed/));
+    expect(checkAllocation((state, operation) => kv.apply(state, operation, 0))).rejects.toThrow(/Property failed/));
 
   it('edits long values as the model does, and leaves the states before each request intact', () =>
     fc.assert(
@@ -244,7 +244,7 @@ describe('etcd', () => {
   const put = (state: typeof empty, key: string, bytes: number) =>
     etcd.apply(state, commandOf('put', putRequest.encode({ key, value: new Uint8Array(bytes) })), 0).state;
 
-  it('allocates no more than a transaction is charged', () => {
+  it('allocates no more than a transaction is charged', async () => {
     const filled = [0, 300, 5000, 100_000, mebibyte].reduce((state, bytes, i) => put(state, `k${i}`, bytes), empty);
     const key = fc.nat(5).map((i) => `k${i}`);
     const rangeEnd = fc.constantFrom('', 'l');
@@ -254,7 +254,7 @@ describe('etcd', () => {
       }),
       fc.record({ deleteRange: fc.record({ key, rangeEnd, prevKv: fc.boolean() }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), fc.boolean(), (operations, puts) => {
         const success = [...operations, ...(puts ? [{ put: { key: 'z', value: new Uint8Array(50_000) } }] : [])];
         const command = commandOf('txn', txnRequest.encode({ success }));

@@ -68,7 +68,7 @@ it('keeps no decoded transaction while a read waits, and continues only one afte
   expect([decode.mock.calls.length, done.mock.calls.length]).toEqual([9, 3]);
 });
 
-it('finds the same duplicate keys as a comparison of each put with each delete', () => {
+it('finds the same duplicate keys as a comparison of each put with each delete', async () => {
   const conflicts = (branch: Branch): { puts: string[]; deletes: Branch; has: boolean } => {
     const found = { puts: [] as string[], deletes: branch.filter(({ deleteRange }) => deleteRange), has: false };
     const add = (put: string): void => {
@@ -96,7 +96,7 @@ it('finds the same duplicate keys as a comparison of each put with each delete',
     const txn = fc.record({ txn: fc.record({ success: branchOf(depth - 1), failure: branchOf(depth - 1) }) });
     return fc.array(fc.oneof(put, remove, txn), { maxLength: 3 });
   };
-  fc.assert(
+  await fc.assert(
     fc.property(branchOf(2), (success) => {
       const result = attempt(() => operationIn('txn', txnRequest.encode({ success })));
       expect(result === errors.duplicateKey).toBe(conflicts(success).has);
@@ -105,8 +105,8 @@ it('finds the same duplicate keys as a comparison of each put with each delete',
   );
 });
 
-it('escapes the zeros of a key as stored histories have them', () => {
-  fc.assert(
+it('escapes the zeros of a key as stored histories have them', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom('\0', '\x01', 'a', '\xff') }), (key) => {
       expect(pastPrefix(key)).toBe(`${key.replaceAll('\0', '\0\x01')}\0\0`);
       expect(keyInPast(`${pastPrefix(key)}a1a0`)).toBe(key);

@@ -44,15 +44,15 @@ const shapesOf = (commands: readonly { readonly tag: string }[]): Set<string> =>
     ),
   );
 
-const neverDrawn = <C extends { readonly tag: string }>(schema: Schema<C>, draw: (random: Random) => C): unknown[] => {
+const neverDrawn = async <C extends { readonly tag: string }>(schema: Schema<C>, draw: (random: Random) => C) => {
   const random = new Random(1);
   const drawn = shapesOf(Array.from({ length: 2000 }, () => draw(random)));
-  const possible = shapesOf(fc.sample(arbitraryOf(schema), { numRuns: 500, seed: 1 }));
+  const possible = shapesOf(await fc.sample(arbitraryOf(schema), { numRuns: 500, seed: 1 }));
   return [...new Set([...possible].filter((shape) => !drawn.has(shape)).map((shape) => shape.split(' ')[0]))].sort();
 };
 
-test('clients draw every command and option of the schemas, apart from those that need a later protocol version', () => {
+test('clients draw every command and option of the schemas, apart from those that need a later protocol version', async () => {
   const ofIronKv = withAnyCommand(commandsOn(['k'], { ...defaultParameters, valueBytesMax: 32 }), ['k']);
-  expect(neverDrawn(kvOperation, anyOperation)).toEqual(['clear']);
-  expect(neverDrawn(commandSchema, ofIronKv)).toEqual(['readAll', 'togetherCounted', 'togetherIf', 'version']);
+  expect(await neverDrawn(kvOperation, anyOperation)).toEqual(['clear']);
+  expect(await neverDrawn(commandSchema, ofIronKv)).toEqual(['readAll', 'togetherCounted', 'togetherIf', 'version']);
 });

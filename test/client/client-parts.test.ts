@@ -19,8 +19,8 @@ describe('the token of a session', () => {
 });
 
 describe('the window of a session', () => {
-  it('issues each seqno once, respects its size, and has the lowest unsettled seqno as its floor', () => {
-    fc.assert(
+  it('issues each seqno once, respects its size, and has the lowest unsettled seqno as its floor', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 6 }),
         fc.nat(9),
@@ -58,8 +58,8 @@ describe('the window of a session', () => {
 });
 
 describe('a queued request', () => {
-  it('is taken in arrival order, unless it was put back or expired', () => {
-    fc.assert(
+  it('is taken in arrival order, unless it was put back or expired', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.record({ act: fc.nat(4), deadlineMs: fc.nat(20) }), { maxLength: 60 }), (acts) => {
         const queue = new WaitingQueue<{ readonly deadlineMs: number }>();
         let model: { readonly deadlineMs: number }[] = [];

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PendingRequests } from '../../src/client/pending-requests.js';
 
-test('a pending request is returned once by its ID, however far apart the IDs are', () => {
+test('a pending request is returned once by its ID, however far apart the IDs are', async () => {
   const id = fc.tuple(fc.nat(3), fc.constantFrom(0, 4, 64, 1024, 2048, 2 ** 31, 2 ** 40)).map(([a, b]) => a + b);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(id, fc.nat(30)), { maxLength: 100, size: 'max' }), (moves) => {
       const [underWay, model] = [new PendingRequests<number>(), new Map<number, number>()];
       for (const [value, [at, kind]] of moves.entries()) {

@@ -47,9 +47,9 @@ describe('a leader hint', () => {
 });
 
 describe('a request with arguments', () => {
-  it('keeps any words as they are', () => {
+  it('keeps any words as they are', async () => {
     const words = fc.array(fc.string({ unit: fc.constantFrom('a', ' ', '"', '\\', '\n', 'é') }));
-    fc.assert(fc.property(words, (given) => void expect(wordsOf(askedOf(given))).toEqual(given)));
+    await fc.assert(fc.property(words, (given) => void expect(wordsOf(askedOf(given))).toEqual(given)));
   });
 
   it('must have the declared number of them', () => {

@@ -34,7 +34,7 @@ const clientOf = (node: Running): RawClient =>
 const increment = async (node: Running, count: number): Promise<number> => {
   const client = clientOf(node);
   let reply = '';
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     client.socket.write(command('INCR', 'counter'));
     reply = await client.line();
     // A replica that is catching up has not executed the command.

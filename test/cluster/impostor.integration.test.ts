@@ -39,9 +39,9 @@ const balance = bytes('balance');
 const samplesOfEach = 20;
 
 /** So many of each kind. */
-const samplesOf = <M extends { readonly tag: string }>(arbitrary: fc.Arbitrary<M>, kinds: number): readonly M[] => {
+const samplesOf = async <M extends { readonly tag: string }>(arbitrary: fc.Arbitrary<M>, kinds: number) => {
   const byTag = new Map<string, M[]>();
-  for (const message of fc.sample(arbitrary, { numRuns: 3 * kinds * samplesOfEach, seed: 17 })) {
+  for (const message of await fc.sample(arbitrary, { numRuns: 3 * kinds * samplesOfEach, seed: 17 })) {
     const same = byTag.get(message.tag) ?? [];
     if (same.length < samplesOfEach) byTag.set(message.tag, [...same, message]);
   }
@@ -87,8 +87,12 @@ interface Place {
   readonly life: number;
 }
 
-const messages = [...forged(), ...samplesOf(arbitraryOf(rsmSchema), 30)].map((message) => rsmCodec.encode(message));
-const asides = samplesOf(arbitraryOf(bootstrapSchema), 5).map((message) => codecOf(bootstrapSchema).encode(message));
+const messages = [...forged(), ...(await samplesOf(arbitraryOf(rsmSchema), 30))].map((message) =>
+  rsmCodec.encode(message),
+);
+const asides = (await samplesOf(arbitraryOf(bootstrapSchema), 5)).map((message) =>
+  codecOf(bootstrapSchema).encode(message),
+);
 
 /** Says everything to the other replicas, from `bind`, as the life that ended. */
 const speak = async ({ cluster, birth, life }: Place, bind: EndPoint | { address: string }, keys?: ClientKeys) => {

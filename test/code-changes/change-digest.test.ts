@@ -16,9 +16,9 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }));
 
-it('tells successors apart by their values, whatever they share with the earlier state', () => {
+it('tells successors apart by their values, whatever they share with the earlier state', async () => {
   const picks = fc.array(fc.nat(3), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 4, maxLength: 4 }), fc.tuple(picks, picks, picks), (parts, lists) => {
       const [before, one, other] = lists.map((list) => list.map((i) => parts[i]));
       expect(changeDigest(copied(before), copied(one))).toBe(changeDigest(before, one));

@@ -35,8 +35,8 @@ const reloaded = (one: unknown): unknown => {
 };
 
 describe('the digest of a difference', () => {
-  it('is equal exactly for equal results, whatever their identity', () => {
-    fc.assert(
+  it('is equal exactly for equal results, whatever their identity', async () => {
+    await fc.assert(
       fc.property(value, value, value, (before, one, other) => {
         const [was, is] = [
           [before, one, before],

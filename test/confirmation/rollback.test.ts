@@ -33,8 +33,8 @@ describe('a patch', () => {
     return [kind, (isMap ? [...one] : Object.entries(one)).map(([name, item]) => [name, spelled(item)])];
   };
 
-  it('gives back any value, with its order of fields', () => {
-    fc.assert(
+  it('gives back any value, with its order of fields', async () => {
+    await fc.assert(
       fc.property(value, value, value, (shared, one, other) => {
         const [source, wanted] = [
           [one, shared, { one, shared }],

@@ -84,27 +84,27 @@ const histories = fc
 const contents = (state: EtcdState): string =>
   Buffer.from(etcd.piece({ ...state, sequence: 0, purgeAtMs: 0 }, null, Infinity)?.bytes as Uint8Array).toString('hex');
 
-test('an import equals the store that executed the same writes, with or without its history', () => {
+test('an import equals the store that executed the same writes, with or without its history', async () => {
   const property = fc.property(histories, ({ store, file }) => {
     expect(contents(imported(file).state)).toBe(contents(store.state));
     store.compact();
     store.wait(1000);
     expect(contents(imported(file, Infinity, false).state)).toBe(contents(store.state));
   });
-  fc.assert(property, runs(100));
+  await fc.assert(property, runs(100));
 });
 
-test('a flipped bit, a truncation and appended bytes are refused', () => {
+test('a flipped bit, a truncation and appended bytes are refused', async () => {
   const property = fc.property(histories, fc.nat(), ({ file }, place) => {
     const at = place % file.length;
     const flipped = Buffer.from(file.with(at, (file[at] as number) ^ (1 << (place % 8))));
     for (const bytes of [flipped, file.subarray(0, at), Buffer.concat([file], file.length + at + 1)])
       expect(() => imported(bytes)).toThrow(ImportRefusal);
   });
-  fc.assert(property, runs(100));
+  await fc.assert(property, runs(100));
 });
 
-test('damage under a valid hash ends in a store or a refusal, after bounded reads', () => {
+test('damage under a valid hash ends in a store or a refusal, after bounded reads', async () => {
   const refusals = new Set<string>();
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(140), fc.nat(255)), { minLength: 1, maxLength: 4 });
   const property = fc.property(histories, edits, ({ file }, changes) => {
@@ -117,7 +117,7 @@ test('damage under a valid hash ends in a store or a refusal, after bounded read
       refusals.add(error.message.replace(/\d+|".*"/g, ''));
     }
   });
-  fc.assert(property, runs(600));
+  await fc.assert(property, runs(600));
   expect(refusals.size).toBeGreaterThan(12);
 });
 

@@ -57,9 +57,9 @@ test('a page or a count visits only a few keys, also at an earlier revision', ()
   expect(() => read({ limit: 0 })).toThrow();
 });
 
-test('an ordered map finds ranks, and keys by rank', () => {
+test('an ordered map finds ranks, and keys by rank', async () => {
   const key = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', 'q', '\xff'), maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(key, { maxLength: 300, size: 'max' }), key, (keys, probe) => {
       const map = OrderedMap.of(keys.map((one) => [one, 1]));
       const rank = keys.filter((one) => one < probe).length;
@@ -99,9 +99,9 @@ test('a piece of another format version is refused', () => {
   );
 });
 
-test('a damaged command either executes or changes nothing', () => {
+test('a damaged command either executes or changes nothing', async () => {
   const { state } = sampleStore();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...sampleCommands), fc.nat(), fc.nat(255), (command, at, byte) => {
       const applied = etcd.apply(
         state,

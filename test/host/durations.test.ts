@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Durations, durationBounds } from '../../src/host/durations.js';
 
-test('a duration is counted in the first bucket that holds it', () => {
-  fc.assert(
+test('a duration is counted in the first bucket that holds it', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (ms) => {
       const durations = new Durations();
       durations.add(ms);

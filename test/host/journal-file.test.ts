@@ -108,8 +108,8 @@ const plainBytes = ({ events, ...rest }: StepRecord<unknown>) => ({
 });
 
 describe('a journal on disk', () => {
-  it('returns the written steps, across any number of files', () => {
-    fc.assert(
+  it('returns the written steps, across any number of files', async () => {
+    await fc.assert(
       fc.property(stepsArb, fc.constantFrom(1, 600, 1 << 20), (steps, fileBytesMax) => {
         const folder = newFolder();
         const writer = newWriter(folder, fileBytesMax);

@@ -66,8 +66,8 @@ const expectSafe = (model: SizeModel, keys: readonly string[], fillMax = 0.8): v
 };
 
 describe('rebalancing', () => {
-  it('ends, fills no recipient above 80%, and splits no tag', () => {
-    fc.assert(
+  it('ends, fills no recipient above 80%, and splits no tag', async () => {
+    await fc.assert(
       fc.property(shapes, fc.boolean(), (shape, mustBeSteady) => {
         const { model, keys, asked } = clusterOf(shape);
         settle(model, asked, mustBeSteady);
@@ -77,8 +77,8 @@ describe('rebalancing', () => {
     );
   });
 
-  it('evens out untagged data, and no move by load causes a move by size', () => {
-    fc.assert(
+  it('evens out untagged data, and no move by load causes a move by size', async () => {
+    await fc.assert(
       fc.property(
         shapes.filter(({ percent }) => percent <= 75),
         (shape) => {
@@ -97,7 +97,7 @@ describe('rebalancing', () => {
 
   it('keeps its bounds when two rebalancers interleave their plans with writes', async () => {
     await fc.assert(
-      fc.asyncProperty(shapes, fc.scheduler(), async (shape, scheduler) => {
+      fc.property(shapes, fc.scheduler(), async (shape, scheduler) => {
         const { model, keys, asked } = clusterOf(shape);
         const movers = model.movers(() => scheduler.schedule(new Promise((resolve) => setImmediate(resolve))));
         const watcher = async (seen: readonly string[]): Promise<void> => {
@@ -207,8 +207,8 @@ describe('rebalancing', () => {
 });
 
 describe('a removal', () => {
-  it('empties the owner in one plan, or moves none of its keys', () => {
-    fc.assert(
+  it('empties the owner in one plan, or moves none of its keys', async () => {
+    await fc.assert(
       fc.property(shapes, (shape) => {
         const { model, keys } = clusterOf(shape);
         settle(model);

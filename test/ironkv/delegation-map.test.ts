@@ -29,8 +29,8 @@ const within = (key: string, { lo, hi }: Gift['range']): boolean => key >= lo &&
 const mapOf = (gifts: readonly Gift[]): DelegationMap =>
   gifts.reduce<DelegationMap>((map, g) => given(map, g.range, g.host), initialMap);
 
-test('a key belongs to the host that it was last delegated to, or else to the first host', () => {
-  fc.assert(
+test('a key belongs to the host that it was last delegated to, or else to the first host', async () => {
+  await fc.assert(
     fc.property(fc.array(gift, { maxLength: 8 }), (gifts) => {
       const map = mapOf(gifts);
       for (const key of probes) {
@@ -42,8 +42,8 @@ test('a key belongs to the host that it was last delegated to, or else to the fi
   );
 });
 
-test('a map starts at the empty key, ascends, and has no adjacent entries with the same host', () => {
-  fc.assert(
+test('a map starts at the empty key, ascends, and has no adjacent entries with the same host', async () => {
+  await fc.assert(
     fc.property(fc.array(gift, { maxLength: 8 }), (gifts) => {
       const map = mapOf(gifts);
       expect(map[0]?.lo).toBe('');
@@ -55,8 +55,8 @@ test('a map starts at the empty key, ascends, and has no adjacent entries with t
   );
 });
 
-test('a host owns all of a range if and only if it owns each key in it, and some of it if and only if any', () => {
-  fc.assert(
+test('a host owns all of a range if and only if it owns each key in it, and some of it if and only if any', async () => {
+  await fc.assert(
     fc.property(fc.array(gift, { maxLength: 8 }), gift, (gifts, asked) => {
       const map = mapOf(gifts);
       const owned = probes.filter((key) => within(key, asked.range)).map((key) => ownerOf(map, key) === asked.host);
@@ -66,8 +66,8 @@ test('a host owns all of a range if and only if it owns each key in it, and some
   );
 });
 
-test('two ranges overlap if and only if they share a key', () => {
-  fc.assert(
+test('two ranges overlap if and only if they share a key', async () => {
+  await fc.assert(
     fc.property(range, range, (a, b) => {
       expect(meet(a, b)).toBe(probes.some((key) => within(key, a) && within(key, b)));
     }),

@@ -173,8 +173,8 @@ describe("a deadline converted to a host's clock", () => {
     timeoutMs: fc.integer({ min: 0, max: 1e8 }),
   });
 
-  it("has passed when the client times out, if the host's clock is at most a thousandth slower", () => {
-    fc.assert(
+  it("has passed when the client times out, if the host's clock is at most a thousandth slower", async () => {
+    await fc.assert(
       fc.property(clocks, ({ rate, hostMs, clientMs, travelMs, timeoutMs }) => {
         const times = new HostTimes();
         const heardAtMs = Math.floor(clientMs + travelMs);

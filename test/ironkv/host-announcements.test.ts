@@ -123,9 +123,9 @@ describe('an opener', () => {
     expect(cluster.host(2).bounds[1]).toBe(bound);
   });
 
-  test('never issues a number twice, or a number known to be expired (any order of opens and warnings)', () => {
+  test('never issues a number twice, or a number known to be expired (any order of opens and warnings)', async () => {
     const event = fc.oneof(fc.constant('open' as const), fc.nat(40 * 256));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 30 }), fc.integer({ min: 1, max: 5 }), (events, sessionsAnnounced) => {
         const cluster = new HostCluster(2, { sessionsAnnounced });
         let [last, seqno] = [-1, 0];

@@ -247,9 +247,9 @@ class Run {
 }
 
 describe('hosts on a network that loses, repeats and reorders', () => {
-  test('keep each key in one place, lose none, and count each request once', () => {
+  test('keep each key in one place, lose none, and count each request once', async () => {
     const reached = { moved: 0, resent: 0, heldBack: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anEvent, { minLength: 40, maxLength: 120, size: 'max' }), (events) => {
         const run = new Run();
         for (const event of events) run.act(event);

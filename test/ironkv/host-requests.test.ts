@@ -132,8 +132,8 @@ describe('commands', () => {
     else expect(kept === undefined ? null : textOf(kept)).toBe(before);
   });
 
-  test('work on keys and values of any bytes, empty ones too', () => {
-    fc.assert(
+  test('work on keys and values of any bytes, empty ones too', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), fc.uint8Array({ maxLength: 20 }), (key, value) => {
         const cluster = new HostCluster();
         cluster.request({ tag: 'set', key, value, when: 'always' });
@@ -426,10 +426,10 @@ describe('a host', () => {
     expect(stateOf(cluster.host())).toEqual(before);
   });
 
-  test('answers any message of any source, and never throws', () => {
+  test('answers any message of any source, and never throws', async () => {
     const source = fc.constantFrom(clientAt(), administrator, hostAt(0), hostAt(1), hostAt(2));
     const message = arbitraryOf(kvSchema).filter((m) => kvCodec.encode(m).length < 60_000);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.record({ source, message }), { minLength: 1, maxLength: 12 }), (packets) => {
         const cluster = new HostCluster(3, { sessionsMax: 8 });
         for (const p of packets) {

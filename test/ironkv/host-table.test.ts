@@ -32,8 +32,8 @@ describe('the ordered table', () => {
     expect(table.weigh(lo, hi)).toEqual({ keys: within.length, bytes: total });
   };
 
-  test('is a map in the order of its keys, whatever is set and deleted', () => {
-    fc.assert(
+  test('is a map in the order of its keys, whatever is set and deleted', async () => {
+    await fc.assert(
       fc.property(fc.array(anOperation(someKey)), someKey, fc.option(someKey), (operations, lo, hi) => {
         const table = new OrderedTable();
         const model = new Map<string, Uint8Array>();
@@ -52,11 +52,11 @@ describe('the ordered table', () => {
     );
   });
 
-  test('stays ordered across many chunks, as they split and merge', () => {
+  test('stays ordered across many chunks, as they split and merge', async () => {
     const number = fc.nat(3000);
     const run = fc.record({ from: number, count: fc.nat(1500), step: fc.constantFrom(1, -1, 7), remove: fc.boolean() });
     const text = (n: number): string => String(((n % 3001) + 3001) % 3001).padStart(4, '0');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { minLength: 1, maxLength: 8 }), number, number, (runs, lo, hi) => {
         const table = new OrderedTable();
         const model = new Map<string, Uint8Array>();
@@ -95,8 +95,8 @@ describe('the ordered table', () => {
 describe('the delegation map', () => {
   const assignment = fc.record({ lo: someKey, hi: fc.option(someKey), host: fc.nat(2) });
 
-  test('is the total map that assignments in any order make, in canonical form', () => {
-    fc.assert(
+  test('is the total map that assignments in any order make, in canonical form', async () => {
+    await fc.assert(
       fc.property(fc.array(assignment, { maxLength: 20 }), fc.array(someKey), (assignments, others) => {
         const map = new DelegationMap(0);
         // Every bound, and what comes right after it, beside other keys: between them a map does not change.
@@ -124,9 +124,9 @@ describe('the delegation map', () => {
     );
   });
 
-  test('reports whether a host owns all of a range, and whether it owns any of it', () => {
+  test('reports whether a host owns all of a range, and whether it owns any of it', async () => {
     const owns = fc.record({ lo: someKey, hi: fc.option(someKey) }).filter(({ lo, hi }) => hi === null || lo < hi);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(assignment, { maxLength: 8 }), owns, (assignments, { lo, hi }) => {
         const map = new DelegationMap(0);
         for (const a of assignments) map.assign(a.lo, a.hi, a.host);
@@ -226,8 +226,8 @@ describe('the load', () => {
     }
   });
 
-  test('is split accurately, strictly above the lowest key, into a bounded number of small parts or single keys', () => {
-    fc.assert(
+  test('is split accurately, strictly above the lowest key, into a bounded number of small parts or single keys', async () => {
+    await fc.assert(
       fc.property(
         fc.array(someKey, { minLength: 1, maxLength: 400 }),
         fc.uniqueArray(someKey, { maxLength: 4 }),

@@ -35,8 +35,8 @@ const get = (changes: Partial<Message<'request'>>): KvMessage => ({
 });
 
 describe('the codec', () => {
-  it('round-trips messages, and encodes different messages differently', () => {
-    fc.assert(
+  it('round-trips messages, and encodes different messages differently', async () => {
+    await fc.assert(
       fc.property(messages, messages, (a, b) => {
         const bytes = kvCodec.encode(a);
         const back = kvCodec.decode(bytes);
@@ -47,9 +47,9 @@ describe('the codec', () => {
     );
   });
 
-  it('decodes corrupt bytes to a message with exactly that encoding, or rejects them', () => {
+  it('decodes corrupt bytes to a message with exactly that encoding, or rejects them', async () => {
     const seen = { accepted: 0, refused: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), (message, where, by) => {
         const bytes = kvCodec.encode(message);
         bytes[where % bytes.length] = by;
@@ -62,8 +62,8 @@ describe('the codec', () => {
     expect(Math.min(seen.accepted, seen.refused)).toBeGreaterThan(0);
   });
 
-  it('refuses a message truncated at any position', () => {
-    fc.assert(
+  it('refuses a message truncated at any position', async () => {
+    await fc.assert(
       fc.property(messages, fc.nat(), (message, where) => {
         const bytes = kvCodec.encode(message);
         expect(E.isLeft(kvCodec.decode(bytes.subarray(0, where % bytes.length)))).toBe(true);
@@ -71,8 +71,8 @@ describe('the codec', () => {
     );
   });
 
-  it('has every kind of message, client kinds among them', () => {
-    const tags = new Set(fc.sample(messages, 500).map((m) => m.tag));
+  it('has every kind of message, client kinds among them', async () => {
+    const tags = new Set((await fc.sample(messages, 500)).map((m) => m.tag));
     expect(tags.size).toBe(16);
     expect(clientKinds.filter((kind) => !tags.has(kind))).toEqual([]);
   });
@@ -116,10 +116,10 @@ describe('the codec', () => {
 });
 
 describe('the text of a key', () => {
-  it('has every byte, is equal for equal keys only, and is ordered as bytes are', () => {
+  it('has every byte, is equal for equal keys only, and is ordered as bytes are', async () => {
     const every = Uint8Array.from({ length: 256 }, (_, i) => i);
     expect(bytesOfKey(textOfKey(every))).toEqual(Buffer.from(every));
-    fc.assert(
+    await fc.assert(
       fc.property(keys, keys, (a, b) => {
         const [x, y] = [textOfKey(a), textOfKey(b)];
         expect(x < y ? -1 : x > y ? 1 : 0).toBe(Buffer.compare(a, b));
@@ -134,9 +134,9 @@ describe('the text of a key', () => {
 });
 
 describe('the text of a session', () => {
-  it('is equal for equal sessions only', () => {
+  it('is equal for equal sessions only', async () => {
     const sessions = fc.record({ number: fc.nat(1300), nonce: fc.nat(1300) });
-    fc.assert(
+    await fc.assert(
       fc.property(sessions, sessions, (a, b) => {
         expect(textOfSession(a) === textOfSession(b)).toBe(a.number === b.number && a.nonce === b.nonce);
       }),

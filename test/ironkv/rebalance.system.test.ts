@@ -189,30 +189,33 @@ describe('repeated rebalancing under a steady load', () => {
     expect([first > 0, later]).toEqual([true, 0]);
   });
 
-  it.each(['even', 'random'] as const)('converges for any weights and initial placement, with requests %s', (draw) => {
-    const weights = fc.array(fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 100 }), fc.constant(2000)), {
-      minLength: 2,
-      maxLength: 60,
-    });
-    const owned = fc.array(fc.nat(4), { maxLength: 8 });
-    fc.assert(
-      fc.property(weights, fc.integer({ min: 2, max: 5 }), owned, (drawn, hosts, owners) => {
-        fc.pre(drawn.some((weight) => weight > 0));
-        const name = (n: number): string => `k${String(n).padStart(3, '0')}`;
-        const model = new LoadModel(
-          drawn.map((weight, n) => ({ key: name(n), weight })),
-          ...([hosts, 2000, draw] as const),
-        );
-        for (const [n, owner] of owners.entries()) model.give(name(n * 7), null, owner % hosts);
-        const seen = rounds(model, 20);
-        if (draw === 'even') settles(seen);
-        else {
-          // Chance may show a host to be too busy late that was nearly so all the time.
-          neverWorse(seen);
-          expect(seen.slice(10).reduce((sum, { moves }) => sum + moves, 0)).toBeLessThanOrEqual(hosts);
-        }
-      }),
-      { numRuns: sized(12, 60) },
-    );
-  });
+  it.each(['even', 'random'] as const)(
+    'converges for any weights and initial placement, with requests %s',
+    async (draw) => {
+      const weights = fc.array(fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 100 }), fc.constant(2000)), {
+        minLength: 2,
+        maxLength: 60,
+      });
+      const owned = fc.array(fc.nat(4), { maxLength: 8 });
+      await fc.assert(
+        fc.property(weights, fc.integer({ min: 2, max: 5 }), owned, (drawn, hosts, owners) => {
+          fc.pre(drawn.some((weight) => weight > 0));
+          const name = (n: number): string => `k${String(n).padStart(3, '0')}`;
+          const model = new LoadModel(
+            drawn.map((weight, n) => ({ key: name(n), weight })),
+            ...([hosts, 2000, draw] as const),
+          );
+          for (const [n, owner] of owners.entries()) model.give(name(n * 7), null, owner % hosts);
+          const seen = rounds(model, 20);
+          if (draw === 'even') settles(seen);
+          else {
+            // Chance may show a host to be too busy late that was nearly so all the time.
+            neverWorse(seen);
+            expect(seen.slice(10).reduce((sum, { moves }) => sum + moves, 0)).toBeLessThanOrEqual(hosts);
+          }
+        }),
+        { numRuns: sized(12, 60) },
+      );
+    },
+  );
 });

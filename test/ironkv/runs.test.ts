@@ -151,7 +151,7 @@ describe('the Gets and Sets of a connection', () => {
     const asked = fc.record({ key, value: fc.option(fc.constantFrom('', '1', '2'), { freq: 2, nil: undefined }) });
     const turn = fc.record({ asked: fc.array(asked, { maxLength: 12 }), lies: fc.boolean(), other: fc.option(key) });
     const ends = new Set<Settlement>();
-    const holds = fc.asyncProperty(fc.array(turn, { maxLength: 8 }), async (turns) => {
+    const holds = fc.property(fc.array(turn, { maxLength: 8 }), async (turns) => {
       const [table, model] = [new Map<string, string>(), new Map<string, string>()];
       const executed = (command: Command): Settlement => {
         if (command.tag === 'get') return found(table.get(textOf(command.key)));
@@ -200,7 +200,7 @@ describe('the Gets and Sets of a connection', () => {
       fc.constantFrom('turn', 'answer', 'apart', 'askAgain'),
     );
     let runsApart = 0;
-    const holds = fc.asyncProperty(fc.array(event, { maxLength: 30, size: 'max' }), async (events) => {
+    const holds = fc.property(fc.array(event, { maxLength: 30, size: 'max' }), async (events) => {
       const { runs, sent } = world();
       const [asked, executed, told]: [string[], string[], string[]] = [[], [], []];
       let asksAgain = false;

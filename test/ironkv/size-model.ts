@@ -51,7 +51,7 @@ export class SizeModel {
   owners(): readonly Owner[] {
     return this.tables.map((table, host) => {
       const pages: Message<'status'>[] = [];
-      for (let next: Uint8Array | null = bytes(''); next !== null; ) {
+      for (let next: Uint8Array | null = bytes(''); next !== null;) {
         const from = textOf(next);
         const measure = sizePage(table, from);
         const spans = this.#spansOf(host).filter(({ hi }) => hi === null || hi > from);

@@ -263,9 +263,9 @@ describe('a command', () => {
     expect(run(value, increment('k', by))).toEqual({ value, outcomes: [{ tag: 'failed', error: 'OUT_OF_RANGE' }] });
   });
 
-  it('increments to the exact sum wherever it is safe', () => {
+  it('increments to the exact sum wherever it is safe', async () => {
     const safe = fc.integer({ min: -natMax, max: natMax });
-    fc.assert(
+    await fc.assert(
       fc.property(safe, safe, (start, by) => {
         const sum = BigInt(start) + BigInt(by);
         const fits = sum >= -BigInt(natMax) && sum <= BigInt(natMax);

@@ -150,9 +150,9 @@ test('a scan returns all live keys, host by host', () => {
   expect(from('x', 1)).toMatch(/^redirect m null 1/);
 });
 
-test('a host follows the command semantics for any command on any key', () => {
+test('a host follows the command semantics for any command on any key', async () => {
   const commands = arbitraryOf(commandSchemaOf({ keyBytes: 1, valueBytes: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(commands, fc.nat(30)), { maxLength: 30 }), (asked) => {
       const cluster = new HostCluster(1, { valueBytesMax: 32 });
       const ask = asker(cluster);

@@ -165,9 +165,9 @@ describe('a cluster with faults', () => {
     expect(cluster.executed(2)).toEqual(cluster.executed(1));
   });
 
-  test('executes each request once, in one order, whatever the network does, and answers once it heals', () => {
+  test('executes each request once, in one order, whatever the network does, and answers once it heals', async () => {
     const reached = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.constantFrom(3, 4, 5), (seed, size) => {
         const random = randomFrom(seed);
         const held: Packet<RsmMessage>[] = [];

@@ -135,13 +135,13 @@ const anyAsked: fc.Arbitrary<Asked> = fc.oneof(
 );
 
 describe('the sessions of a replica', () => {
-  test('match a naive model of the rules for any execution, and execute nothing twice', () => {
+  test('match a naive model of the rules for any execution, and execute nothing twice', async () => {
     const batches = fc.array(fc.tuple(fc.nat(3), fc.array(anyAsked, { minLength: 1, maxLength: 8 })), {
       minLength: 10,
       maxLength: 25,
     });
     const met = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(batches, (all) => {
         const lone = new LoneReplica(parameters, echo);
         const plain = new PlainSessions();

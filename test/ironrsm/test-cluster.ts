@@ -139,7 +139,7 @@ export class TestCluster {
   /** Lets time pass in steps of 10 ms. */
   advance(milliseconds: number, stopped: readonly number[] = []): void {
     this.settle(stopped);
-    for (const end = this.nowMs + milliseconds; this.nowMs < end; ) {
+    for (const end = this.nowMs + milliseconds; this.nowMs < end;) {
       this.nowMs += 10;
       this.settle(stopped);
     }

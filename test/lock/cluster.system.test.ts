@@ -19,8 +19,8 @@ import {
 } from './sample.js';
 
 describe.each(networks)('a lock on a network that is $name', (network) => {
-  test('keeps every invariant and refines its service in every behavior', () => {
-    fc.assert(
+  test('keeps every invariant and refines its service in every behavior', async () => {
+    await fc.assert(
       fc.property(choices, fc.integer({ min: 1, max: 400 }), (choose, moves) => {
         expect(judgedBehavior(lockProtocol, network, choose, moves).violation).toBeUndefined();
       }),

@@ -49,8 +49,8 @@ describe('the configuration of a lock', () => {
 });
 
 describe('the messages of the lock', () => {
-  test('make a round trip through their codec', () => {
-    fc.assert(
+  test('make a round trip through their codec', async () => {
+    await fc.assert(
       fc.property(arbitraryOf(lockSchema), (message) => {
         expect(lockCodec.decode(lockCodec.encode(message))).toEqual(E.right(message));
       }),

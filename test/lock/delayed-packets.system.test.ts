@@ -41,7 +41,7 @@ const afterPowerFailure = async (definition: object, seed: number, furtherMs: nu
   });
   node.start();
   while (node.state?.role.tag !== 'granting') expect(time.runNext()).toBe(true);
-  for (const endMs = time.nowMs + furtherMs; time.nextMs < endMs; ) time.runNext();
+  for (const endMs = time.nowMs + furtherMs; time.nextMs < endMs;) time.runNext();
   const recovered = node.restarted(true);
   const outcome = { hasLeft, violations };
   recovered.start();

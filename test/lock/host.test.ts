@@ -55,8 +55,8 @@ describe('a host of the lock', () => {
     expect(node.step(1_000).sends).toEqual([]);
   });
 
-  test('refines the protocol on every step, and the ring refines the service, despite loss and duplication', () => {
-    fc.assert(
+  test('refines the protocol on every step, and the ring refines the service, despite loss and duplication', async () => {
+    await fc.assert(
       fc.property(choices, fc.integer({ min: 1, max: 200 }), (choose, moves) => {
         expect(judgedHosts(choose, moves).violation).toBeUndefined();
       }),

@@ -39,8 +39,8 @@ class OneKey {
 }
 
 describe('keys and values of a compiled store', () => {
-  it('survive as strings, whatever their bytes', () => {
-    fc.assert(
+  it('survive as strings, whatever their bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (value) => {
         const sent = Buffer.from(stringOfBytes(value)).toString();
         expect([...bytesOfString(sent)]).toEqual([...value]);

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { BytePool } from '../../src/network/codec/byte-pool.js';
 
 describe('a pool of bytes', () => {
-  test('returns non-overlapping buffers of any lengths', () => {
-    fc.assert(
+  test('returns non-overlapping buffers of any lengths', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 2_000 }), { maxLength: 60 }), (lengths) => {
         const pool = new BytePool();
         const taken = lengths.map((length) => pool.take(length));
@@ -27,9 +27,9 @@ describe('a pool of bytes', () => {
     expect([...copy]).toEqual([1, 2, 3]);
   });
 
-  test('copies a part, whatever its length', () => {
+  test('copies a part, whatever its length', async () => {
     const bytes = Uint8Array.from({ length: 400 }, (_, i) => i % 251);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(400), fc.nat(400), (a, b) => {
         const [start, end] = [Math.min(a, b), Math.max(a, b)];
         const copy = new BytePool().copy(bytes.subarray(0, 400), start, end);
@@ -38,9 +38,9 @@ describe('a pool of bytes', () => {
     );
   });
 
-  test('leaves earlier copies intact when later parts are copied', () => {
+  test('leaves earlier copies intact when later parts are copied', async () => {
     const parts = fc.array(fc.tuple(fc.nat(40), fc.nat(1100), fc.nat(40)), { maxLength: 30, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(parts, (all) => {
         const pool = new BytePool();
         const copies = all.map(([start, length, behind], i) =>

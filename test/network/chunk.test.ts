@@ -13,8 +13,8 @@ import { E } from '../../src/spec/prelude.js';
 import { chunksOf, messageOf } from './chunks.js';
 
 describe('chunks', () => {
-  test('fit in their datagrams, cover the message, and pass the checks of a frame', () => {
-    fc.assert(
+  test('fit in their datagrams, cover the message, and pass the checks of a frame', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 256, max: 2_000 }),
         fc.integer({ min: 1, max: 30_000 }),

@@ -53,9 +53,9 @@ const run = (code: string, env: Record<string, string> = {}, flags: readonly str
   return spawnSync(process.execPath, [...flags, '--input-type=module', '-e', program], options);
 };
 
-it('reads every socket address as it was written', () => {
+it('reads every socket address as it was written', async () => {
   const bytes = Buffer.alloc(socketAddressBytes);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV4(), fc.nat(65_535), (text, port) => {
       writePlace(bytes, text, port);
       expect(placeAt(bytes, 0)).toEqual({ address: text, port });

@@ -13,8 +13,8 @@ describe('an endpoint', () => {
           expect(E.isRight(parseEndPoint(`${address}:1`)), address).toBe(isIPv4(address));
   });
 
-  it('is the text that was read', () => {
-    fc.assert(
+  it('is the text that was read', async () => {
+    await fc.assert(
       fc.property(fc.ipV4(), fc.integer({ min: 1, max: 65_535 }), (address, port) => {
         expect(parseEndPoint(`${address}:${port}`)).toEqual(E.right(`${address}:${port}`));
       }),

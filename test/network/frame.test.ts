@@ -38,23 +38,23 @@ const dropOf = (datagram: Uint8Array): DatagramDrop | 'none' => {
 const message = fc.uint8Array({ minLength: 1, maxLength: 50 });
 
 describe('a frame', () => {
-  test('round-trips the messages of a bundle', () => {
-    fc.assert(
+  test('round-trips the messages of a bundle', async () => {
+    await fc.assert(
       fc.property(fc.array(message, { minLength: 1, maxLength: 10 }), (messages) => {
         expect(read(bundle(messages))).toEqual(E.right({ tag: 'bundle', messages }));
       }),
     );
   });
 
-  test('round-trips a chunk', () => {
-    fc.assert(
+  test('round-trips a chunk', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 300, maxLength: 2_000 }), fc.nat(2 ** 48 - 1), (whole, id) => {
         for (const chunk of chunksOf(whole, id, 256)) expect(read(writeChunk(chunk, head))).toEqual(E.right(chunk));
       }),
     );
   });
 
-  test('round-trips an ack', () => {
+  test('round-trips an ack', async () => {
     const id = fc.nat(messageIdSpan - 1);
     const bitmap = fc.uint8Array({ maxLength: ackBitmapBytesMax }).filter((bytes) => bytes.at(-1) !== 0);
     const missing = fc.nat(2 ** 32 - 1);
@@ -62,7 +62,7 @@ describe('a frame', () => {
     const none = fc.constant(new Uint8Array(0));
     const status = fc.constantFrom('complete' as const, 'refused' as const);
     const last = fc.record({ id, assembly: id, missing, bitmap: none, status });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(partial, last), (ack) => {
         expect(read(writeAck(ack, head))).toEqual(E.right({ tag: 'ack', ...ack }));
       }),
@@ -145,8 +145,8 @@ describe('a frame', () => {
     expect(dropOf(chunk)).toBe('droppedMalformed');
   });
 
-  test('of any bytes is read without an exception', () => {
-    fc.assert(
+  test('of any bytes is read without an exception', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => dropOf(bytes) !== 'none'),
       { numRuns: 2_000 },
     );

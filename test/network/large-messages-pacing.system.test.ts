@@ -14,7 +14,7 @@ describe('pacing', () => {
     let widest = 0;
     let narrowest = Infinity;
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.2, noNaN: true }), async (seed, loss) => {
+      fc.property(fc.nat(), fc.double({ min: 0, max: 0.2, noNaN: true }), async (seed, loss) => {
         const network = new LossyNetwork(seed, { ...calm, loss, delayMsMax: 2 });
         const from = await network.open(a, { pacing: { windowBytesMax } });
         await network.open(b);

@@ -29,7 +29,7 @@ describe('a large message', () => {
     );
     const datagramBytesMax = fc.constantFrom(600, 1_200, 8_192);
     await fc.assert(
-      fc.asyncProperty(fc.nat(), weather, length, datagramBytesMax, async (seed, sky, bytes, datagram) => {
+      fc.property(fc.nat(), weather, length, datagramBytesMax, async (seed, sky, bytes, datagram) => {
         const network = new LossyNetwork(seed, sky);
         const [from, to] = [
           await network.open(a, { datagramBytesMax: datagram }),
@@ -62,25 +62,20 @@ describe('a large message', () => {
       delayMsMax: fc.constantFrom(0.2, 2_000),
     });
     await fc.assert(
-      fc.asyncProperty(
-        fc.nat(),
-        weather,
-        fc.array(fc.integer({ min: 1_300, max: 20_000 })),
-        async (seed, sky, sizes) => {
-          const network = new LossyNetwork(seed, sky);
-          const [from, to] = [await network.open(a), await network.open(b)];
-          const sent = sizes.map((size, i) => messageOf(size, i));
-          for (const message of sent) sendBlob(from, b, message);
-          network.run(Infinity, () => network.time.nextMs === Infinity);
-          const came = takeBlobs(to);
-          for (const blob of came) expect(sent.some((message) => Buffer.compare(blob, message) === 0)).toBe(true);
-          const { messagesChunked, chunkedArrived, chunkedGivenUp, chunkedAlready } = from.counters;
-          expect(messagesChunked + chunkedAlready).toBe(sent.length);
-          expect(chunkedArrived + chunkedGivenUp).toBe(messagesChunked);
-          expect([to.heldBytes, from.unacknowledgedBytes]).toEqual([0, 0]);
-          gone += chunkedGivenUp;
-        },
-      ),
+      fc.property(fc.nat(), weather, fc.array(fc.integer({ min: 1_300, max: 20_000 })), async (seed, sky, sizes) => {
+        const network = new LossyNetwork(seed, sky);
+        const [from, to] = [await network.open(a), await network.open(b)];
+        const sent = sizes.map((size, i) => messageOf(size, i));
+        for (const message of sent) sendBlob(from, b, message);
+        network.run(Infinity, () => network.time.nextMs === Infinity);
+        const came = takeBlobs(to);
+        for (const blob of came) expect(sent.some((message) => Buffer.compare(blob, message) === 0)).toBe(true);
+        const { messagesChunked, chunkedArrived, chunkedGivenUp, chunkedAlready } = from.counters;
+        expect(messagesChunked + chunkedAlready).toBe(sent.length);
+        expect(chunkedArrived + chunkedGivenUp).toBe(messagesChunked);
+        expect([to.heldBytes, from.unacknowledgedBytes]).toEqual([0, 0]);
+        gone += chunkedGivenUp;
+      }),
       { numRuns: sized(12, 40), seed: 20_261_121 },
     );
     expect(gone).toBeGreaterThan(0);

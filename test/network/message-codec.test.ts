@@ -42,8 +42,8 @@ describe('the codec', () => {
     expect(E.isRight(largeCodec.decode(encoded))).toBe(true);
   });
 
-  test('round-trips a message', () => {
-    fc.assert(
+  test('round-trips a message', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(decoded(codec.encode(message))).toEqual(message);
       }),
@@ -72,9 +72,9 @@ describe('the codec', () => {
     }
   });
 
-  test('accepts only the canonical encoding of a message', () => {
+  test('accepts only the canonical encoding of a message', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 40 })), (bytes) => {
         const result = codec.decode(bytes);
         if (E.isLeft(result)) return;
@@ -87,7 +87,7 @@ describe('the codec', () => {
     expect(accepted).toBeGreaterThan(100);
   });
 
-  test('refuses every encoding of a value but the one that msgpackr writes', () => {
+  test('refuses every encoding of a value but the one that msgpackr writes', async () => {
     const numbers = codecOf(schema((S) => S.int(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)));
     const ints = arbitraryOf(schema((S) => S.int(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)));
     const forms = (n: number): Buffer[] => {
@@ -110,7 +110,7 @@ describe('the codec', () => {
       if (n < 0 && n >= -32) all.push(Buffer.of(256 + n));
       return all;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(ints, (n) => {
         const accepted = forms(n).filter((form) => E.isRight(numbers.decode(form)));
         expect(accepted.map((form) => form.toString('hex'))).toEqual([Buffer.from(numbers.encode(n)).toString('hex')]);
@@ -125,8 +125,8 @@ describe('the codec', () => {
     expect(fractions.filter((b) => E.isRight(numbers.decode(b)))).toEqual([]);
   });
 
-  test('gives views of the bytes that it decodes, and shares no memory with the message that it encodes', () => {
-    fc.assert(
+  test('gives views of the bytes that it decodes, and shares no memory with the message that it encodes', async () => {
+    await fc.assert(
       fc.property(messages, fc.nat(255), (message, filler) => {
         const bytes = codec.encode(message);
         const first = decoded(bytes);
@@ -162,8 +162,8 @@ describe('the codec', () => {
     for (const [i, bytes] of made.entries()) expect(others.unpack(bytes)).toEqual(['theirs', i, 'x'.repeat(i)]);
   });
 
-  test('leaves its input buffer unchanged, and adds no properties to it', () => {
-    for (const message of fc.sample(messages, { numRuns: 100, seed: 8 })) {
+  test('leaves its input buffer unchanged, and adds no properties to it', async () => {
+    for (const message of await fc.sample(messages, { numRuns: 100, seed: 8 })) {
       const bytes = codec.encode(message);
       const before = Reflect.ownKeys(bytes);
       decoded(bytes);
@@ -204,11 +204,11 @@ describe('the codec', () => {
   });
 });
 
-test('messages with long byte strings have the bytes that msgpackr alone gives them, also while its buffer grows', () => {
+test('messages with long byte strings have the bytes that msgpackr alone gives them, also while its buffer grows', async () => {
   const lists = codecOf(schema((S) => S.list(S.bytes(100_000), 5000)));
   const packr = new Packr({ useRecords: false });
   const lengths = fc.array(fc.constantFrom(0, 255, 1024, 1025, 65_535, 65_536), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, fc.constantFrom(0, 3000), (some, shortOnes) => {
       const message = [...some, ...Array<number>(shortOnes).fill(1000), ...some].map((n, i) => Buffer.alloc(n, i));
       packr.useBuffer(Buffer.allocUnsafeSlow(8192));

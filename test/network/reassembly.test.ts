@@ -58,33 +58,37 @@ const lie = (change: Partial<Chunk>): Chunk => ({
 });
 
 describe('a reassembler', () => {
-  test('rebuilds a message from reordered and duplicate chunks, and returns nothing while one is missing', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 300, max: 3_000 }), fc.infiniteStream(fc.nat()), (length, order) => {
-        const { reassembler, counters } = fresh();
-        const message = messageOf(length);
-        const chunks = chunksOf(message, 9, 256);
-        const left = new Set(chunks.keys());
-        for (const pick of order) {
-          const index = pick % chunks.length;
-          left.delete(index);
-          const whole = reassembler.take(source, at(chunks, index));
-          if (left.size > 0) expect(whole).toBeUndefined();
-          else {
-            expect(whole).toEqual(message);
-            break;
+  test('rebuilds a message from reordered and duplicate chunks, and returns nothing while one is missing', async () => {
+    await fc.assert(
+      fc.property(
+        fc.integer({ min: 300, max: 3_000 }),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        (length, order) => {
+          const { reassembler, counters } = fresh();
+          const message = messageOf(length);
+          const chunks = chunksOf(message, 9, 256);
+          const left = new Set(chunks.keys());
+          for (const pick of order) {
+            const index = pick % chunks.length;
+            left.delete(index);
+            const whole = reassembler.take(source, at(chunks, index));
+            if (left.size > 0) expect(whole).toBeUndefined();
+            else {
+              expect(whole).toEqual(message);
+              break;
+            }
           }
-        }
-        expect(counters.chunksReceived).toBe(chunks.length);
-        expect(reassembler.heldBytes).toBe(0);
-        expect(reassembler.messagesHeld).toBe(0);
-      }),
+          expect(counters.chunksReceived).toBe(chunks.length);
+          expect(reassembler.heldBytes).toBe(0);
+          expect(reassembler.messagesHeld).toBe(0);
+        },
+      ),
       { numRuns: 50 },
     );
   });
 
-  test('says exactly which chunks it holds', () => {
-    fc.assert(
+  test('says exactly which chunks it holds', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(58), { minLength: 20 }), (order) => {
         const { reassembler } = fresh({ heldBytesPerSourceMax: 60_000 });
         const chunks = chunksOf(messageOf(13_000), 9, 256);
@@ -315,7 +319,7 @@ describe('a reassembler', () => {
     expect(reassembler.messagesHeld).toBe(0);
   });
 
-  test('holds no more than its limits, whatever arrives, and counts every chunk once', () => {
+  test('holds no more than its limits, whatever arrives, and counts every chunk once', async () => {
     const chunk = fc.record({
       id: fc.nat(30),
       index: fc.nat(9),
@@ -325,7 +329,7 @@ describe('a reassembler', () => {
       wait: fc.nat(200),
     });
     let evictions = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk, { maxLength: 300, minLength: 100 }), (arrivals) => {
         const { reassembler, counters, wait } = fresh({ heldBytesMax: 33_000, messagesPerSourceMax: 8 });
         for (const { id, index, count, size, port, wait: ms } of arrivals) {
@@ -347,20 +351,24 @@ describe('a reassembler', () => {
     expect(evictions).toBeGreaterThan(0);
   });
 
-  test('never uses more memory for a message than it predicts', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 600, max: 40_000 }), fc.infiniteStream(fc.nat()), (length, order) => {
-        const { reassembler } = fresh({ heldBytesPerSourceMax: 1_000_000, heldBytesMax: 1_000_000 });
-        const chunks = chunksOf(messageOf(length), 9, 256);
-        const left = [...chunks];
-        for (const pick of order) {
-          const [chunk] = left.splice(pick % left.length, 1);
-          if (chunk === undefined) break;
-          reassembler.take(source, chunk);
-          expect(reassembler.heldBytes).toBeLessThanOrEqual(assemblyBytesMax(chunk));
-          if (left.length === 0) break;
-        }
-      }),
+  test('never uses more memory for a message than it predicts', async () => {
+    await fc.assert(
+      fc.property(
+        fc.integer({ min: 600, max: 40_000 }),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        (length, order) => {
+          const { reassembler } = fresh({ heldBytesPerSourceMax: 1_000_000, heldBytesMax: 1_000_000 });
+          const chunks = chunksOf(messageOf(length), 9, 256);
+          const left = [...chunks];
+          for (const pick of order) {
+            const [chunk] = left.splice(pick % left.length, 1);
+            if (chunk === undefined) break;
+            reassembler.take(source, chunk);
+            expect(reassembler.heldBytes).toBeLessThanOrEqual(assemblyBytesMax(chunk));
+            if (left.length === 0) break;
+          }
+        },
+      ),
       { numRuns: 30 },
     );
   });

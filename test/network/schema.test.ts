@@ -61,8 +61,8 @@ const writes = (value: unknown): boolean => {
 };
 
 describe('a schema', () => {
-  test('generates messages that its guard accepts and that survive the wire form', () => {
-    fc.assert(
+  test('generates messages that its guard accepts and that survive the wire form', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(guard.is(message)).toBe(true);
         const back = codec.decode(codec.encode(message));
@@ -73,9 +73,9 @@ describe('a schema', () => {
     );
   });
 
-  test('has a guard and a writer that agree on nearly valid values', () => {
+  test('has a guard and a writer that agree on nearly valid values', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(nearly(messages), fc.anything()), (value) => {
         expect(writes(value)).toBe(guard.is(value));
         if (guard.is(value)) accepted++;
@@ -85,9 +85,9 @@ describe('a schema', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('has a guard and a reader that agree on nearly valid wire forms', () => {
+  test('has a guard and a reader that agree on nearly valid wire forms', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(nearly(messages.map(wire.toWire)), (form) => {
         const bytes = packed(form);
         const value = codec.decode(bytes);
@@ -101,8 +101,8 @@ describe('a schema', () => {
     expect(accepted).toBeGreaterThan(0);
   });
 
-  test('distinguishes two messages if and only if their wire forms differ', () => {
-    fc.assert(
+  test('distinguishes two messages if and only if their wire forms differ', async () => {
+    await fc.assert(
       fc.property(messages, messages, (a, b) => {
         const same = JSON.stringify(wire.toWire(a)) === JSON.stringify(wire.toWire(b));
         expect(eq.equals(a, b)).toBe(same);

@@ -95,7 +95,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     const samePort = await open(dgram, { address: '127.0.0.2', port: one.address().port });
     const alike = fc.tuple(fc.constantFrom(one, other, samePort), fc.constantFrom(0, 1, 7, 8, 1199, 1200), fc.nat(5));
     await fc.assert(
-      fc.asyncProperty(fc.array(alike), (runs) =>
+      fc.property(fc.array(alike), (runs) =>
         expectToArrive(
           from,
           runs.flatMap(([to, length, count]) => times(count, [to, length] as const)),

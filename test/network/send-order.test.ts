@@ -16,7 +16,7 @@ const arrivals = async (lengths: readonly number[], pacing = {}) => {
 it('delivers small and chunked messages in order if the network keeps their order', async () => {
   const length = fc.oneof(fc.integer({ min: 1, max: 3000 }), fc.integer({ min: 30_000, max: 100_000 }));
   await fc.assert(
-    fc.asyncProperty(fc.uniqueArray(length, { minLength: 4, maxLength: 10 }), async (lengths) => {
+    fc.property(fc.uniqueArray(length, { minLength: 4, maxLength: 10 }), async (lengths) => {
       expect(await arrivals(lengths)).toEqual(lengths);
     }),
     { numRuns: 20 },

@@ -120,7 +120,7 @@ it('TypeScript: every program in the documents type-checks, and one is compiled 
   file('petersons-lock.ts', installed('examples/petersons-lock.ts'));
   const [crossing = ''] = programsIn('docs/exploration.md');
   file('crossing.ts', `${crossing}\nconsole.log(complete, found.length);\n`);
-  const strict = '--strict --exactOptionalPropertyTypes --module nodenext --target es2023 --types node';
+  const strict = '--strict --exactOptionalPropertyTypes --module nodenext --target es2025 --types node';
   // TypeScript 7 checks all of the package's declarations several times faster than the installed version 6.
   const tsc = sized(`node '${join(packageRoot, 'node_modules/typescript-7/bin/tsc')}'`, 'npx tsc');
   expect(await outside.run(`${tsc} ${strict} *.ts`, 'mine')).toEqual({ code: 0, said: '' });

@@ -49,7 +49,7 @@ it('knows the length of each value during a series of puts, also after another m
   expect([BytesMap.sizeAt(map, 'x'), BytesMap.sizeAt(branch, 'k1400')?.length]).toEqual([undefined, 1]);
 });
 
-it('adopts another map exactly if their entries are equal', () => {
+it('adopts another map exactly if their entries are equal', async () => {
   const writes = fc.array(write, { maxLength: 2 });
   const verdicts = new Set<boolean>();
   const property = fc.property(fc.array(write), writes, writes, writes, (first, ours, theirs, last) => {
@@ -70,7 +70,7 @@ it('adopts another map exactly if their entries are equal', () => {
     ]).toEqual(Array(5).fill(isEqual));
     expect(equalValues([a, b], [plainA, plainB])).toBe(true);
   });
-  fc.assert(property, { seed: 1, numRuns: 400 });
+  await fc.assert(property, { seed: 1, numRuns: 400 });
   expect(verdicts.size).toBe(2);
 });
 

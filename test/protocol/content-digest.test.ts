@@ -43,7 +43,7 @@ const { value: anyValue } = fc.letrec<{ value: unknown }>((tie) => {
 /** Sends `value` in pieces, with both sides hashing as they go. */
 const copied = (value: unknown, bytesMax: number): unknown => {
   let copy: unknown = null;
-  for (let piece = pieceOf(value, null, bytesMax); piece !== undefined; ) {
+  for (let piece = pieceOf(value, null, bytesMax); piece !== undefined;) {
     hashWhileSending(value, piece.bytes.length / 16);
     const joined = joinPiece(copy, piece.bytes);
     if (E.isLeft(joined)) throw new Error(joined.left);
@@ -67,8 +67,8 @@ const countedRecords = (count: number) => {
 };
 
 describe('the digest of a copy', () => {
-  it('is the same whether it is computed at once, in slices or piece by piece', () => {
-    fc.assert(
+  it('is the same whether it is computed at once, in slices or piece by piece', async () => {
+    await fc.assert(
       fc.property(anyValue, fc.integer({ min: 200, max: 3000 }), (value, bytesMax) => {
         const copy = copied(value, bytesMax);
         expect([contentDigest(value), contentDigest(copy)]).toEqual([currentDigest(value), currentDigest(value)]);

@@ -18,8 +18,8 @@ const edited = (list, splices) =>
     list,
   );
 
-it('digests and sizes do not depend on which items are shared', () => {
-  fc.assert(
+it('digests and sizes do not depend on which items are shared', async () => {
+  await fc.assert(
     fc.property(edits, (splices) => {
       const before = records();
       const after = edited(before, splices);
@@ -29,8 +29,8 @@ it('digests and sizes do not depend on which items are shared', () => {
   );
 });
 
-it('one wrong item is found at any place', () => {
-  fc.assert(
+it('one wrong item is found at any place', async () => {
+  await fc.assert(
     fc.property(edits, fc.nat(length - 7), (splices, at) => {
       const ours = records();
       const theirs = records();

@@ -68,8 +68,8 @@ const ascending = (model: Iterable<readonly [string, number]>): (readonly [strin
 const equal = (a: unknown, b: unknown): boolean => a === b;
 
 describe('an ordered map', () => {
-  test('matches a sorted native map from any start key after any changes, and leaves old versions intact', () => {
-    fc.assert(
+  test('matches a sorted native map from any start key after any changes, and leaves old versions intact', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 60 }), text, (changes, from) => {
         const model = new Map<string, number>();
         const history: [OrderedMap<number>, (readonly [string, number])[]][] = [];
@@ -88,8 +88,8 @@ describe('an ordered map', () => {
     );
   });
 
-  test('differs from another at exactly the keys where native maps differ', () => {
-    fc.assert(
+  test('differs from another at exactly the keys where native maps differ', async () => {
+    await fc.assert(
       fc.property(
         fc.array(change, { maxLength: 30 }),
         fc.array(change, { maxLength: 10 }),
@@ -114,8 +114,8 @@ describe('an ordered map', () => {
     );
   });
 
-  test('has a shape that depends on its contents alone', () => {
-    fc.assert(
+  test('has a shape that depends on its contents alone', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
         const model = new Map<string, number>();
         let map = OrderedMap.empty<number>();
@@ -203,7 +203,7 @@ describe('an ordered map', () => {
   });
 });
 
-test('a draft that appends ascending keys builds the same tree as single insertions', () => {
+test('a draft that appends ascending keys builds the same tree as single insertions', async () => {
   const keys = fc.uniqueArray(text, { maxLength: 400, size: 'max' });
   const property = fc.property(keys, fc.nat(), fc.nat(), text, (unsorted, split, interrupt, other) => {
     const low = unsorted.toSorted();
@@ -216,5 +216,5 @@ test('a draft that appends ascending keys builds the same tree as single inserti
     expect(after).toEqual(high.reduce((map, key, i) => map.set(key, i), before));
     expect([...before]).toEqual(low.map((key) => [key, -1]));
   });
-  fc.assert(property, { seed: 1, numRuns: sized(200, 3000) });
+  await fc.assert(property, { seed: 1, numRuns: sized(200, 3000) });
 });

@@ -65,8 +65,8 @@ describe('a persistent map', () => {
     expect(new Set(collidingTexts.map(hashOf)).size).toBe(1);
   });
 
-  test('agrees with a native map on every sequence of changes, and old versions stay as they were', () => {
-    fc.assert(
+  test('agrees with a native map on every sequence of changes, and old versions stay as they were', async () => {
+    await fc.assert(
       fc.property(ops, (sequence) => {
         const model = new Map<MapKey, number>();
         const versions: [PersistentMap<MapKey, number>, Map<MapKey, number>][] = [];
@@ -84,9 +84,9 @@ describe('a persistent map', () => {
     );
   });
 
-  test('behaves the same with deferred writes, whichever versions are read first', () => {
+  test('behaves the same with deferred writes, whichever versions are read first', async () => {
     const steps = fc.array(fc.record({ from: fc.nat(), puts: ops, isRead: fc.boolean() }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const versions = [{ eager: empty, lazy: empty }];
         for (const { from, puts, isRead } of list) {
@@ -112,8 +112,8 @@ describe('a persistent map', () => {
     expect(() => empty.put(1, undefined as never)).toThrow(TypeError);
   });
 
-  test('is iterated in an order that depends on the contents only', () => {
-    fc.assert(
+  test('is iterated in an order that depends on the contents only', async () => {
+    await fc.assert(
       fc.property(ops, (sequence) => {
         const map = sequence.reduce(apply, empty);
         const shortest = PersistentMap.of([...map].sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)));
@@ -128,9 +128,9 @@ describe('a persistent map', () => {
     );
   });
 
-  test('can resume iteration after any of its keys', () => {
+  test('can resume iteration after any of its keys', async () => {
     let collided = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(ops, keys, (sequence, other) => {
         const map = sequence.reduce(apply, empty);
         const all = [...map];
@@ -155,8 +155,8 @@ describe('a persistent map', () => {
     expect(() => map.entriesAfter(-1)).toThrow(RangeError);
   });
 
-  test('returns itself when a change changes nothing', () => {
-    fc.assert(
+  test('returns itself when a change changes nothing', async () => {
+    await fc.assert(
       fc.property(ops, keys, (sequence, key) => {
         const map = sequence.reduce(apply, empty);
         const value = map.get(key);
@@ -167,8 +167,8 @@ describe('a persistent map', () => {
     );
   });
 
-  test('differs from another at exactly the keys that a comparison of everything finds', () => {
-    fc.assert(
+  test('differs from another at exactly the keys that a comparison of everything finds', async () => {
+    await fc.assert(
       fc.property(ops, ops, ops, (common, left, right) => {
         const base = common.reduce(apply, empty);
         const a = left.reduce(apply, base);
@@ -184,8 +184,8 @@ describe('a persistent map', () => {
     );
   });
 
-  test('is not touched by a draft made from it, and the draft ends as single changes would', () => {
-    fc.assert(
+  test('is not touched by a draft made from it, and the draft ends as single changes would', async () => {
+    await fc.assert(
       fc.property(ops, ops, ops, (first, second, third) => {
         const base = first.reduce(apply, empty);
         const before = contents(base);
@@ -271,8 +271,8 @@ describe('a persistent map', () => {
   });
 });
 
-test('mapValues gives the map of the changed values, and leaves the original as it is', () => {
-  fc.assert(
+test('mapValues gives the map of the changed values, and leaves the original as it is', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(keys, fc.nat()), { size: 'large' }), (entries) => {
       const map = PersistentMap.of(entries);
       const mapped = PersistentMap.mapValues(map, String);

@@ -203,7 +203,7 @@ const assertReloads = (
   return accepted;
 };
 
-const assertGenerated = (version: number): void => {
+const assertGenerated = async (version: number) => {
   const counted = { steps: 0, accepted: 0 };
   const property = fc.property(fc.array(edit, { minLength: 1, maxLength: 5 }), fc.nat(5), (edits, earlier) => {
     const steps = edits.map(
@@ -214,14 +214,14 @@ const assertGenerated = (version: number): void => {
     counted.steps += steps.length;
     counted.accepted += assertReloads(version, steps, earlier % 2 === 0 ? 0 : earlier);
   });
-  fc.assert(property, { seed: 1, numRuns: sized(120, 5000), endOnFailure: true });
+  await fc.assert(property, { seed: 1, numRuns: sized(120, 5000), endOnFailure: true });
   expect(counted.accepted).toBeGreaterThan(0.8 * counted.steps);
 };
 
 it('no program can tell a generated state from its reloaded form', () => assertGenerated(protocolVersion));
 
-it('a program can tell under the protocol version of release 0.8.0', () => {
-  expect(() => assertGenerated(8)).toThrow('Property failed');
+it('a program can tell under the protocol version of release 0.8.0', async () => {
+  await expect(assertGenerated(8)).rejects.toThrow('Property failed');
 });
 
 it.each(starts.slice(0, sized(3, starts.length)))('text that starts with %j returns at each length', (start) => {

@@ -28,8 +28,8 @@ const families = fc
 const ascending = (keys: Iterable<number>): number[] => [...keys].sort((a, b) => a - b);
 
 describe('a sequence map', () => {
-  test('is not changed by maps derived from it or from its siblings', () => {
-    fc.assert(
+  test('is not changed by maps derived from it or from its siblings', async () => {
+    await fc.assert(
       fc.property(families, (versions) => {
         for (const [map, model] of versions) {
           expect([...map].join()).toBe([...model].join());
@@ -40,8 +40,8 @@ describe('a sequence map', () => {
     );
   });
 
-  test('reports each differing key once, even against another kind of map', () => {
-    fc.assert(
+  test('reports each differing key once, even against another kind of map', async () => {
+    await fc.assert(
       fc.property(families, (versions) => {
         for (const [a, ofA] of versions) {
           for (const [b, ofB] of versions) {

@@ -18,7 +18,7 @@ const operations: readonly ((map: Numbers, key: string, n: number) => Numbers)[]
   (map, key, n) => map.withMutations((draft) => draft.set(key, n)),
 ];
 
-it('behaves as an OrderedMap, and adopts exactly the maps that are equal', () => {
+it('behaves as an OrderedMap, and adopts exactly the maps that are equal', async () => {
   const script = fc.array(fc.tuple(fc.constantFrom(...operations), fc.constantFrom('a', 'b'), fc.nat(1)), {
     maxLength: 3,
   });
@@ -31,7 +31,7 @@ it('behaves as an OrderedMap, and adopts exactly the maps that are equal', () =>
     expect([a.adoptIfEqual(b, Object.is), a.isSharedWith(b)]).toEqual([isEqual, isEqual]);
     expect([[...a], modelB.diff(b), start.diff(model)]).toEqual([[...modelA], [], []]);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it('builds the same tree from single writes, from many deferred writes and in bulk', () => {

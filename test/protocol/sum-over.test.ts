@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { sumOver } from '../../src/protocol/maps/sum-over.js';
 
-it('depends only on the map, not on earlier calls', () => {
+it('depends only on the map, not on earlier calls', async () => {
   const sum = sumOver<number, string>(({ length }) => length);
   const change = fc.tuple(fc.nat(), fc.nat(40), fc.option(fc.string()));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { size: 'medium' }), (changes) => {
       const maps = [PersistentMap.empty<number, string>()];
       for (const [back, key, value] of changes) {

@@ -50,7 +50,7 @@ const batches =
   (count: number, batch: (i: number) => readonly Words[]) =>
   async ({ port }: Target): Promise<void> => {
     let client = new PipelinedClient(port);
-    for (let answered = 0, closed = 0; answered < count; ) {
+    for (let answered = 0, closed = 0; answered < count;) {
       const commands = batch(answered);
       try {
         await client.send(commands);

@@ -93,7 +93,7 @@ export const expectWithin512MiB = async (mix: Mix): Promise<number> => {
   if (isFull) await fill(client);
   const peak = (): number => Math.max(...cluster.nodes.map(peakMebibytes));
   const press = async (): Promise<void> => {
-    for (const left = [...kinds]; left.length > 0; ) {
+    for (const left = [...kinds]; left.length > 0;) {
       const pair = [0, 1].flatMap(() => left.splice(Math.floor(random.next() * left.length), 1));
       await Promise.all(pair.map((kind) => pressures[kind](target)));
       expectHealthy(cluster.nodes);

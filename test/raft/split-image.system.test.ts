@@ -83,7 +83,7 @@ describe.each([
     const whole = server.front.capture().head;
     stopped.add(receiver);
     const head: Uint8Array[] = [];
-    for (let at: Cursor | null = { tag: 'head', offset: 0 }; at !== null; ) {
+    for (let at: Cursor | null = { tag: 'head', offset: 0 }; at !== null;) {
       const message = { tag: 'pull', term: server.term, index: server.outbound?.index, at };
       deliver({ source: receiver, target: leader, message });
       run();

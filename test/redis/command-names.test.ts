@@ -13,14 +13,14 @@ describe('the names of commands', () => {
     }
   });
 
-  it('match only the exact bytes of a name', () => {
+  it('match only the exact bytes of a name', async () => {
     const near = fc.mixedCase(fc.constantFrom(...all)).map((text) => Buffer.from(text));
     const changed = fc.tuple(near, fc.nat(5), fc.integer({ min: 0, max: 255 })).map(([bytes, at, byte]) => {
       const other = Buffer.from(bytes);
       if (at < other.length) other[at] = byte;
       return other;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(near, changed, fc.uint8Array({ maxLength: 8 })), (bytes) => {
         const text = Buffer.from(bytes).toString('latin1').toLowerCase();
         expect(names.find(bytes)).toBe(all.includes(text) ? text : undefined);

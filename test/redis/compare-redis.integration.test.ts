@@ -65,7 +65,7 @@ describe.skipIf(!isInstalled)(
 
     const isOfToday = ({ since = 0, until = Infinity }: RedisCase): boolean => since <= version && version <= until;
 
-    it.skip.each(redisCases.filter((one) => !isOfToday(one)))('$name (another version of Redis)', () => undefined);
+    it.for(redisCases.filter((one) => !isOfToday(one)))('$name', (_, { skip }) => skip('another version of Redis'));
 
     it.each(redisCases.filter(isOfToday))('$name', async ({ sent, differs, isResp3 }) => {
       // The reply to HELLO names the server, so it is cut off.

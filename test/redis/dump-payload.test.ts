@@ -54,7 +54,7 @@ test.each([
   expect(read(Buffer.from(payload, 'latin1'))).toBe(`$${value}`);
 });
 
-test('a value survives DUMP and RESTORE, and every flipped bit or truncation is refused', () => {
+test('a value survives DUMP and RESTORE, and every flipped bit or truncation is refused', async () => {
   const lengths = fc.oneof(fc.nat(100), fc.constantFrom(63, 64, 16_383, 16_384));
   const property = fc.property(lengths, fc.uint8Array({ minLength: 1 }), fc.nat(), (length, fill, place) => {
     const value = Buffer.alloc(length, fill);
@@ -64,10 +64,10 @@ test('a value survives DUMP and RESTORE, and every flipped bit or truncation is 
     expect(read(payload.subarray(0, at))).toMatch(/^-ERR/);
     expect(read(payload.with(at, (payload[at] as number) ^ (1 << (place % 8))))).toMatch(/^-ERR .* checksum/);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-test('a compressed value is read only if it has exactly its declared length', () => {
+test('a compressed value is read only if it has exactly its declared length', async () => {
   const property = fc.property(lzfStreams, fc.nat(), ({ data, text }, cut) => {
     expect(read(withFooter(compressed(data, text.length)))).toBe(`$${text}`);
     const wrong = [
@@ -77,10 +77,10 @@ test('a compressed value is read only if it has exactly its declared length', ()
     ];
     for (const body of wrong) expect(read(withFooter(body))).toBe('-ERR Bad data format');
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-test('damage under a valid checksum gives an error, or a value within the memory that was charged', () => {
+test('damage under a valid checksum gives an error, or a value within the memory that was charged', async () => {
   const mutated = fc
     .tuple(lzfStreams, fc.nat(), fc.nat(255))
     .map(([{ data, text }, at, byte]) => compressed(data, text.length).with(at % (data.length + 12), byte));
@@ -92,7 +92,7 @@ test('damage under a valid checksum gives an error, or a value within the memory
     const value = decodePayload(payload);
     return 'tag' in value ? value.tag === 'error' : value.length <= payload.length + decompressedBytes(payload);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 test.each([

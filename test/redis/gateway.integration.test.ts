@@ -312,7 +312,7 @@ describe('a scan', () => {
     const keys = Array.from({ length: 50 }, (_, i) => `k${i}`);
     await raw.says(keys.map((key) => command('SET', key, 'v')).join(''), '+OK\r\n'.repeat(keys.length));
     const found: string[] = [];
-    for (let cursor = ''; cursor !== '0'; ) {
+    for (let cursor = ''; cursor !== '0';) {
       raw.socket.write(command('SCAN', cursor || '0', 'COUNT', '7'));
       expect([await raw.line(), await raw.line()]).toEqual(['*2', expect.stringMatching(/^\$\d+$/)]);
       cursor = await raw.line();

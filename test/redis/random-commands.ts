@@ -65,7 +65,7 @@ export class SequenceGenerator {
   /** Bursts with at least `count` commands in all. */
   bursts(count: number): Burst[] {
     const bursts: Burst[] = [];
-    for (let total = 0; total < count; ) {
+    for (let total = 0; total < count;) {
       const connection = this.#random.int(0, connections - 1);
       const steps = this.#random.chance(0.6) ? this.#random.int(1, 3) : this.#random.int(4, 30);
       const generated = this.#random.chance(0.15)

@@ -57,7 +57,7 @@ describe('the parser of a gateway', () => {
     expect(parsed([Buffer.concat(commands.map((words) => array(...words)))])).toStrictEqual(commands);
   });
 
-  it('gives the same result wherever its input is split', () => {
+  it('gives the same result wherever its input is split', async () => {
     const words = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 5 });
     const command = fc.oneof(
       words.map((args) => array(...args.map((arg) => Buffer.from(arg)))),
@@ -66,7 +66,7 @@ describe('the parser of a gateway', () => {
         .map((t) => Buffer.from(t)),
     );
     const input = fc.array(command, { maxLength: 6 }).map((parts) => Buffer.concat(parts));
-    fc.assert(
+    await fc.assert(
       fc.property(input, fc.array(fc.nat(), { maxLength: 12 }), (bytes, at) => {
         expect(parsed(cut(bytes, at))).toEqual(parsed([bytes]));
         expect(parsed([...bytes].map((byte) => Buffer.from([byte])))).toEqual(parsed([bytes]));
@@ -83,7 +83,7 @@ describe('the parser of a gateway', () => {
     expect(parser.heldBytes).toBe(0);
   });
 
-  it('never throws, and stops at the same error, on any bytes', () => {
+  it('never throws, and stops at the same error, on any bytes', async () => {
     const pieces = fc.constantFrom(
       '*',
       '$',
@@ -100,7 +100,7 @@ describe('the parser of a gateway', () => {
       '\\x',
     );
     const input = fc.array(pieces, { maxLength: 30 }).map((parts) => Buffer.from(parts.join(''), 'latin1'));
-    fc.assert(
+    await fc.assert(
       fc.property(input, (bytes) => {
         expect(parsed([...bytes].map((byte) => Buffer.from([byte])))).toEqual(parsed([bytes]));
       }),

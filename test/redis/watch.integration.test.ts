@@ -132,7 +132,7 @@ describe.each([
   it('loses no update of clients that retry on a conflict', async () => {
     await connected(server.address).ask('SET', 'n', '0');
     const increment = async (client: PipelinedClient): Promise<void> => {
-      for (let done = 0; done < 5; ) {
+      for (let done = 0; done < 5;) {
         const [, value] = await client.send(commandsIn('WATCH n|GET n'));
         const replies = await client.send(commandsIn(`MULTI|SET n ${Number(String(value).slice(1)) + 1}|EXEC`));
         if (replies[2] !== 'null *') done++;

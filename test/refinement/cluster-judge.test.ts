@@ -244,8 +244,8 @@ describe('an invariant', () => {
     expect(kinds).toEqual(['sum', 'sum']);
   });
 
-  it('gives the same verdict incrementally and from scratch on random behaviors', () => {
-    fc.assert(
+  it('gives the same verdict incrementally and from scratch on random behaviors', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 2 }), { maxLength: 12 }), (amounts) => {
         for (const [, invariant] of untilThree) {
           const run = withInvariant(invariant);

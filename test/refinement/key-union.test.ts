@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { union } from '../../src/refinement/host/key-union.js';
 
-test('no key that was declared or changed goes uncompared, whatever unions were made before', () => {
+test('no key that was declared or changed goes uncompared, whatever unions were made before', async () => {
   // Those that are 2^32 apart have one hash.
   const key = fc.oneof(
     fc.nat(40),
@@ -11,7 +11,7 @@ test('no key that was declared or changed goes uncompared, whatever unions were 
     fc.maxSafeNat(),
   );
   const keys = fc.array(key, { maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, (declared, changed) => {
       expect([...new Set(union(declared, changed))]).toEqual([...new Set([...declared, ...changed])]);
     }),

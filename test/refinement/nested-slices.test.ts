@@ -54,7 +54,7 @@ describe.each(Object.entries(shapes))('the slices of %s', (_, shape) => {
   });
 });
 
-it('unequal values differ at one of their positions', () => {
+it('unequal values differ at one of their positions', async () => {
   const filler = Array.from({ length: 70 }, (_, i) => i);
   const { value } = fc.letrec<{ value: unknown }>((self) => ({
     value: fc.oneof(
@@ -65,7 +65,7 @@ it('unequal values differ at one of their positions', () => {
       fc.dictionary(fc.constantFrom('a', 'b'), self('value'), { maxKeys: 2 }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, (a, b) => {
       const differs = [[], ...placesIn(a)].some((place) => differenceAtPlace(a, b, place) !== undefined);
       expect(differs).toBe(!equalValues(a, b));

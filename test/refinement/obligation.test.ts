@@ -62,13 +62,13 @@ describe('the reduction obligation', () => {
     }
   });
 
-  it('agrees with the regular expression on long random sequences', () => {
+  it('agrees with the regular expression on long random sequences', async () => {
     // Mostly in order, so that both verdicts are frequent.
     const ordered = fc
       .tuple(fc.stringMatching(/^[rm]{0,30}$/), fc.stringMatching(/^[ctm]{0,3}$/), fc.stringMatching(/^[sm]{0,30}$/))
       .map((parts) => parts.join(''));
     const any = fc.stringMatching(/^[rctsm]{0,40}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(ordered, any), (sequence) => {
         expect(meets(sequence)).toBe(/^r*[ct]?s*$/.test(sequence.replaceAll('m', '')));
       }),

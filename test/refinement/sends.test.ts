@@ -31,19 +31,19 @@ const text = ({ source, target, message }: Packet<Word>): string =>
 const sorted = (packets: readonly Packet<Word>[]): readonly string[] => packets.map(text).sort();
 
 describe('two lists of packets', () => {
-  it('are equal if one is a permutation of copies of the other', () => {
+  it('are equal if one is a permutation of copies of the other', async () => {
     const arranged = fc
       .array(packet)
       .chain((packets) => fc.tuple(fc.constant(packets), fc.shuffledSubarray(packets, { minLength: packets.length })));
-    fc.assert(
+    await fc.assert(
       fc.property(arranged, ([one, other]) => {
         expect(sendsDiffer(one, other.map(copy))).toBeUndefined();
       }),
     );
   });
 
-  it('differ if and only if their sorted texts do', () => {
-    fc.assert(
+  it('differ if and only if their sorted texts do', async () => {
+    await fc.assert(
       fc.property(fc.array(packet, { maxLength: 5 }), fc.array(packet, { maxLength: 5 }), (one, other) => {
         expect(sendsDiffer(one, other) === undefined).toBe(sorted(one).join() === sorted(other).join());
       }),
@@ -51,8 +51,8 @@ describe('two lists of packets', () => {
     );
   });
 
-  it('differ if a packet occurs more often in one of them', () => {
-    fc.assert(
+  it('differ if a packet occurs more often in one of them', async () => {
+    await fc.assert(
       fc.property(fc.array(packet, { minLength: 1 }), (packets) => {
         expect(sendsDiffer(packets, packets.slice(1))).toBeDefined();
         expect(sendsDiffer(packets.slice(1), packets)).toBeDefined();

@@ -81,9 +81,9 @@ const table = (size: number): PersistentMap<number, { readonly n: number; readon
   PersistentMap.of(Array.from({ length: size }, (_, n) => [n, { n, log: Uint8Array.of(n, 1, 2) }] as const));
 
 describe('equality of values', () => {
-  test('holds between a value and its copy, and between no two values that are written differently', () => {
+  test('holds between a value and its copy, and between no two values that are written differently', async () => {
     const canonical = (v: unknown): string => showValue(v, 1_000_000);
-    fc.assert(
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         expect(equalValues(a, copy(a))).toBe(true);
         expect(firstDifference(a, copy(a))).toBeUndefined();
@@ -177,14 +177,14 @@ describe('the first difference', () => {
     expect(firstDifference([1], { 0: 1 })).toEqual({ path: [], left: [1], right: { 0: 1 } });
   });
 
-  test('is found if and only if the values are unequal, and its path leads to both sides', () => {
+  test('is found if and only if the values are unequal, and its path leads to both sides', async () => {
     const at = (v: unknown, path: readonly (string | number)[]): unknown =>
       path.reduce<unknown>((x, key) => {
         if (x instanceof MapValue) return x.get(key);
         // What an object inherits does not stand in it.
         return Object.hasOwn(x as object, key) ? (x as Record<string | number, unknown>)[key] : undefined;
       }, v);
-    fc.assert(
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         const d = firstDifference([a], [b]);
         expect(d === undefined).toBe(equalValues(a, b));
@@ -212,8 +212,8 @@ describe('a change on one side', () => {
     expect(changedEqual(undefined, after, { ...rest, log, votes: table(49) })).toMatchObject({ path: ['votes', 49] });
   });
 
-  test('agrees with full equality when the other side equalled the old value', () => {
-    fc.assert(
+  test('agrees with full equality when the other side equalled the old value', async () => {
+    await fc.assert(
       fc.property(values, fc.array(fc.tuple(fc.nat(5), values), { maxLength: 4 }), values, (base, changes, stray) => {
         const before = { base, table: PersistentMap.of(changes.map(([k, v]) => [k, v ?? null] as const)) };
         const changed = changes.reduce((t, [k, v]) => t.set(k + 1, [v]).delete(k), before.table);
@@ -227,13 +227,13 @@ describe('a change on one side', () => {
     );
   });
 
-  test('of two maps is found on either side, at any depth and whatever it does to their shapes', () => {
+  test('of two maps is found on either side, at any depth and whatever it does to their shapes', async () => {
     const changes = fc.array(fc.tuple(fc.nat(59), fc.option(fc.nat(1), { freq: 3 })), { maxLength: 3 });
     type Boxes = PersistentMap<string, readonly number[]>;
     const changed = (map: Boxes, list: readonly (readonly [number, number | null])[]): Boxes =>
       list.reduce((m, [key, n]) => (n === null ? m.delete(`k${key}`) : m.set(`k${key}`, [n])), map);
     const verdicts = new Set<boolean>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(60), changes, changes, changes, (size, both, ofA, ofB) => {
         const first = (): Boxes =>
           PersistentMap.of(Array.from({ length: size }, (_, key) => [`k${key}`, [0]] as const));
@@ -273,8 +273,8 @@ describe('a change on one side', () => {
 });
 
 describe('the plain form', () => {
-  test('makes a round trip through JSON unchanged', () => {
-    fc.assert(
+  test('makes a round trip through JSON unchanged', async () => {
+    await fc.assert(
       fc.property(values, (v) => {
         const result = fromPlain(JSON.parse(JSON.stringify(toPlain(v))));
         expect(E.isRight(result)).toBe(true);
@@ -299,7 +299,7 @@ describe('the plain form', () => {
     expect(copy(PersistentMap.of([['k', 1]]))).toBeInstanceOf(PersistentMap);
   });
 
-  test('refuses invalid input with a message, and never throws', () => {
+  test('refuses invalid input with a message, and never throws', async () => {
     for (const foreign of [
       { '#map': 1 },
       { '#map': [['k']] },
@@ -328,7 +328,7 @@ describe('the plain form', () => {
     let deep: unknown = 1;
     for (let i = 0; i < 100_000; i++) deep = [deep];
     expect(E.isLeft(fromPlain(deep))).toBe(true);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), (json) => {
         const read = fromPlain(json);
         if (E.isRight(read)) expect(equalValues(read.right, copy(read.right))).toBe(true);
@@ -346,8 +346,8 @@ const objectsIn = (value: unknown): readonly unknown[] => {
 };
 
 describe('a copied value', () => {
-  test('is equal, and shares nothing with the first', () => {
-    fc.assert(
+  test('is equal, and shares nothing with the first', async () => {
+    await fc.assert(
       fc.property(values, (v) => {
         const copy = copied(v);
         expect(equalValues(copy, v)).toBe(true);
@@ -395,8 +395,8 @@ describe('a printed value', () => {
     expect(showValue(new Map())).toBe('<Map>');
   });
 
-  test('keeps to its budget and to printable ASCII, and does not depend on the order in which it was made', () => {
-    fc.assert(
+  test('keeps to its budget and to printable ASCII, and does not depend on the order in which it was made', async () => {
+    await fc.assert(
       fc.property(values, fc.nat(60), (v, budget) => {
         const shown = showValue(v, budget);
         expect(shown.length).toBeLessThanOrEqual(budget + 3);

@@ -34,8 +34,8 @@ const right = <A>(result: E.Either<unknown, A>): A => {
 };
 
 describe('the counter', () => {
-  test('adds one for each request, whatever its bytes, and answers with the count', () => {
-    fc.assert(
+  test('adds one for each request, whatever its bytes, and answers with the count', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (requests) => {
         // Held to its contract here, since no replica does it.
         const { apply } = heldToContract(counter);
@@ -50,8 +50,8 @@ describe('the counter', () => {
     );
   });
 
-  test('round-trips through a single piece', () => {
-    fc.assert(
+  test('round-trips through a single piece', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: natMax }), fc.uint8Array(), (count, cursor) => {
         const piece = counter.piece(count, null, 1);
         expect(piece?.next).toBeNull();
@@ -271,7 +271,7 @@ const contents = (state: KvState, timeMs = 0): Map<string, string> =>
 /** The state's pieces of about `bytesMax` bytes, in order. */
 const piecesOf = (state: KvState, bytesMax: number): Uint8Array[] => {
   const pieces: Uint8Array[] = [];
-  for (let after: Uint8Array | null = null; ; ) {
+  for (let after: Uint8Array | null = null; ;) {
     const piece = kv.piece(state, after, bytesMax);
     if (piece === undefined) throw new Error('no such piece');
     pieces.push(piece.bytes);
@@ -292,9 +292,9 @@ const plain = (reply: KvReply): unknown => {
 };
 
 describe('the key-value application', () => {
-  test('does what a plain map would do', () => {
+  test('does what a plain map would do', async () => {
     const reached = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(commands, { maxLength: 40 }), (list) => {
         const model = new Naive();
         const expected = list.map((command, i) => {
@@ -328,10 +328,10 @@ describe('the key-value application', () => {
     }
   });
 
-  test('gives the same results with applyMany as with apply, for the prefix that it handles', () => {
+  test('gives the same results with applyMany as with apply, for the prefix that it handles', async () => {
     const taken = new Set<string>();
     const lists = fc.array(commands, { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(lists, lists, (earlier, together) => {
         const { state: before } = run(earlier);
         const untouched = contents(before, 9);
@@ -359,8 +359,8 @@ describe('the key-value application', () => {
     expect(kv.applyMany(state, gets, 0).replies).toHaveLength(1);
   });
 
-  test('mutates neither the previous state nor the command', () => {
-    fc.assert(
+  test('mutates neither the previous state nor the command', async () => {
+    await fc.assert(
       fc.property(fc.array(commands, { maxLength: 20 }), commands, (list, last) => {
         const { state } = run(list);
         const before = contents(state);
@@ -376,8 +376,8 @@ describe('the key-value application', () => {
     );
   });
 
-  test('gives equal pieces for equal states, however they came about', () => {
-    fc.assert(
+  test('gives equal pieces for equal states, however they came about', async () => {
+    await fc.assert(
       fc.property(
         fc.array(commands, { maxLength: 30 }),
         fc.nat(),
@@ -397,9 +397,9 @@ describe('the key-value application', () => {
     );
   });
 
-  test('is restored from pieces of any size, and shares no memory with them', () => {
+  test('is restored from pieces of any size, and shares no memory with them', async () => {
     let several = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(commands, { maxLength: 30 }), fc.integer({ min: 1, max: 60 }), (list, size) => {
         const { state } = run(list);
         const pieces = piecesOf(state, size);
@@ -434,8 +434,8 @@ describe('the key-value application', () => {
     expect(kv.piece(kv.initial, null, 100)).toEqual({ bytes: Uint8Array.of(0x92, 0, 0x90), next: null });
   });
 
-  test('rejects non-canonical pieces and duplicate keys', () => {
-    fc.assert(
+  test('rejects non-canonical pieces and duplicate keys', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const joined = kv.join(kv.initial, garbage);
         if (E.isRight(joined)) expect(piecesOf(joined.right, 1_000_000).map(hex)).toEqual([hex(garbage)]);
@@ -490,9 +490,9 @@ describe('the key-value application', () => {
     }
   });
 
-  test('answers an invalid command with an error, and changes nothing', () => {
+  test('answers an invalid command with an error, and changes nothing', async () => {
     const { state } = run([{ tag: 'set', key: bytes('a'), value: bytes('1'), when: 'always' }]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (garbage) => {
         const applied = kv.apply(state, Uint8Array.from([0xc1, ...garbage]), 0);
         expect(right(decodeReply(applied.reply))).toEqual({ tag: 'refused', error: 'MALFORMED' });
@@ -501,8 +501,8 @@ describe('the key-value application', () => {
     );
   });
 
-  test('never throws on truncated or altered commands', () => {
-    fc.assert(
+  test('never throws on truncated or altered commands', async () => {
+    await fc.assert(
       fc.property(arbitraryOf(kvCommand), fc.nat(), fc.nat(255), (command, where, by) => {
         const request = encodeCommand(command);
         kv.apply(kv.initial, request.subarray(0, where % (request.length + 1)), 0);

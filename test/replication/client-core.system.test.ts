@@ -191,7 +191,7 @@ const firstSeed = fc.readConfigureGlobal().seed ?? 1;
 
 describe('a client in front of a lossy service', () => {
   for (const ordered of [false, true]) {
-    it(`settles every operation once and in time, and stays within its session window (${ordered ? 'ordered' : 'unordered'})`, () => {
+    it(`settles every operation once and in time, and stays within its session window (${ordered ? 'ordered' : 'unordered'})`, async () => {
       const reached = new Set<string>();
       const property = fc.property(fc.nat(), events, (seed, list) => {
         const { run, texts, deadlines, settledAt, watch } = drive(seed, list, ordered);
@@ -228,16 +228,16 @@ describe('a client in front of a lossy service', () => {
       });
       // The rarest comes about once in two hundred runs.
       for (let batch = 0; batch === 0 || (batch < 8 && goals.some((goal) => !reached.has(goal))); batch++) {
-        fc.assert(property, { numRuns: sized(150, 500), seed: firstSeed + batch, examples: found });
+        await fc.assert(property, { numRuns: sized(150, 500), seed: firstSeed + batch, examples: found });
       }
       expect([...reached]).toEqual(expect.arrayContaining([...goals]));
     });
   }
 
-  it("has an ordered session's operations executed in submission order", () => {
+  it("has an ordered session's operations executed in submission order", async () => {
     const numbersOf = (values: readonly string[]): number[] => values.map((v) => Number(/^v(\d+)/.exec(v)?.[1]));
     let long = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), events, (seed, list) => {
         const { run } = drive(seed, list, true);
         const order = numbersOf(run.service.executed.map((e) => e.value));

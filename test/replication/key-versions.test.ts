@@ -218,12 +218,12 @@ describe('a state with versions', () => {
     return store.state;
   };
 
-  it('arrives whole in pieces of any size', () => {
+  it('arrives whole in pieces of any size', async () => {
     const property = fc.property(fc.array(operation), fc.constantFrom(1, 30, 1000), (operations, bytesMax) => {
       const state = stateAfter(operations);
       return equalValues(transferred(state, bytesMax), state);
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    await fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('refuses an unknown cursor, and a piece of versions that comes twice', () => {
@@ -234,13 +234,13 @@ describe('a state with versions', () => {
     expect(kv.join(state, piece)).toEqual(E.left('a key has two versions'));
   });
 
-  it('is the same after applyMany as after apply', () => {
+  it('is the same after applyMany as after apply', async () => {
     const property = fc.property(fc.array(operation), fc.array(operation), (first, second) => {
       const before = stateAfter([...first, { tag: 'versions', keys: ['a', 'b'].map(bytes) }]);
       const { state, replies } = kv.applyMany(before, second.map(operationCodec.encode), 0);
       return equalValues(state, stateAfter(second.slice(0, replies.length), before));
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });
 

@@ -13,9 +13,9 @@ const bare = engineSchema<never>(() => ({}));
 it.each([
   ['ironrsm', codecOf<unknown>(rsmSchema)],
   ['wormpaxos', codecOf<unknown>(paxosSchema)],
-])("clients decode what %s encodes of the service's messages", (_, codec) => {
+])("clients decode what %s encodes of the service's messages", async (_, codec) => {
   const messages = arbitraryOf(bare).filter(({ tag }) => !tag.startsWith('unused'));
-  fc.assert(
+  await fc.assert(
     fc.property(messages, (message) => {
       expect(serviceCodec.decode(codec.encode(message))).toEqual(E.right(message));
     }),

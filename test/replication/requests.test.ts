@@ -13,8 +13,8 @@ const anyBytes = fc.tuple(lists, fc.nat(400), fc.nat(255), fc.nat(400)).map(([li
 });
 
 describe('operations in a value', () => {
-  it('round-trip in order', () => {
-    fc.assert(
+  it('round-trip in order', async () => {
+    await fc.assert(
       fc.property(lists, (list) => {
         const bytes = joined(list);
         expect(parted(bytes)).toEqual(list);
@@ -56,9 +56,9 @@ describe('operations in a value', () => {
       expect(parted(Uint8Array.from(bytes))).toEqual([]);
   });
 
-  it('have a canonical encoding', () => {
+  it('have a canonical encoding', async () => {
     const seen = { lists: 0, others: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         const parts = parted(bytes);
         if (parts.length > 0) expect([...joined(parts)]).toEqual([...bytes]);

@@ -24,7 +24,7 @@ const returning = (returns: Schema<unknown>): unknown =>
 
 const lookalikes = ['_', '"_"', '7', 'null', '[]', '{"x":1}', '"', ''];
 const samples = [
-  ...fc.sample(arbitraryOf(messages), { seed: 1, numRuns: 200 }),
+  ...(await fc.sample(arbitraryOf(messages), { seed: 1, numRuns: 200 })),
   ...lookalikes.map((text) => ({ tag: 'put' as const, value: text, note: text, weight: 0.1 })),
 ];
 

@@ -26,9 +26,9 @@ const { value: anyValue } = fc.letrec((tie) => ({
   ),
 }));
 
-test('jsonOf gives the plain form, with sorted fields and without undefined ones', () => {
+test('jsonOf gives the plain form, with sorted fields and without undefined ones', async () => {
   const agrees = (value: unknown): void => {
     expect(jsonOf(value)).toBe(JSON.stringify(toPlain(value), sortingFields));
   };
-  fc.assert(fc.property(anyValue, agrees), { seed: 1, numRuns: 3000 });
+  await fc.assert(fc.property(anyValue, agrees), { seed: 1, numRuns: 3000 });
 });

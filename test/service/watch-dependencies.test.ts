@@ -75,5 +75,5 @@ test('a read whose dependencies hold has the same reply', () => {
     const next = later.reduce(after, state);
     return holds?.(next) !== true || watch(next, line).reply === reply;
   });
-  expect(fc.check(property, { seed: 1, numRuns: 1000 }).counterexample).toBeNull();
+  return fc.assert(property, { seed: 1, numRuns: 1000 });
 });

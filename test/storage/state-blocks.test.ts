@@ -67,14 +67,14 @@ const { value } = fc.letrec((tie) => {
   };
 });
 
-it('reads back any state, and writes the same file for it again', () => {
+it('reads back any state, and writes the same file for it again', async () => {
   const roundTrips = (state: unknown): void => {
     const file = fileOf(state);
     const found = read(file);
     expect(E.isRight(found) && equalValues(found.right.state, state)).toBe(true);
     expect(fileOf(found.right.state).equals(file)).toBe(true);
   };
-  fc.assert(fc.property(value, roundTrips), { seed: 1, numRuns: sized(500, 20_000) });
+  await fc.assert(fc.property(value, roundTrips), { seed: 1, numRuns: sized(500, 20_000) });
 });
 
 it('reads back keys and values of each kind of text, at the sizes around each power of two', () => {

@@ -31,14 +31,14 @@ const errorOf = (bytes: Uint8Array | string): string | undefined => {
   return E.isLeft(read) ? read.left : undefined;
 };
 
-it('a flipped bit, a truncation and appended bytes are refused', () => {
+it('a flipped bit, a truncation and appended bytes are refused', async () => {
   expect(errorOf(whole)).toBeUndefined();
   const property = fc.property(fc.nat(whole.length - 1), fc.nat(7), (at, bit) => {
     const flipped = whole.with(at, (whole[at] as number) ^ (1 << bit));
     for (const bytes of [flipped, whole.subarray(0, at), Buffer.concat([whole, whole.subarray(at)])])
       expect(errorOf(bytes)).toContain('damaged or truncated');
   });
-  fc.assert(property, { seed: 1, numRuns: sized(100, 5000) });
+  await fc.assert(property, { seed: 1, numRuns: sized(100, 5000) });
 });
 
 it('an archive and an RDB file are refused by name', () => {

@@ -52,11 +52,11 @@ it.each([
   ['a scenario', scenario, readFileSync('systems/lock/scenarios/crash.txt', 'utf8')],
   ['a trace', readJsonFile, JSON.stringify({ steps: [{ node: 'é', timeMs: 1.5 }], found: null }, null, 1)],
   ['a key', (path: string) => right(readKeyFile(path)), Buffer.alloc(32, 7).toString('base64')],
-])('%s reads the same in every encoding, with any line endings and trailing blanks', (_, read, text) => {
+])('%s reads the same in every encoding, with any line endings and trailing blanks', async (_, read, text) => {
   const path = join(directory, 'file');
   writeFileSync(path, `${text.trimEnd()}\n`);
   const clean = read(path);
-  fc.assert(
+  await fc.assert(
     fc.property(savedForms(text), (bytes) => {
       writeFileSync(path, bytes);
       expect(read(path)).toEqual(clean);

@@ -21,8 +21,8 @@ const pieces = <T extends string | Uint8Array>(whole: T, size: number): T[] =>
   Array.from({ length: Math.ceil(whole.length / size) }, (_, i) => whole.slice(i * size, (i + 1) * size) as T);
 
 describe('decoding', () => {
-  it('gives the same text wherever the chunks of a stream end', () => {
-    fc.assert(
+  it('gives the same text wherever the chunks of a stream end', async () => {
+    await fc.assert(
       fc.property(savedForms('a é\n\n𝄞 €\nb'), fc.integer({ min: 2, max: 7 }), (bytes, size) => {
         const text = [...decodeChunks(pieces(bytes, size))].join('');
         expect(text.replace(/[ \t]+$/gm, '').trimEnd()).toBe('a é\n\n𝄞 €\nb');
@@ -54,8 +54,8 @@ describe('JSON', () => {
     return value;
   };
 
-  it('is read as JSON.parse reads it, in chunks of any size', () => {
-    fc.assert(
+  it('is read as JSON.parse reads it, in chunks of any size', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: 'binary' }), fc.integer({ min: 1, max: 9 }), (value, size) => {
         const text = JSON.stringify(value, null, size % 2);
         expect(read(text, size)).toEqual(JSON.parse(text));
@@ -98,9 +98,9 @@ describe('YAML', () => {
 });
 
 describe('numbers', () => {
-  it('keep all digits of integers, and are ordered as integers are', () => {
+  it('keep all digits of integers, and are ordered as integers are', async () => {
     const integer = fc.oneof(fc.bigInt(), fc.bigInt(2n ** 53n - 3n, 2n ** 53n + 3n), fc.bigInt(-3n, 3n));
-    fc.assert(
+    await fc.assert(
       fc.property(integer, integer, (a, b) => {
         expect(String(exactNumber(String(a)))).toBe(String(a));
         const order = compareNumbers(exactNumber(String(a)), exactNumber(`${b}.00`));

@@ -26,8 +26,8 @@ describe('the sequence numbers that a node has seen', () => {
   const aboveMax = 4;
   const numbers = fc.array(fc.integer({ min: 0, max: 25 }), { maxLength: 60 });
 
-  it('are equal in host and protocol, stay few, and admit no number twice', () => {
-    fc.assert(
+  it('are equal in host and protocol, stay few, and admit no number twice', async () => {
+    await fc.assert(
       fc.property(numbers, (arriving) => {
         const host = new SeenNumbers();
         const taken = new Set<number>();

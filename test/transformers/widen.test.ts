@@ -25,10 +25,10 @@ type Ping = TypeOf<typeof pings>;
 type Both = TypeOf<typeof both>;
 
 describe('joined schemas', () => {
-  it('carry the messages of each', () => {
+  it('carry the messages of each', async () => {
     expect(tagsOf(both)).toEqual(['ping', 'nested', 'vote']);
     const { encode, decode } = codecOf(both);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryOf(both), (message) => {
         expect(guardOf(both).is(message) && eqOf(both).equals(message, message)).toBe(true);
         expect(decode(encode(message))).toEqual(E.right(message));
@@ -36,9 +36,11 @@ describe('joined schemas', () => {
     );
   });
 
-  it('keep the wire form of the first', () => {
+  it('keep the wire form of the first', async () => {
     const [alone, joined] = [codecOf(pings), codecOf(both)];
-    fc.assert(fc.property(arbitraryOf(pings), (ping) => void expect(joined.encode(ping)).toEqual(alone.encode(ping))));
+    await fc.assert(
+      fc.property(arbitraryOf(pings), (ping) => void expect(joined.encode(ping)).toEqual(alone.encode(ping))),
+    );
   });
 
   it('can be joined again', () => {

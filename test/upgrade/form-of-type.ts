@@ -64,7 +64,7 @@ class TypeWriter {
 /** The form of each field of the interface `name`, which the file at `path` exports. */
 export const formsOfFields = (path: string, name: string): Readonly<Record<string, string>> => {
   const program = ts.createProgram([path], {
-    target: ts.ScriptTarget.ES2023,
+    target: ts.ScriptTarget.ES2025,
     module: ts.ModuleKind.NodeNext,
     strict: true,
     exactOptionalPropertyTypes: true,

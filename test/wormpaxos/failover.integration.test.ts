@@ -28,7 +28,7 @@ it.each([
     const load = new RsmLoad(cluster);
     const answered = (): number => load.history.recorded().filter(({ outcome }) => outcome === 'ok').length;
     const served = async (): Promise<void> => {
-      for (const goal = answered() + 50; answered() < goal; ) await sleep(50);
+      for (const goal = answered() + 50; answered() < goal;) await sleep(50);
     };
     try {
       load.start();

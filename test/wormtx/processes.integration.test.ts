@@ -35,7 +35,7 @@ it.each(clusters)('moves money exactly once with %j, while a server and a manage
         { store: 'west', account },
       ];
       while (must(await client.transact([{ ...from, amount: funds }])) === 'aborted');
-      for (let moved = 0; isRunning; ) {
+      for (let moved = 0; isRunning;) {
         if (must(await client.transfer(from, to, 1)) === 'committed') [moved, commits] = [moved + 1, commits + 1];
         expect([must(await client.balance(from)), must(await client.balance(to))]).toEqual([funds - moved, moved]);
         await new Promise((resolve) => setTimeout(resolve, sized(100, 5)));

@@ -44,7 +44,7 @@ class RunSearch {
   }
 
   async go({ nodes, clients, allowsNodes = () => true }: DrawnSizes): Promise<SmallerRun> {
-    for (let before: RunOptions | undefined; before !== this.#best && !this.#spent; ) {
+    for (let before: RunOptions | undefined; before !== this.#best && !this.#spent;) {
       before = this.#best;
       await this.#fewerMutations();
       await this.#fewerSteps();

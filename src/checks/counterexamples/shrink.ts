@@ -34,7 +34,7 @@ export const shrink = <K>(
   }
   dropIdle(search);
   dropKinds(search);
-  for (let size = Number.POSITIVE_INFINITY; sizeOf(search) < size && !search.spent; ) {
+  for (let size = Number.POSITIVE_INFINITY; sizeOf(search) < size && !search.spent;) {
     size = sizeOf(search);
     dropSteps(search);
     dropReceives(search);
@@ -63,7 +63,7 @@ const dropIdle = <K>(search: Search<K>): void => {
 const cutEnd = <K>(search: Search<K>): void => {
   const { schedule } = search.best;
   let enough = schedule.length;
-  for (let tooFew = 0; enough - tooFew > 1 && !search.spent; ) {
+  for (let tooFew = 0; enough - tooFew > 1 && !search.spent;) {
     const half = Math.floor((tooFew + enough) / 2);
     if (search.try(schedule.slice(0, half))) enough = half;
     else tooFew = half;
@@ -126,7 +126,7 @@ const pairedLengthMax = 48;
 /** Drops two steps that can only be removed together, such as a request and its reply. */
 const dropPairs = <K>(search: Search<K>): void => {
   for (let i = 0; search.best.schedule.length <= pairedLengthMax && i < search.best.schedule.length; i++) {
-    for (let k = i + 1; k < search.best.schedule.length && !search.spent; ) {
+    for (let k = i + 1; k < search.best.schedule.length && !search.spent;) {
       if (!search.try(search.best.schedule.filter((_, at) => at !== i && at !== k))) k++;
     }
   }
@@ -150,7 +150,7 @@ const dropChunks = <K, A>(
 ): void => {
   let parts = partsOf(search.best.schedule);
   for (let size = Math.ceil(parts.length / 2); size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let from = 0; from < parts.length && !search.spent; ) {
+    for (let from = 0; from < parts.length && !search.spent;) {
       const dropped = new Set(parts.slice(from, from + size));
       if (search.try(without(search.best.schedule, dropped))) parts = partsOf(search.best.schedule);
       else from += size;

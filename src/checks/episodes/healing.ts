@@ -84,7 +84,7 @@ export class Healing<T extends SystemTypes> {
       const fromMs = clocks.realMs;
       const boundMs = withinMs + Math.max(0, ...this.#waitsMs);
       this.#timers = 0;
-      for (let forMs = 0, retryAtMs = retryMs; this.#isWaiting && this.#owed >= owed; ) {
+      for (let forMs = 0, retryAtMs = retryMs; this.#isWaiting && this.#owed >= owed;) {
         if (forMs > boundMs && !this.#hasAttempts) return true;
         // Each packet takes a step here, so nodes that send many have not had their time yet.
         if (cluster.stepCount > stepsMax || (++rounds % 32 === 0 && !goesOn())) return false;

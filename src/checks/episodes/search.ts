@@ -156,7 +156,7 @@ export const searchEpisodes = <T extends SystemTypes>(
     answered: 0,
     unsettled: 0,
   };
-  for (let seed = first; goesOn(counts); ) {
+  for (let seed = first; goesOn(counts);) {
     const random = new Random(seed);
     const ofCluster = random.fork();
     const next = random.int(0, 2 ** 31 - 1);

@@ -101,7 +101,7 @@ export const saveCheckpoint = (path: string, model: string, checkpoint: Checkpoi
 };
 
 const writeAll = (file: number, bytes: Buffer): void => {
-  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at);
+  for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at, bytes.length - at);
 };
 
 const refuse = (path: string, why: string): never => {

@@ -170,7 +170,7 @@ export class Lasso {
         const label = labels[e] as number;
         if (ends(next, label)) {
           const path: LabelledStep[] = [{ id: next, label }];
-          for (let at = node; at !== from; ) {
+          for (let at = node; at !== from;) {
             const { before, label: via } = reached.get(at) as { before: number; label: number };
             path.push({ id: at, label: via });
             at = before;

@@ -223,7 +223,7 @@ class Walks<S, A extends ActionValue> {
     const [first] = this.#judge.found;
     let kept = this.#movesOf(taken);
     let { violation } = first as NonNullable<typeof first>;
-    for (let at = kept.length - 1; at >= 0; ) {
+    for (let at = kept.length - 1; at >= 0;) {
       const fewer = kept.toSpliced(at, 1);
       const again = this.#violationAfter(fewer, first?.property);
       if (again !== undefined) {

@@ -85,8 +85,7 @@ export interface Rest {
 }
 
 type ReplyOf<S> =
-  | { readonly tag: 'rest'; readonly rest: Rest }
-  | { readonly tag: 'given'; readonly states: readonly S[] };
+  { readonly tag: 'rest'; readonly rest: Rest } | { readonly tag: 'given'; readonly states: readonly S[] };
 
 /** The reply to a command. */
 export type Reply = ReplyOf<WaitingState>;

@@ -7,7 +7,7 @@ export const fewer = <A>(
   goesOn: () => boolean,
 ): readonly A[] => {
   let best = items;
-  for (let size = Math.ceil(best.length / 2); size > 0; ) {
+  for (let size = Math.ceil(best.length / 2); size > 0;) {
     const before = best.length;
     for (let end = before; end > 0 && goesOn(); end -= size) {
       const candidate = best.filter((_, i) => i < end - size || i >= end);

@@ -5,6 +5,7 @@ import { equalValues } from '../../refinement/values/index.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
 import { Watchdog } from '../simulator/watchdog.js';
+import { reportingErrors } from './property-report.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
 /** Corrupted or truncated messages, and random bytes. */
@@ -31,20 +32,23 @@ export const codecCase = <M>(
   messages: fc.Arbitrary<M>,
   { seed, codecRuns, stepMsMax }: SuiteBudget,
 ): readonly SuiteCase[] => {
-  const given = { seed, numRuns: codecRuns, includeErrorInReport: true };
+  const given = { seed, numRuns: codecRuns, ...reportingErrors };
   const comesBack = (message: M, bytes: Uint8Array): boolean => {
     const decoded = codec.decode(bytes);
     return E.isRight(decoded) && equalValues(decoded.right, message);
   };
   const msMax = stepMsMax * Math.max(1, codecRuns / runsPerLimit);
   /** Wraps `check`, so that a hang also fails the case. */
-  const ending = (check: () => void) => () => {
+  const ending = (check: () => Promise<void>) => async (): Promise<void> => {
+    let checked: Promise<void> | undefined;
+    // fast-check runs a synchronous property to its end before it returns the promise.
     const once = (): IteratorResult<never, void> => {
-      check();
+      checked = check();
       return { done: true, value: undefined };
     };
     if (new Watchdog({ stepMsMax: msMax }).watch({ next: once }) !== undefined)
       throw new SuiteFailure(`the codec of ${system} is still running after ${msMax / 1000} s (seed ${seed})`);
+    await checked;
   };
   return [
     {

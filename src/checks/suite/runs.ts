@@ -116,7 +116,7 @@ export class Runs {
    */
   *#plan(results: readonly RunResult[]): Generator<RunOptions> {
     const { seed, runs, lightRuns } = this.#budget;
-    for (let full = 0, light = 0; full < runs || light < lightRuns; ) {
+    for (let full = 0, light = 0; full < runs || light < lightRuns;) {
       const isFull = full < runs && full * lightRuns <= light * runs;
       yield this.#optionsOf(isFull ? { seed: seed + full++ } : { seed: seed + light++, tier: 'light' });
     }

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { selectFaults } from '../simulator/faults/faults.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import { realNowMs } from '../simulator/watchdog.js';
+import { reportingErrors } from './property-report.js';
 import type { Runs, RunsPlan } from './runs.js';
 import type { SuiteCase } from './suite-case.js';
 
@@ -20,7 +21,7 @@ export const scheduleCase = (
     let untilMs = Infinity;
     let smallest: RunOptions | undefined;
     const checked = fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
         fc.integer({ min: 1, max: steps }),
         fc.subarray([...claimed]),
@@ -37,7 +38,7 @@ export const scheduleCase = (
           }
         },
       ),
-      { seed, numRuns: scheduleRuns, includeErrorInReport: true },
+      { seed, numRuns: scheduleRuns, ...reportingErrors },
     );
     await checked.finally(() => smallest && runs.keep(smallest));
   },

@@ -35,7 +35,7 @@ const resolve = async (flags: AdminFlags & { readonly batch: number }): Promise<
     const targets = nodes.flatMap(({ address, results }) =>
       results?.deadlock === undefined ? [] : [address as EndPoint],
     );
-    for (const deadlineMs = performance.now() + timeout; !hasFailed(nodes) && performance.now() < deadlineMs; ) {
+    for (const deadlineMs = performance.now() + timeout; !hasFailed(nodes) && performance.now() < deadlineMs;) {
       const sent = await failBatch(config, targets, batch);
       if (E.isLeft(sent)) throw refused(sent.left);
       await sleep(pollMs);

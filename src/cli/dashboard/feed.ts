@@ -55,7 +55,7 @@ export class Feed {
 
   async #run(): Promise<void> {
     const { signal } = this.#stop;
-    for (let tookMs = 0; await sleep(Math.max(0, periodMs - tookMs), true, { signal }).catch(() => false); ) {
+    for (let tookMs = 0; await sleep(Math.max(0, periodMs - tookMs), true, { signal }).catch(() => false);) {
       const startMs = performance.now();
       try {
         const view = await this.#monitor.poll(timeoutMs);

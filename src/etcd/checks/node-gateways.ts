@@ -77,7 +77,7 @@ export class NodeGateways {
 
   /** A node has made `state` durable, or has let its gateway reveal it. */
   committed(state: EtcdState): void {
-    for (let next = state; !this.#compared.has(next); ) {
+    for (let next = state; !this.#compared.has(next);) {
       this.#compared.add(next);
       const origin = origins.get(next);
       if (origin === undefined) break;

@@ -111,7 +111,7 @@ export class Concurrency {
 
   async observe(): Promise<void> {
     const queue = this.#queue(leaderRequest.decode(this.#call.request).name);
-    for (let seen: KeyValue | undefined; ; ) {
+    for (let seen: KeyValue | undefined; ;) {
       const { revision, kv } = await queue.nextOwner(seen);
       await this.#report(revision, kv);
       seen = kv;

@@ -78,7 +78,7 @@ export class Outbox {
   #writeSlice(): void {
     const { parts, encode, encoded } = this.#queue[0] as Outgoing;
     const some: Part[] = [];
-    for (let bytes = 0; bytes < sliceBytes && parts.length > 0; ) {
+    for (let bytes = 0; bytes < sliceBytes && parts.length > 0;) {
       const part = parts.pop() as Part;
       some.push(part);
       bytes += part.length;

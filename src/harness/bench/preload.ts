@@ -17,7 +17,7 @@ export type WriteRecord = (record: number) => Promise<E.Either<{ readonly messag
 export const preloadRecords = async (records: number, write: WriteRecord): Promise<void> => {
   for (let from = 0; from < records; from += together) {
     let left = Array.from({ length: Math.min(together, records - from) }, (_, i) => from + i);
-    for (let fruitless = 0; left.length > 0; ) {
+    for (let fruitless = 0; left.length > 0;) {
       const answers = await Promise.all(left.map((record) => write(record)));
       const failures = answers.map((answer) => (E.isLeft(answer) ? answer.left.message : undefined));
       fruitless = failures.includes(undefined) ? 0 : fruitless + 1;

@@ -49,7 +49,7 @@ export class Parent {
     await new Promise<void>((resolve) => {
       this.#send({ tag: 'stopped', stats }, resolve);
     });
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   }
 
   #send(message: NodeMessage, sent: () => void = () => undefined): void {

@@ -13,8 +13,7 @@ import type { Layers, LowerMessage, Routes, Side } from './routes.js';
 
 /** A step of one layer's spec. */
 export type LayerStep<U, L> =
-  | { readonly side: 'upper'; readonly step: U }
-  | { readonly side: 'lower'; readonly step: L };
+  { readonly side: 'upper'; readonly step: U } | { readonly side: 'lower'; readonly step: L };
 
 /** The types of `stack(upper, lower)`. */
 export interface Stacked<U extends SystemTypes, L extends SystemTypes> {

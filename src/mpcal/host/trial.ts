@@ -53,7 +53,7 @@ export const tryLabels = (
 ): string | undefined => {
   let [pc, current, choices] = [first, start, new Choices()];
   try {
-    for (let count = 0; count < trialLabelsMax; ) {
+    for (let count = 0; count < trialLabelsMax;) {
       const run = labelAt(pc);
       if (run === undefined) break;
       const trial = new Trial(current, choices);

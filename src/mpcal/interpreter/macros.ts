@@ -73,7 +73,7 @@ export class MacroRunner {
   writes(self: Data, cell: Data, value: Data): Data[] {
     const run = new MacroRun(self, undefined);
     const cells: Data[] = [];
-    for (let after = run.next(this.#write, cell, value); after !== undefined; ) {
+    for (let after = run.next(this.#write, cell, value); after !== undefined;) {
       cells.push(after);
       after = run.advance() ? run.next(this.#write, cell, value) : undefined;
     }

@@ -30,7 +30,7 @@ export const itemAt = (sequence: LongSequence, index: number): Data => leafAt(se
 /** The elements from `start` up to, but not including, `end`. */
 export const itemsBetween = (sequence: LongSequence, start: number, end: number): Data[] => {
   const items: Data[] = [];
-  for (let index = start; index < end; ) {
+  for (let index = start; index < end;) {
     const leaf = leafAt(sequence, index);
     for (let i = index & mask; i < leaf.length && index < end; i++, index++) items.push(leaf[i] as Data);
   }

@@ -76,7 +76,7 @@ export const bindName = async (
   parts: OwnNameParts,
   waits: boolean,
 ): Promise<E.Either<string, readonly BoundSocket[]>> => {
-  for (let reported = ''; ; ) {
+  for (let reported = ''; ;) {
     const bound = await bindAddresses(parts, []);
     if (E.isRight(bound)) {
       reportListening(parts, bound.right);

@@ -15,10 +15,7 @@ export interface Half {
 }
 
 export type Payload =
-  | { readonly tag: 'ping' }
-  | { readonly tag: 'pong' }
-  | { readonly tag: 'whole'; readonly bytes: Uint8Array }
-  | Half;
+  { readonly tag: 'ping' } | { readonly tag: 'pong' } | { readonly tag: 'whole'; readonly bytes: Uint8Array } | Half;
 
 /**
  * A sender gives a relay a `to` message, whose `peer` is the destination. The relay forwards it as a `from` message,

@@ -85,7 +85,7 @@ export class SequenceMap<V> extends MapValue<number, V> {
       addRange(keys, first, Math.min(from, next));
       addRange(keys, to, next);
     }
-    for (let key = from; key < to; ) {
+    for (let key = from; key < to;) {
       const own = this.#pageAt(key) as Page<V>;
       const others = other.#pageAt(key) as Page<V>;
       const end = Math.min(to, key - (key % width) + width);

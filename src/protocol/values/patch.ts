@@ -59,7 +59,7 @@ const writeArray = (out: unknown[], source: readonly unknown[], wanted: readonly
     write(out, source[from], wanted[at]);
   };
   out.push(kinds.array);
-  for (let at = 0, from = 0, searches = 0; at < wanted.length; ) {
+  for (let at = 0, from = 0, searches = 0; at < wanted.length;) {
     let length = 0;
     while (isSame(at + length, from + length)) length++;
     if (length > 0) out.push(length, from);
@@ -82,7 +82,7 @@ const writeFields = (out: unknown[], source: PlainObject, wanted: PlainObject): 
   const isSame = (key: string | undefined, from: number): boolean =>
     key !== undefined && indices.get(key) === from && isEqual(source[key], wanted[key]);
   out.push(kinds.object);
-  for (let at = 0; at < keys.length; ) {
+  for (let at = 0; at < keys.length;) {
     const key = keys[at] as string;
     const from = indices.get(key) ?? indices.size;
     let length = 0;

@@ -8,7 +8,7 @@ export const decompress = (input: Uint8Array, length: number): Uint8Array | unde
   if (length > ratioMax * input.length) return undefined;
   const output = new Uint8Array(length);
   let written = 0;
-  for (let at = 0; at < input.length; ) {
+  for (let at = 0; at < input.length;) {
     const control = input[at++] as number;
     if (control < 32) {
       const end = at + control + 1;

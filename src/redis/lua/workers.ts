@@ -115,7 +115,7 @@ export class ScriptWorkers {
     const thread: Thread = { worker, state: 'starting', task: undefined, timer: undefined };
     this.#threads.add(thread);
     worker.on('message', (message: WorkerMessage) => this.#receive(thread, message));
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       // Otherwise the waiting jobs would start one failing thread after another.
       if (thread.state === 'starting') this.#failToStart(error);
       this.#retire(thread, stopped(`was stopped because its thread failed (${error.message})`));

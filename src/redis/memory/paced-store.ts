@@ -227,7 +227,7 @@ class PacedSession implements StoreSession {
   readonly #admitted = (): void => {
     const overdueMs = this.#pacer.isFailing ? eventLoop.nowMs() - waitMsMax : -Infinity;
     const outage = this.#pacer.outage?.();
-    for (let sent = 0; sent < burstBytes && this.#first !== undefined; ) {
+    for (let sent = 0; sent < burstBytes && this.#first !== undefined;) {
       const queued = this.#first;
       this.#first = queued.next;
       if (this.#first === undefined) this.#last = undefined;

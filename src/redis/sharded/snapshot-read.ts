@@ -70,7 +70,7 @@ class SnapshotRead {
     const { commands, reply } = this.#plan;
     const startMs = eventLoop.nowMs();
     let pivot = this.#pivotFor([...this.#entries.values()]);
-    for (let conflicts = 0; conflicts < giveUpAfter.conflicts || eventLoop.nowMs() - startMs < giveUpAfter.ms; ) {
+    for (let conflicts = 0; conflicts < giveUpAfter.conflicts || eventLoop.nowMs() - startMs < giveUpAfter.ms;) {
       const result = await this.#attempt(pivot);
       if (result === 'consistent')
         return reply(commands.map(({ key }) => this.#entries.get(textOfKey(key))?.outcome as Outcome));

@@ -102,7 +102,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     const workOf = this.#protocol.estimateWork?.(this.#state, true);
     if (workOf === undefined) return io.receiveAll(receiveMax);
     const packets: Packet<M>[] = [];
-    for (let bytes = 0; packets.length < receiveMax && bytes < stepWorkBytesMax; ) {
+    for (let bytes = 0; packets.length < receiveMax && bytes < stepWorkBytesMax;) {
       const packet = io.receiveAll(1)[0];
       if (packet === undefined) break;
       packets.push(packet);

@@ -14,8 +14,7 @@ export type ClientError =
 
 /** How a request ended. */
 export type Outcome =
-  | { readonly tag: 'reply'; readonly value: Uint8Array }
-  | { readonly tag: 'failed'; readonly error: ClientError };
+  { readonly tag: 'reply'; readonly value: Uint8Array } | { readonly tag: 'failed'; readonly error: ClientError };
 
 /** An outcome without a reply. */
 export const failed = (error: ClientError): Outcome => ({ tag: 'failed', error });

@@ -14,9 +14,7 @@ import type { Outcome } from './outcome.js';
  * much of a request's budget states the most in `costBytes`, so that it cannot make the others in its request fail.
  */
 export type Asked =
-  | Uint8Array
-  | { readonly reads: Uint8Array }
-  | { readonly writes: Uint8Array; readonly costBytes: number };
+  Uint8Array | { readonly reads: Uint8Array } | { readonly writes: Uint8Array; readonly costBytes: number };
 
 /** Wraps an encoded operation as needed. */
 export const askedOf = (operation: Uint8Array, reads: boolean, costBytes = 0): Asked => {

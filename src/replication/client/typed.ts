@@ -215,7 +215,7 @@ export class KvClient {
     const start = asBytes(prefix);
     if (!(start instanceof Uint8Array)) return E.left(badArgument(notBytesOrText));
     const found = new Map<string, Uint8Array>();
-    for (let from: number | null = 0; from !== null; ) {
+    for (let from: number | null = 0; from !== null;) {
       const page: Awaited<Result<Extract<KvReply, { tag: 'keys' }>>> = await this.#ask(
         { tag: 'keys', from, count: keysMax },
         'keys',

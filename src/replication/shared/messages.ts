@@ -32,8 +32,7 @@ export type Refusal = 'REQUEST_TOO_LARGE' | 'SEQNO_REUSED' | 'TOO_LATE' | 'REPLY
 
 /** The start position of a piece in a state transfer (README.md, "The state on the wire"). */
 export type Cursor =
-  | { readonly tag: 'sessions'; readonly offset: number }
-  | { readonly tag: 'app'; readonly after: Uint8Array | null };
+  { readonly tag: 'sessions'; readonly offset: number } | { readonly tag: 'app'; readonly after: Uint8Array | null };
 
 /** A message that the library sends or receives. */
 export type ServiceMessage =

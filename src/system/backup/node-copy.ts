@@ -84,7 +84,7 @@ export class NodeCopy {
     for (const [i, { name, bytes }] of json.right.files.entries()) {
       const file = openSync(join(directory, name), 'wx', 0o600);
       const failure = await this.#fetch(i + 1, bytes, (part, position) => {
-        for (let at = 0; at < part.length; ) at += writeSync(file, part, at, part.length - at, position + at);
+        for (let at = 0; at < part.length;) at += writeSync(file, part, at, part.length - at, position + at);
       }).finally(() => closeSync(file));
       if (failure !== undefined) return E.left(failure);
     }

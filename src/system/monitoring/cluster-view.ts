@@ -24,15 +24,7 @@ export interface Amount {
  * on the data directory of an incarnation that the cluster has replaced.
  */
 export type NodeState =
-  | 'up'
-  | 'starting'
-  | 'joining'
-  | 'catching up'
-  | 'outdated'
-  | 'stopping'
-  | 'down'
-  | 'removed'
-  | 'not a member';
+  'up' | 'starting' | 'joining' | 'catching up' | 'outdated' | 'stopping' | 'down' | 'removed' | 'not a member';
 
 /** One node. */
 export interface NodeView {

@@ -18,8 +18,7 @@ export type RequestOf<Calls extends ServiceCalls> = {
 
 /** The arguments that a caller gives, which may leave out the optional ones. */
 export type InputOf<Call extends ServiceCalls[string]> =
-  | Call['args']
-  | ('input' extends keyof Call ? Exclude<Call['input'], Call['args'] | undefined> : never);
+  Call['args'] | ('input' extends keyof Call ? Exclude<Call['input'], Call['args'] | undefined> : never);
 
 /** `RequestOf`, as a caller gives it. */
 type GivenRequest<Calls extends ServiceCalls> = {

@@ -100,7 +100,7 @@ const shortest = (service: Definition, first: FailingScript, random: Random): Vi
   };
   endsWithin(shrinkingMsMax, () => {
     shrunk(first, keep);
-    for (let requests = 0, found = 0; requests < shorteningRequests && found < 5 && best.steps.length > 2; ) {
+    for (let requests = 0, found = 0; requests < shorteningRequests && found < 5 && best.steps.length > 2;) {
       const sequence = new Sequence(service, random.fork());
       sequence.execute(() => true, Math.min(30, 3 * best.steps.length));
       requests += sequence.requests + 1;
@@ -121,7 +121,7 @@ export const searchService = (
 ): ServiceSearch => {
   const counts = { sequences: 0, requests: 0, cutShort: 0 };
   const accepted = new Set<string>();
-  for (let seed = firstSeed; goesOn(counts); ) {
+  for (let seed = firstSeed; goesOn(counts);) {
     const random = new Random(seed);
     const sequence = new Sequence(service, random.fork());
     const { run } = sequence;

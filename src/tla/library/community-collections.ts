@@ -9,7 +9,7 @@ import { type BuiltInModule, higherOrder, natives, type OperatorValue } from './
 
 const mapThenFoldSet = (op: OperatorValue, base: Value, f: OperatorValue, choose: OperatorValue, set: Value): Value => {
   const chosen: Value[] = [];
-  for (let left = set; elementsOf(left).length > 0; ) {
+  for (let left = set; elementsOf(left).length > 0;) {
     const item = choose(left);
     const rest = difference(left, sortedSet([item]));
     if (rest === left) mismatch(item, 'that the operator chooses an element of its set');

@@ -74,7 +74,7 @@ export class Analysis {
       return guess;
     }
     const least = variableDeclaredBy(operator) === undefined ? noFacts : { ...noFacts, level: levels.state };
-    for (let guessed = least; ; ) {
+    for (let guessed = least; ;) {
       this.#guesses.set(operator, guessed);
       const mark = this.#log.length;
       const facts = operator.body === undefined ? least : joined(optional(guessed), this.of(operator.body));

@@ -102,15 +102,7 @@ export type Form =
  * - `lambda` has none.
  */
 export type BinderForm =
-  | 'forall'
-  | 'exists'
-  | 'choose'
-  | 'filter'
-  | 'map'
-  | 'function'
-  | 'recursiveFunction'
-  | 'except'
-  | 'lambda';
+  'forall' | 'exists' | 'choose' | 'filter' | 'map' | 'function' | 'recursiveFunction' | 'except' | 'lambda';
 
 export type TermBody =
   | { readonly kind: 'value'; readonly value: Value }

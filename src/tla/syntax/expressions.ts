@@ -126,7 +126,7 @@ export class ExpressionParser implements Grammar {
 
   #withSuffixes(first: Span, primary: Expression): Expression {
     const { cursor } = this;
-    for (let target = primary; ; ) {
+    for (let target = primary; ;) {
       const { kind, text } = cursor.peek();
       if (kind === 'symbol' && postfixOperators.has(text)) {
         cursor.next();

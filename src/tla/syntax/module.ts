@@ -108,7 +108,7 @@ export const parseModule = (source: Source): Module => {
 /** Parses the module `name` if it is among those that follow each other in one file. Throws a `TlaError`. */
 export const parseModuleNamed = (source: Source, name: string): Module | undefined => {
   if (!new RegExp(`----\\s*MODULE\\s+${name}\\b`).test(source.text)) return undefined;
-  for (let start = headerAfter(source, 0); start >= 0; ) {
+  for (let start = headerAfter(source, 0); start >= 0;) {
     const { module, end } = parseFrom(source, start);
     if (module.name.text === name) return module;
     start = headerAfter(source, end);

@@ -211,7 +211,7 @@ export class KvStoreClient {
     const hasPrefix = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, start.length), start) === 0;
     const found: Uint8Array[] = [];
     // The keys with a prefix are adjacent. Stop after them, because the owners of later ranges may be down.
-    for (let from: Uint8Array | null = start; from !== null && hasPrefix(from); ) {
+    for (let from: Uint8Array | null = start; from !== null && hasPrefix(from);) {
       const page: Awaited<Answer<KeysPage>> = await this.#ask(
         { tag: 'keys', key: from, count: wireMax.keys },
         options,

@@ -13,8 +13,7 @@ export type ClientError =
 
 /** How a request ended. */
 export type Settlement =
-  | { readonly tag: 'outcome'; readonly outcome: Outcome }
-  | { readonly tag: 'failed'; readonly error: ClientError };
+  { readonly tag: 'outcome'; readonly outcome: Outcome } | { readonly tag: 'failed'; readonly error: ClientError };
 
 /** A request that ended without an outcome. */
 export const failed = (error: ClientError): Settlement => ({ tag: 'failed', error });

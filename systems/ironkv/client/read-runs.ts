@@ -144,7 +144,7 @@ export class ReadRuns {
 
   #readsFor(window: Window, host: number): readonly Pending[] {
     const reads: Pending[] = [];
-    for (let bytes = 0; bytes < runBytesMax && reads.length < this.#lengthMax; ) {
+    for (let bytes = 0; bytes < runBytesMax && reads.length < this.#lengthMax;) {
       const pending = window.get(window.floor + reads.length);
       if (pending === undefined || !isUnsentRead(pending) || this.#effects.targetOf(pending) !== host) break;
       if (pending.asked.tag === 'get') bytes += this.#valueBytes ?? firstValueBytes;

@@ -36,7 +36,7 @@ export class Intake {
   take(io: KvIo): readonly Packet<KvMessage>[] {
     const estimate = new WorkEstimate(this.#table, this.#shortMax);
     const packets: Packet<KvMessage>[] = [];
-    for (let count = 0, bytes = 0; count < this.#receiveMax && bytes <= this.#stepBytesMax; ) {
+    for (let count = 0, bytes = 0; count < this.#receiveMax && bytes <= this.#stepBytesMax;) {
       const packet = io.receiveAll(1)[0];
       if (packet === undefined) break;
       packets.push(packet);

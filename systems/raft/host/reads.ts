@@ -59,7 +59,7 @@ export class Reads {
     if (this.#service.hasAnsweredEnough) return true;
     scope.record(answering);
     const isSettled = server.quorum > 1 && this.#consensus.isSettledAt(server.applied);
-    for (let bytes = 0; bytes < cluster.parameters.batchBytesMax && isReady(this.queue.at(this.queue.first)); ) {
+    for (let bytes = 0; bytes < cluster.parameters.batchBytesMax && isReady(this.queue.at(this.queue.first));) {
       scope.touch('reads.queue', this.queue.first);
       bytes += this.#service.answerRead(this.queue.shift() as WaitingRead, isSettled);
     }

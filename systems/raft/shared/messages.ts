@@ -44,8 +44,7 @@ export interface Entry {
 
 /** Where a piece of a snapshot starts: at an offset in its head, or at a position that the application defines. */
 export type Cursor =
-  | { readonly tag: 'head'; readonly offset: number }
-  | { readonly tag: 'app'; readonly after: Uint8Array | null };
+  { readonly tag: 'head'; readonly offset: number } | { readonly tag: 'app'; readonly after: Uint8Array | null };
 
 /** Every message between servers. `life` is the sender's incarnation ID. */
 export type PeerMessage =

@@ -161,22 +161,17 @@ describe('a schedule with parts removed', () => {
   it('always gives a linearizable history on correct replicas', async () => {
     let told = 0;
     await fc.assert(
-      fc.asyncProperty(
-        fc.nat({ max: 2 ** 31 }),
-        fc.integer({ min: 1, max: 30 }),
-        fc.nat(),
-        async (seed, percent, from) => {
-          const recorder = new Recorder<RsmTypes>();
-          await simulate(recorder.watch(ironrsmSimulation), run(seed, 250));
-          const random = new Random(from);
-          const schedule = recorder.scheduleWithClients
-            .filter(() => random.chance(1 - percent / 100))
-            .map((step) => ({ ...step, receives: step.receives.filter(() => random.chance(1 - percent / 100)) }));
-          const { found, happened } = execute(ironrsmSimulation, recorder.cluster, schedule, { clients: true });
-          expect(found).toBeUndefined();
-          told += happened.filter((step) => !recorder.cluster.hosts.includes(step.node)).length;
-        },
-      ),
+      fc.property(fc.nat({ max: 2 ** 31 }), fc.integer({ min: 1, max: 30 }), fc.nat(), async (seed, percent, from) => {
+        const recorder = new Recorder<RsmTypes>();
+        await simulate(recorder.watch(ironrsmSimulation), run(seed, 250));
+        const random = new Random(from);
+        const schedule = recorder.scheduleWithClients
+          .filter(() => random.chance(1 - percent / 100))
+          .map((step) => ({ ...step, receives: step.receives.filter(() => random.chance(1 - percent / 100)) }));
+        const { found, happened } = execute(ironrsmSimulation, recorder.cluster, schedule, { clients: true });
+        expect(found).toBeUndefined();
+        told += happened.filter((step) => !recorder.cluster.hosts.includes(step.node)).length;
+      }),
       { numRuns: sized(1, 15) },
     );
     expect(told).toBeGreaterThan(0);

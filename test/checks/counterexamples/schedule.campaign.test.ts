@@ -13,7 +13,7 @@ const seeds = fc.nat({ max: 2 ** 31 });
 describe('a schedule', () => {
   it('reproduces the trace of an IronRSM run under all faults, and recording it changes nothing', async () => {
     await fc.assert(
-      fc.asyncProperty(seeds, async (seed) => {
+      fc.property(seeds, async (seed) => {
         const recorder = new Recorder<RsmTypes>();
         const watched = await simulate(recorder.watch(ironrsmSimulation), run(seed));
         expect(watched.traceHash).toBe((await simulate(ironrsmSimulation, run(seed))).traceHash);

@@ -36,7 +36,7 @@ const seeds = fc.nat({ max: 2 ** 31 });
 describe('a schedule', () => {
   it('reproduces the trace of a lock run, even if the judge rejects a host', async () => {
     await fc.assert(
-      fc.asyncProperty(seeds, async (seed) => {
+      fc.property(seeds, async (seed) => {
         const recorder = new Recorder<LockTypes>();
         const { found } = await simulate(recorder.watch(greedyLock), run(seed));
         const again = execute(greedyLock, recorder.cluster, recorder.schedule);

@@ -227,7 +227,7 @@ describe('fingerprints', () => {
     }
   });
 
-  it('of a map do not depend on the map beside which they are computed', () => {
+  it('of a map do not depend on the map beside which they are computed', async () => {
     const entry = fc.tuple(
       fc.oneof(fc.nat(20), fc.constantFrom('1', 'a')),
       fc.option(fc.jsonValue({ maxDepth: 2 }), { nil: undefined }),
@@ -235,7 +235,7 @@ describe('fingerprints', () => {
     const edited = (map: PersistentMap<string | number, unknown>, edits: readonly [string | number, unknown][]) =>
       edits.reduce((all, [key, item]) => (item === undefined ? all.delete(key) : all.set(key, item)), map);
     const fingerprint = new Fingerprint();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(entry, { minLength: 10, maxLength: 40 }),
         fc.array(entry, { maxLength: 4 }),

@@ -14,9 +14,9 @@ import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../../src/refinement/values/index.js';
 
 describe('a multiset', () => {
-  it('is the same value in whatever order it was filled', () => {
+  it('is the same value in whatever order it was filled', async () => {
     const item = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.uint8Array(), fc.constantFrom(1, '1', 1n, null, 'null'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item), (items) =>
         equalValues(multisetOf(items), withItems(multisetOf(), ...items.toReversed())),
       ),

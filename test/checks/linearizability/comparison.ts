@@ -120,10 +120,10 @@ class Comparison<S, Op extends Call, Out extends Result> {
   }
 }
 
-const compareAll = <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, runs: number): void => {
+const compareAll = async <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, runs: number) => {
   const object = referenceObjects[model.name] as ReferenceObject;
   const comparison = new Comparison(model, object);
-  fc.assert(fc.property(historiesOf(object), comparison.compare), { numRuns: runs });
+  await fc.assert(fc.property(historiesOf(object), comparison.compare), { numRuns: runs });
   const { good, bad, open } = comparison;
   expect(good, 'good histories').toBeGreaterThan(runs / 10);
   expect(bad, 'bad histories').toBeGreaterThan(runs / 20);
@@ -131,7 +131,7 @@ const compareAll = <S, Op extends Call, Out extends Result>(model: CallModel<S, 
 };
 
 /** Some operations without an answer ended when their clients gave them up, `lengths` after their calls. */
-const compareGivenUp = <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, runs: number): void => {
+const compareGivenUp = async <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, runs: number) => {
   const object = referenceObjects[model.name] as ReferenceObject;
   const lengths = fc.array(fc.option(fc.integer({ min: 0, max: 8 })), { minLength: 7, maxLength: 7 });
   const answers = { linearizable: 0, not: 0, unknown: 0 };
@@ -146,7 +146,7 @@ const compareGivenUp = <S, Op extends Call, Out extends Result>(model: CallModel
     expect(answer).toBe(linearizableByTryingAll(object, given) ? 'linearizable' : 'not');
     answers[answer]++;
   };
-  fc.assert(fc.property(historiesOf(object), lengths, agrees), { numRuns: runs });
+  await fc.assert(fc.property(historiesOf(object), lengths, agrees), { numRuns: runs });
   expect(answers.linearizable).toBeGreaterThan(runs / 20);
   expect(answers.not).toBeGreaterThan(runs / 50);
 };

@@ -72,7 +72,7 @@ describe('a proposed order', () => {
     expect(holds([0, 2, 1], between)).toBe(true);
   });
 
-  it('is accepted only if the search also finds the history linearizable', () => {
+  it('is accepted only if the search also finds the history linearizable', async () => {
     const operation = fc.record({
       call: fc.nat(30),
       takes: fc.nat(15),
@@ -80,19 +80,23 @@ describe('a proposed order', () => {
       answered: fc.boolean(),
       value: fc.constantFrom('a', 'b', 'c', null),
     });
-    fc.assert(
-      fc.property(fc.array(operation, { minLength: 1, maxLength: 6 }), fc.infiniteStream(fc.nat()), (drawn, keys) => {
-        const operations = drawn.map(({ call, takes, op, answered, value }, i) => ({
-          ...during(call, call + takes, op, answered ? (op.op === 'write' ? null : value) : undefined),
-          client: `${i}`,
-        }));
-        const order = [...operations.keys()]
-          .map((i) => [keys.next().value as number, i] as const)
-          .sort(([a], [b]) => a - b)
-          .map(([, i]) => i);
-        if (holds(order, operations))
-          expect(checkLinearizability(registerModel, operations).answer).toBe('linearizable');
-      }),
+    await fc.assert(
+      fc.property(
+        fc.array(operation, { minLength: 1, maxLength: 6 }),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        (drawn, keys) => {
+          const operations = drawn.map(({ call, takes, op, answered, value }, i) => ({
+            ...during(call, call + takes, op, answered ? (op.op === 'write' ? null : value) : undefined),
+            client: `${i}`,
+          }));
+          const order = [...operations.keys()]
+            .map((i) => [keys.next().value as number, i] as const)
+            .sort(([a], [b]) => a - b)
+            .map(([, i]) => i);
+          if (holds(order, operations))
+            expect(checkLinearizability(registerModel, operations).answer).toBe('linearizable');
+        },
+      ),
       { numRuns: sized(600, 3000) },
     );
   });

@@ -140,9 +140,9 @@ describe('a table', () => {
   });
 });
 
-it('the model adds decimals like the stores, with independent code', () => {
+it('the model adds decimals like the stores, with independent code', async () => {
   const text = fc.stringMatching(/^[+-]?[0-9]{0,3}\.?[0-9]{0,3}([eE][+-]?[0-9]{0,2})?$/);
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       expect(sumOfDecimals(a, b)).toEqual(decimalSum(a, b));
     }),

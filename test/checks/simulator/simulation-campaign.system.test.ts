@@ -49,8 +49,8 @@ const violatingAt = (seeds: readonly number[], code = 'INVARIANT', check: CheckK
 });
 
 describe('shards', () => {
-  it('partition the seeds', () => {
-    fc.assert(
+  it('partition the seeds', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(1000),
         fc.integer({ min: 1, max: 60 }),

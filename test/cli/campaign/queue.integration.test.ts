@@ -89,7 +89,7 @@ describeWithNats('a campaign on NATS', () => {
   it('reports a job that three workers took and never finished, without running it a fourth time', async () => {
     await server.succeed(`submit ${walks} --runs 1 --name c`);
     await onQueue(async (queue, campaign) => {
-      for (let taken = 0; taken < 3; ) {
+      for (let taken = 0; taken < 3;) {
         const delivery = await queue.take(campaign);
         delivery?.retry();
         taken = delivery?.deliveries ?? taken;

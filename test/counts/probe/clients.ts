@@ -29,7 +29,7 @@ const redisClient = (port: number): Client => {
   const chunks = socket[Symbol.asyncIterator]();
   const exchange = async (sent: string, expected: string): Promise<void> => {
     socket.write(sent);
-    for (let at = 0; at < expected.length; ) {
+    for (let at = 0; at < expected.length;) {
       const { value = '(closed)' } = await chunks.next();
       assert.ok(expected.slice(at, at + value.length) === value, `unexpected reply: ${value.slice(0, 200)}`);
       at += value.length;

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ReplayWindow, windowSize } from '../../../src/network/encryption/replay-window.js';
 
-test('a counter is accepted once, in any order, and never if it is behind the window', () => {
+test('a counter is accepted once, in any order, and never if it is behind the window', async () => {
   const jump = fc.oneof(fc.integer({ min: -40, max: 40 }), fc.integer({ min: -3 * windowSize, max: 3 * windowSize }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(jump, { maxLength: 200 }), (jumps) => {
       const window = new ReplayWindow();
       const seen = new Set<number>();

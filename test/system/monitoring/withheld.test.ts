@@ -78,7 +78,7 @@ const quoting: Record<string, (text: string) => unknown> = {
   'replaced stack': (text) => Object.assign(new Error('failed'), { stack: text }),
 };
 
-it.each(Object.keys(quoting))("no line of a client's text in the %s is taken for a frame", (kind) => {
+it.each(Object.keys(quoting))("no line of a client's text in the %s is taken for a frame", async (kind) => {
   const keepsPlace = ['message', 'subclass', 'cause', 'error of Node.js'].includes(kind);
   const withholds = (text: string): void => {
     const error = quoting[kind](text);
@@ -87,7 +87,7 @@ it.each(Object.keys(quoting))("no line of a client's text in the %s is taken for
     expect(JSON.stringify([violation, violationWords(violation), logged])).not.toContain('secret');
     if (keepsPlace) expect(logged.message).toContain('withheld.test.ts:');
   };
-  fc.assert(fc.property(lookalike, withholds));
+  await fc.assert(fc.property(lookalike, withholds));
 });
 
 const throwingGetter = (name: string): Error =>

@@ -43,7 +43,7 @@ export class SpillFile {
       const last = this.#segments.at(-1);
       const segment = last !== undefined && last.bytes < segmentBytesMax ? last : this.#open();
       const [position, length] = [segment.bytes, bytes.length];
-      for (let at = 0; at < length; ) at += writeSync(segment.descriptor, bytes, at, length - at, position + at);
+      for (let at = 0; at < length;) at += writeSync(segment.descriptor, bytes, at, length - at, position + at);
       segment.bytes += length;
       segment.unread++;
       return { segment, position, length };
@@ -56,7 +56,7 @@ export class SpillFile {
   take({ segment, position, length }: Extent): Uint8Array {
     const bytes = new Uint8Array(length);
     try {
-      for (let at = 0; at < length; ) {
+      for (let at = 0; at < length;) {
         const count = readSync(segment.descriptor, bytes, at, length - at, position + at);
         if (count === 0) throw new Error('its file was truncated');
         at += count;

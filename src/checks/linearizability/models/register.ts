@@ -7,8 +7,7 @@ import { type CallModel, readerOf } from './call-model.js';
 
 /** A register operation. A read returns the value. */
 export type RegisterCall =
-  | { readonly op: 'read'; readonly args: readonly [] }
-  | { readonly op: 'write'; readonly args: readonly [Value] };
+  { readonly op: 'read'; readonly args: readonly [] } | { readonly op: 'write'; readonly args: readonly [Value] };
 
 /** Adds `cas`, which takes the old and the new value, and returns whether the old value matched. */
 export type CasRegisterCall = RegisterCall | { readonly op: 'cas'; readonly args: readonly [Value, Value] };

@@ -122,7 +122,7 @@ class Crew {
       const message = `a simulation worker ${how}, in ${this.#atHand.get(worker)?.[0] ?? 'no run'}`;
       this.#fail(new CampaignFailure(message, { cause }));
     };
-    worker.on('error', (error) => lost(`failed: ${error.message}`, error));
+    worker.on('error', (error: Error) => lost(`failed: ${error.message}`, error));
     worker.on('exit', (code) => lost(`exited unexpectedly (${code})`));
   }
 

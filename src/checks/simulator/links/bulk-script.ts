@@ -221,7 +221,7 @@ export class BulkScript {
   *#drained(): Task {
     const { links, link, hasFaults } = this.#parts;
     const periodMs = 200 + 2 * link.rttMs;
-    for (let before = -Infinity; !hasFaults && links.fullDatagrams > before; ) {
+    for (let before = -Infinity; !hasFaults && links.fullDatagrams > before;) {
       before = links.fullDatagrams;
       yield* this.#sleep(periodMs);
     }
@@ -267,6 +267,6 @@ export class BulkScript {
 
   *#sleep(ms: number): Task {
     const { time } = this.#parts;
-    for (const untilMs = time.nowMs + ms; time.nowMs < untilMs; ) yield;
+    for (const untilMs = time.nowMs + ms; time.nowMs < untilMs;) yield;
   }
 }

@@ -174,7 +174,7 @@ export class SimulatedDisk implements Disk {
   overwrite(file: number, bytes: Uint8Array, position: number): void {
     const inode = this.#inode(file);
     if (position >= inode.length) {
-      for (let at = 0; at < bytes.length; ) at += this.write(file, bytes, at, bytes.length - at);
+      for (let at = 0; at < bytes.length;) at += this.write(file, bytes, at, bytes.length - at);
       return;
     }
     this.#changing('write', () => {

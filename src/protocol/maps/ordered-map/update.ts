@@ -62,11 +62,11 @@ const rebuilt = <V>(
 const cut = <V>({ keys, values }: Leaf<V>, owner: Maybe): Branch<V> => {
   const place = criticalPlace(keys[0] as string, keys.at(-1) as string);
   const branch = new Branch<V>(owner, place, 0, [], keys.length);
-  for (let from = 0; from < keys.length; ) {
+  for (let from = 0; from < keys.length;) {
     const digit = digitAt(keys[from] as string, place);
     // A binary search, because a checkpoint is loaded as one leaf with all keys.
     let to = from + 1;
-    for (let above = keys.length; to < above; ) {
+    for (let above = keys.length; to < above;) {
       const middle = (to + above) >>> 1;
       if (digitAt(keys[middle] as string, place) === digit) to = middle + 1;
       else above = middle;
@@ -253,7 +253,7 @@ const splitAt = <V>(node: Node<V>, place: number): Pick<Branch<V>, 'digits' | 'c
 export const concatenated = <V>(low: Node<V>, high: Node<V>): Node<V> => {
   if (sizeOf(low) === 0) return high;
   const top: Node<V>[] = [];
-  for (let siblings = top, rank = 0, a = low, b = high; ; ) {
+  for (let siblings = top, rank = 0, a = low, b = high; ;) {
     const size = sizeOf(a) + sizeOf(b);
     if (size <= leafKeysMax) {
       siblings[rank] = joined([a, b] as Leaf<V>[], undefined);

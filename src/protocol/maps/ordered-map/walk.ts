@@ -54,7 +54,7 @@ export const rankOf = <V>(root: Node<V>, key: string): number => {
   if (found === undefined) return sizeOf(root);
   const successor = found.leaf.keys[found.at] as string;
   let rank = found.at;
-  for (let at = root; isBranch(at); ) {
+  for (let at = root; isBranch(at);) {
     const index = rankIn(at.digits, digitAt(successor, at.place));
     for (let i = 0; i < index; i++) rank += sizeOf(at.children[i] as Node<V>);
     at = at.children[index] as Node<V>;

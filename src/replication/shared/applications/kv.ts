@@ -424,7 +424,7 @@ const applyMany = (
   const bounds = { timeMs, valueBytesMax };
   let { watched, quota } = state;
   const values = BytesMap.borrowed(state.values).withMutations((draft) => {
-    for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
+    for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax;) {
       const command = operationCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
       // `apply` repeats a command that the quota refuses here, and would charge an edit a second time.

@@ -11,8 +11,7 @@ export interface Closure {
 
 /** A chain of bindings, innermost first. A LET definition is bound to its body. */
 export type Bindings =
-  | { readonly name: Local | Operator; readonly meaning: Closure | Symbolic; readonly outer: Bindings }
-  | undefined;
+  { readonly name: Local | Operator; readonly meaning: Closure | Symbolic; readonly outer: Bindings } | undefined;
 
 /** A term without free locals. */
 export const closed = (term: Term): Closure => ({ term, scope: undefined });

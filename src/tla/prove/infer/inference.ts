@@ -163,7 +163,7 @@ export class Inference {
     const known = this.#history.length;
     const worlds = [...this.#worlds, ...(this.#recent ? [this.#recent] : [])];
     this.#activity = 'searching';
-    for (let isCalm = false; !isCalm; ) {
+    for (let isCalm = false; !isCalm;) {
       // A long search suggests a false lemma, or a false claim.
       if (++this.#rounds % 8 === 0) for (const world of worlds) learner.accept(this.#explore(world, 20_000));
       learner.settle();

@@ -70,7 +70,7 @@ export const planBySize = (owners: readonly Owner[]): readonly Move[] => {
   // These go on to the target. At the edge of the band, the next few writes would cause another move.
   const outliers = new Set(owners.filter((owner) => strainOf(owner, band) > 0).map(({ host }) => host));
   const moves: Move[] = [];
-  for (let current = owners; moves.length < sizeMovesMax; ) {
+  for (let current = owners; moves.length < sizeMovesMax;) {
     const move = nextMove(current, band, outliers);
     if (move === undefined) break;
     moves.push(move);

@@ -170,7 +170,7 @@ export class Surveyor {
     first: Message<'status'> | undefined,
   ): Promise<Sizes | typeof moving | undefined> {
     const pages: Message<'status'>[] = [];
-    for (let page = first, from: Uint8Array = new Uint8Array(); page !== undefined; ) {
+    for (let page = first, from: Uint8Array = new Uint8Array(); page !== undefined;) {
       const quota = quotaInCounters(page.counters);
       if (quota === undefined) return estimated(answer);
       if (page.moves.length > 0) return moving;

@@ -102,7 +102,7 @@ export class Intake {
     const { server, replication } = this.#consensus;
     if (this.reads.length === 0 || server.lead === null) return true;
     const { confirmedRound } = replication;
-    for (let bytes = 0; bytes <= this.#parameters.batchBytesMax; ) {
+    for (let bytes = 0; bytes <= this.#parameters.batchBytesMax;) {
       const read = this.reads.at(this.reads.first);
       if (read === undefined || read.round > confirmedRound || read.index > server.applied) return true;
       const { source, message, time } = read;

@@ -120,7 +120,7 @@ export class Walker {
       // Most walks keep their counters small, because steps that only count up show nothing new.
       const isModest = this.#random.chance(0.95);
       let tip: Tip | undefined = this.#start();
-      for (const end = Math.min(depthMax, tip.depth + 20); tip !== undefined; ) {
+      for (const end = Math.min(depthMax, tip.depth + 20); tip !== undefined;) {
         tick();
         const key = fingerprintOf(tip.state);
         own.add(key);
