@@ -5,7 +5,6 @@ import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from '
 import type { ProjectConfig } from 'vitest/node';
 import { LongestFirst } from './test/setup/longest-first.ts';
 import { memoryDirectory } from './test/setup/memory-directory.ts';
-import { runtimeTests } from './test/setup/runtime-tests.ts';
 
 // No test needs these certificates, and every Node process that a test starts would spend 0.1 s loading them.
 delete process.env.NODE_EXTRA_CA_CERTS;
@@ -64,11 +63,6 @@ const onBuild = (options: ProjectConfig): TestProjectInlineConfiguration => ({
   test: { ...options, globalSetup: ['test/setup/fresh-build.ts', 'test/setup/shared-directory.ts'] },
 });
 
-const onlyRuntimeTests = (project: TestProjectInlineConfiguration): TestProjectInlineConfiguration => ({
-  ...project,
-  test: { ...project.test, include: [...(runtimeTests[String(project.test?.name)] ?? [])] },
-});
-
 export default defineConfig(({ mode }) => {
   // Workers inherit the variable; test/campaign-size.ts reads it.
   if (mode === 'campaign') process.env.IRONKEEL_TEST_SIZE = 'campaign';
@@ -89,7 +83,7 @@ export default defineConfig(({ mode }) => {
     test: {
       maxWorkers: 2,
       sequence: { sequencer: LongestFirst },
-      projects: mode === 'runtime' ? projects.map(onlyRuntimeTests) : projects,
+      projects,
     },
   };
 });

@@ -2,13 +2,11 @@
  * Prints the end of a CI run from vitest's JSON reports: every failure, and the totals.
  * Usage: node .ci/summarize.mjs REPORT_DIRECTORY [FAILED_STEP...]. Exits with 1 if anything failed or did not run.
  */
-import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 
 const [directory, ...failedSteps] = process.argv.slice(2);
-const reported = readdirSync(directory).map((name) => basename(name, '.json'));
-const onOtherNodes = [...new Set([...reported, ...failedSteps])].filter((step) => step.startsWith('test:node-'));
-const testScripts = ['test', 'test:long', ...onOtherNodes];
+const testScripts = ['test', 'test:long'];
 const messageLengthMax = 2500;
 
 const files = [];
@@ -26,8 +24,7 @@ for (const script of testScripts) {
     const { success, numPassedTests, testResults } = JSON.parse(
       readFileSync(join(directory, `${script}.json`), 'utf8'),
     );
-    const suffix = onOtherNodes.includes(script) ? ` (${script})` : '';
-    const own = testResults.map((file) => ({ ...file, name: relative('.', file.name) + suffix }));
+    const own = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));
     const found = own.flatMap(failuresIn);
     // For example an unhandled rejection, or a run that found no test.
     if (found.length === 0 && (!success || numPassedTests === 0 || failedSteps.includes(script)))
@@ -41,7 +38,6 @@ for (const script of testScripts) {
 
 const tests = files.flatMap(({ assertionResults }) => assertionResults);
 const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');
-if (onOtherNodes.length < 2) console.log('Skipped the oldest or the newest Node: micromamba could not install it');
 if (skipped.length > 0) console.log(`${skipped.length} skipped, such as: ${skipped[0].fullName}`);
 for (const failure of failures) console.log(`FAIL ${failure.slice(0, messageLengthMax)}`);
 console.log(`${tests.filter(({ status }) => status === 'passed').length} passed, ${failures.length} failed`);

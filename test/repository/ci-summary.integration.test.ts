@@ -36,7 +36,6 @@ it('ends with the totals of both reports', () => {
   const many = Array.from({ length: 25 }, (_, i) => file(`${i}.ts`, ['passed']));
   const { status, lines } = summarize(report(...many), report(file('long.ts', ['passed', 'skipped'])));
   expect(lines.slice(-2)).toEqual(['1 skipped, such as: a skipped test', '26 passed, 0 failed']);
-  expect(lines.at(-3)).toContain('Skipped the oldest or the newest Node');
   expect(status).toBe(0);
 });
 
@@ -46,7 +45,6 @@ it.each([
   ['a report is missing', undefined, ['test:long'], 'left no report'],
   ['no test ran', report(), [], 'failed outside its tests'],
   ['vitest fails though its tests pass', good, ['test:long'], 'failed outside its tests'],
-  ['the run on another Node hangs', good, ['test:node-20'], 'left no report'],
   ['a check fails', good, ['check'], 'step "check" failed'],
 ])('fails if %s', (_, long, failedSteps, words) => {
   const { status, lines } = summarize(good, long, ...failedSteps);
