@@ -146,7 +146,7 @@ const run = async (load: LoadOptions): Promise<void> => {
       clearInterval(timer);
       void byName(targets, (target) => target.close()).then((totals) => {
         tell({ tag: 'totals', totals });
-        process.disconnect();
+        process.disconnect?.();
       });
     }
   });

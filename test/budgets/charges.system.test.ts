@@ -1,5 +1,5 @@
 /** What generated requests allocate is bounded by what they are charged, and their results are those of the model. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { entriesOf, TableModel } from '../../src/checks/key-value/model.js';
 import { putRequest, txnRequest } from '../../src/etcd/api/messages.js';

@@ -1,5 +1,5 @@
 /** etcd requests that are short, but cost much time or memory. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { CommandFailure } from '../../src/client/local-service.js';
 import { attempt, errors } from '../../src/etcd/api/errors.js';

@@ -1,5 +1,5 @@
 /** The parts that clients of sessions are made of. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { drawToken } from '../../src/client/draw-token.js';
 import { RetryClock } from '../../src/client/retry-clock.js';

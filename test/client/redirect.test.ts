@@ -1,5 +1,5 @@
 /** A client without sessions follows leader hints, and takes requests with arguments. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AskingCore } from '../../src/client/asking.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';

@@ -1,5 +1,5 @@
 /** The reader of etcd's snapshots, on generated, damaged and oversized files. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compactRequest, grantRequest, type KeyValue, keyValue, txnRequest } from '../../src/etcd/api/messages.js';
 import { BoltFile } from '../../src/etcd/import/bolt.js';

@@ -1,5 +1,5 @@
 /** The planner of `rebalance` and of removals, judged by the keys themselves, which no plan sees. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { carryOut } from '../../systems/ironkv/client/balance/carry-out.js';
 import { freeOf, type Move, roomOf, sumOf } from '../../systems/ironkv/client/balance/owners.js';

@@ -1,5 +1,5 @@
 /** What a client of IronKV gave up happened before that, or never (README.md, "Why this is safe"). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';

@@ -1,7 +1,7 @@
 /**
  * The messages of IronKV on the wire: what is sent is what is received, and bytes of strangers are messages or nothing.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { eqOf } from '../../src/network/codec/schema.js';

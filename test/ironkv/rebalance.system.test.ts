@@ -1,5 +1,5 @@
 /** Plans of moves from what hosts observed, judged by the load that keys really have, which no plan knows. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   averagedRanges,

@@ -1,5 +1,5 @@
 /** Gets and Sets of one connection that leave as one request (README.md, "The gateway of the Redis protocol"). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { closedError } from '../../src/client/failure.js';
 import type { Settlement } from '../../systems/ironkv/client/outcome.js';

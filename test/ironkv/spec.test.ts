@@ -1,7 +1,7 @@
 /**
  * The spec of IronKV: one table, each write at most once, each reply that of an execution (SOSP 2015, section 5.2.1).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applied } from '../../src/key-value/applied.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';

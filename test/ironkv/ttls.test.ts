@@ -1,5 +1,5 @@
 /** Keys that end, several keys at one moment, and searches, at hosts of IronKV (README.md, "Commands"). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { applied, type Held } from '../../src/key-value/applied.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { StepIo } from '../../src/host/step/step-io.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';

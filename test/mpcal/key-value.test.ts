@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/key-value/commands.js';
 import { execute, executeAll, limits, type Send } from '../../src/mpcal/key-value/commands.js';

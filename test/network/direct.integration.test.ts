@@ -5,7 +5,7 @@ import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { realTime } from '../../src/host/real-time.js';
 import { directDgram, shieldOf, unsentMax } from '../../src/network/direct/direct.js';

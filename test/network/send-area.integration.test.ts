@@ -2,7 +2,7 @@
 import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Codec } from '../../src/network/codec/codec.js';
 import { corkableOf, directDgram, shieldOf } from '../../src/network/direct/direct.js';

@@ -1,5 +1,5 @@
 /** A `BytesMap` behaves as a `PersistentMap` of bytes, and shares memory only with an equal map. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BytesMap, stringBytesMax } from '../../src/protocol/maps/bytes-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';

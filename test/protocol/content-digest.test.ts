@@ -1,5 +1,5 @@
 /** The digest by which a copy of a state is verified. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import {

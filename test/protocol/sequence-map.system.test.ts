@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { SequenceMap } from '../../src/protocol/maps/sequence-map.js';

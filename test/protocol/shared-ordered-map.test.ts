@@ -1,5 +1,5 @@
 /** The ordered map that host and judge share, and the bulk construction that restores it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { SharedOrderedMap } from '../../src/protocol/maps/shared-ordered-map.js';

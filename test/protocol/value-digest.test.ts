@@ -1,5 +1,5 @@
 /** Digests by which copies of a state are compared. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { Digestion, everyTurn, valueDigest } from '../../src/protocol/maps/value-digest.js';

@@ -1,5 +1,5 @@
 /** The reader of DUMP payloads, on valid, damaged and oversized input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { crc64 } from '../../src/redis/dump/crc64.js';
 import { decodePayload, decompressedBytes, encodePayload } from '../../src/redis/dump/payload.js';

@@ -1,6 +1,6 @@
 /** Input of the Redis protocol. */
 import { METHODS } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RespLimits, RespParser } from '../../src/redis/resp-parser.js';
 

@@ -1,5 +1,5 @@
 /** Rolling slices of a persistent value that is no flat map, as the states of applications are. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { ComponentComparison } from '../../src/refinement/host/component-comparison.js';

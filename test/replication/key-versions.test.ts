@@ -1,5 +1,5 @@
 /** Key versions in the key-value application, and the switch to protocol version 2 that brings them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { versionsKept } from '../../src/key-value/versions.js';
 import { equalValues } from '../../src/refinement/values/index.js';

@@ -1,5 +1,5 @@
 /** The service's messages have one wire form in every engine. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { codecOf, tagsOf } from '../../src/host/index.js';

@@ -1,7 +1,7 @@
 /** The MessagePack encoding of state files, on generated states and generated damage. */
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack } from 'msgpackr';
 import { expect, it } from 'vitest';
 import { codePoints } from '../../src/checks/simulator/arbitrary.js';

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { readHistoryFile } from '../../src/checks/linearizability/read.js';
 import { normalScenario, readScenario } from '../../src/checks/scenarios/script.js';

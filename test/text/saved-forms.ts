@@ -1,5 +1,5 @@
 /** The ways in which editors and shells save the same text. Written apart from the product's encoder. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const encodings = {
   'utf-8': (text: string) => Buffer.from(text, 'utf8'),

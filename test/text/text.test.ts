@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareNumbers, Decimal, exactNumber } from '../../src/text/decimal.js';
 import { decodeChunks, decodeText, encodeText } from '../../src/text/decode.js';

@@ -1,5 +1,5 @@
 /** `seqNum`: what is safe where nothing is repeated is safe where packets are. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/checks/explorer/index.js';
 import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';

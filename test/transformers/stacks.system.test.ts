@@ -1,5 +1,5 @@
 /** Any stack of transformers keeps the invariants of the innermost system, under all faults that the stack claims. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { store } from '../../examples/handlers-store.js';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';

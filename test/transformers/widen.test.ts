@@ -1,5 +1,5 @@
 /** Schemas that are joined, and actions and checks that are widened to the result. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { joinSchemas, tagsOf } from '../../src/network/codec/join.js';

@@ -1,5 +1,5 @@
 /** Models that cannot be explored as they are. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { collisionProbability, Fingerprint } from '../../../src/checks/explorer/fingerprint.js';
 import { always, type Exploration, explore, type StateModel, sometimes } from '../../../src/checks/explorer/index.js';

@@ -1,5 +1,5 @@
 /** Parts to build models from: multisets, the network that is one, and symmetry sets. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   multisetOf,

@@ -1,5 +1,5 @@
 /** The search and a checker that tries every order agree, and what the search says beside its answer is true. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Call,

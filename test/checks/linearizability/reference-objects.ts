@@ -2,7 +2,7 @@
  * Objects written anew, as programs that answer, and a checker that tries every order: what the search is compared
  * with.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Call, Operation, Result, Value } from '../../../src/checks/linearizability/index.js';
 
 /** An object as a program: the answer and the next state; undefined where the call would wait. */

@@ -1,5 +1,5 @@
 /** The table's model of linearizability: what each operation may be answered, and what not. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Call,

@@ -1,6 +1,6 @@
 /** Campaigns: their seeds, sums, shards and canaries. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { HistoryVerdict } from '../../../src/checks/linearizability/index.js';
 import {

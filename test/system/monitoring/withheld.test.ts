@@ -1,5 +1,5 @@
 /** What remains of exceptions and evidence in a node's log. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { thrown } from '../../../src/host/main-loop.js';
 import { service } from '../../../src/index.js';
