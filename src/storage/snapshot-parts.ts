@@ -70,10 +70,10 @@ export interface SnapshotParts<S> {
     lost: readonly string[],
   ) => E.Either<string, Beginning<S>>;
   /**
-   * Advances the revision of a restored node's first state by `count`, like etcd's `--bump-revision`. Returns
-   * `undefined` if the state has no revisions. Must be pure.
+   * Advances the revision of a restored node's first state by `bump`, like etcd's `--bump-revision`. With `'date'`, the
+   * running cluster raises it to the date instead. Returns `undefined` if the state has no revisions. Must be pure.
    */
-  readonly bumpRevision?: (state: S, count: number) => S | undefined;
+  readonly bumpRevision?: (state: S, bump: number | 'date') => S | undefined;
   /**
    * For a system that readmits replicas: the restored state of the node whose state would otherwise be `initial`, given
    * the restored state `ofPeer` of another replica of its group. Without it, a node that joins a restored cluster must

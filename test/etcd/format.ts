@@ -4,6 +4,7 @@ import { deleteRequest } from '../../src/etcd/api/messages.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { commandKinds } from '../../src/etcd/store/commands.js';
 import { deletionsVersion } from '../../src/etcd/store/deletions.js';
+import { dateRequest } from '../../src/etcd/store/restore.js';
 import { packedChargesVersion } from '../../src/key-value/quota.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
 import { managedVersion } from '../../src/replication/shared/requests.js';
@@ -22,7 +23,7 @@ export const etcdFormat = () => {
     version: etcd.version,
     versionIn: 'storeVersion, src/etcd/store/state.ts',
     parts: {
-      kinds: commandKinds.join(' '),
+      kinds: commandKinds.slice(0, commandKinds.indexOf('date')).join(' '),
       log,
       state: JSON.stringify(toPlain(state)),
       piece: hex(etcd.piece(state, null, 4096)?.bytes),
@@ -77,5 +78,20 @@ export const etcdChargesFormat = () => {
     version: packedChargesVersion,
     versionIn: 'packedChargesVersion, src/key-value/quota.ts',
     parts: { piece, usedBytes: String(store.state.usedBytes) },
+  };
+};
+
+/** What a restore adds. Its data directory has at least protocol version 9, so no earlier release opens it. */
+export const etcdRestoreFormat = () => {
+  const store = new LocalStore();
+  store.install(etcd.bumpRevision(store.state, 'date', 0));
+  const piece = hex(etcd.piece(store.state, null, 4096)?.bytes);
+  const refusal = hex(store.run('barrier', new Uint8Array()));
+  const dated = hex(store.run('date', dateRequest.encode({ dateMs: 1_800_000_000_000 })));
+  return {
+    name: `${etcd.name}-restore`,
+    version: 9,
+    versionIn: 'the protocol version of a restored data directory, src/system/backup/new-node.ts',
+    parts: { kinds: commandKinds.join(' '), piece, refusal, dated },
   };
 };

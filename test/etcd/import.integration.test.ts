@@ -1,12 +1,13 @@
 /** `snapshot restore` on the file of a real etcd, and on files that it must refuse. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../src/platform/random.js';
 import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { patiently, type TestClient } from './client.js';
-import { connect, etcdctl, isInstalled, startEtcd, tcpPorts } from './processes.js';
+import { connect, etcdctl, gatewaysForTest, isInstalled, portOf, startEtcd, tcpPorts } from './processes.js';
 import { RandomCalls } from './random-calls.js';
 import { databaseOf, withHash } from './snapshot-writer.js';
 
@@ -86,6 +87,63 @@ test.skipIf(!isInstalled('etcd') || !isInstalled('etcdctl')).each(sized(['ironrs
   180_000,
 );
 
+test.skipIf(!isInstalled('etcdctl'))(
+  "etcd's clients get exact revisions from an import into Raft, whose revision is the date and survives a kill",
+  async () => {
+    const bench = newBench();
+    const file = join(bench.folder, 'etcd.db');
+    writeFileSync(file, withHash(databaseOf({ key: [], meta: [] })));
+    const earliest = Date.now() * 1000;
+    const cluster = await gatewaysForTest({
+      system: 'raft',
+      nodes: sized(1, 3),
+      prepare: async ({ configFile: config, id, dataDir = '' }) => {
+        const restored = await bench.run(
+          'snapshot',
+          'restore',
+          file,
+          '--config',
+          config,
+          '--node',
+          id,
+          '--data-dir',
+          dataDir,
+        );
+        expect(restored).toMatchObject({ code: 0 });
+      },
+    });
+    const port = portOf(cluster.node('r1'));
+    await connect(port);
+    const client = new Etcd3({ hosts: `127.0.0.1:${port}`, grpcOptions: { 'grpc.enable_http_proxy': 0 } });
+    onTestFinished(() => client.close());
+    const first = Number((await client.put('n').value(1)).header.revision);
+    expect(first).toBeGreaterThan(earliest);
+    await client.stm().transact(async (tx) => tx.put('n').value(Number(await tx.get('n')) + 1));
+    const seen: number[] = [];
+    const watcher = await client.watch().key('n').startRevision(`${first}`).create();
+    watcher.on('put', (kv) => seen.push(Number(kv.mod_revision)));
+    await client.lock('lock').do(async () => void (await client.put('n').value(3)));
+    await expect.poll(() => seen.at(-1), patiently).toBe(first + 3);
+    await watcher.cancel();
+    const campaign = await client.election('election', 600).campaign('me').wait();
+    await campaign.resign();
+
+    const run = (words: string, input?: string): Promise<string> => etcdctl(port, words, input).ended;
+    expect(await run(`get n --rev ${first + 1}`)).toBe('n\n2\n');
+    expect(await run('txn', `mod("n") = "${first + 3}"\n\nput n 4\n\n\n`)).toBe('SUCCESS\n\nOK\n');
+    const token = Number(await run('lock lock printenv ETCD_LOCK_REV'));
+    expect(token).toBeGreaterThan(first + 3);
+    expect(await run('watch n --rev 2')).toContain('required revision has been compacted');
+    expect(await run(`compaction ${token}`)).toBe(`compacted revision ${token}\n`);
+
+    await cluster.node('r1').end('SIGKILL');
+    const restarted = await connect(portOf(await cluster.restart(cluster.node('r1'))));
+    const next = Number((await restarted.call('KV/Put', { key: 'n' })).header?.revision);
+    expect([token + 2, token + 3]).toContain(next);
+  },
+  120_000,
+);
+
 test.skipIf(!isInstalled('etcd'))(
   "a copy of etcd's own database is imported only with --skip-hash-check, and only if it is whole",
   async () => {
@@ -161,6 +219,6 @@ test.each([
   const config = await bench.cluster(1, 'system: raft\napplication: etcd\n');
   expect(await restore(bench, config, 'a', file)).toMatchObject({ code: 2, stderr: expect.stringContaining(flag) });
   expect(existsSync(join(bench.folder, 'a'))).toBe(false);
-  const imported = { code: 0, stdout: expect.stringContaining('Raised the revision by 1000000000') };
+  const imported = { code: 0, stdout: expect.stringContaining('raise its revision to the date') };
   expect(await restore(bench, config, 'a', file, flag)).toMatchObject(imported);
 });

@@ -10,6 +10,8 @@ export class LocalStore {
   state: EtcdState = etcd.initial;
   timeMs = 0;
   pausedMs = 0;
+  /** The date of the gateway's machine. */
+  dateMs = 0;
   /** The replica that executes the gateway's commands. */
   leader: LocalStore = this;
   /** Commands that the gateway has sent. */
@@ -32,7 +34,7 @@ export class LocalStore {
       },
       afterSync: (callback) => this.syncs.push(callback),
     },
-    { soon: (callback) => this.turns.push(callback), nowMs: () => this.#clockMs++ },
+    { soon: (callback) => this.turns.push(callback), nowMs: () => this.#clockMs++, dateMs: () => this.dateMs },
   );
 
   apply(command: Uint8Array): Uint8Array {

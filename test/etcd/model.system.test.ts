@@ -20,7 +20,8 @@ const run = (seed: number, session?: LocalSession): EtcdMonitor =>
   runLocally(new Random(seed), seed % 4 === 2, session);
 
 test('the store and the gateway agree with the model, and every command is executed', () => {
-  const missing = new Set<string | undefined>(commandKinds);
+  // Only a restored store gets `date`, which restore.test.ts covers.
+  const missing = new Set<string | undefined>(commandKinds.filter((kind) => kind !== 'date'));
   for (let seed = 1; seed <= sized(2, 100); seed++) {
     const monitor = run(seed, (command, execute) => {
       missing.delete(commandKinds[command[0] ?? -1]);

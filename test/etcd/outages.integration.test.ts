@@ -55,14 +55,16 @@ test.each([['ironrsm', 'host'] as const, ...campaignOnly(['raft', 'host'] as con
       prepare: async ({ configFile, id, dataDir = '' }) => {
         const restore = (...words: string[]) =>
           ironkeel('snapshot', 'restore', snapshot, '--config', configFile, '--node', id, '--data-dir', ...words);
-        expect(await restore(dataDir)).toMatchObject({ stdout: expect.stringContaining('Raised the revision by') });
+        expect(await restore(dataDir)).toMatchObject({
+          stdout: expect.stringContaining('raise its revision to the date'),
+        });
       },
     });
     client = await connect(portOf(restored.node('r1')));
     const watch = (startRevision: unknown) =>
       client.stream().ask({ createRequest: { key: 'k', startRevision } }, (reply) => reply.canceled ?? reply.events);
     const revision = Number((await watch(20)).compactRevision);
-    expect([revision > 1e9, await count()]).toEqual([true, 1]);
+    expect([revision > 1e15, await count()]).toEqual([true, 1]);
     await client.call('KV/Put', { key: 'k' });
     expect((await watch(revision)).events?.map(({ kv }) => Number(kv.modRevision))).toEqual([revision + 1]);
     expectHealthy(restored.nodes);

@@ -36,7 +36,7 @@ const formatsOf = (path: string): readonly string[] => {
     const { version = 1, protocolVersion = 1 } = headIn(path);
     const isEtcd = identity.terms.some(({ name, value }) => name === 'application' && value.startsWith('etcd'));
     const ofEtcd = isEtcd
-      ? ['outages', 'deletions', 'charges'].map((part) => `etcd-v3-${part} ${protocolVersion}`)
+      ? ['outages', 'deletions', 'charges', 'restore'].map((part) => `etcd-v3-${part} ${protocolVersion}`)
       : [];
     const encoding = /^\{"encoding":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1] ?? 1;
     return [`state-file ${encoding}`, `${system}-state ${version}`, `${system} protocol ${protocolVersion}`, ...ofEtcd];

@@ -29,7 +29,13 @@ import { limitVersions } from '../../src/transformers/service-limits.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
-import { etcdChargesFormat, etcdDeletionFormat, etcdFormat, etcdOutageFormat } from '../etcd/format.js';
+import {
+  etcdChargesFormat,
+  etcdDeletionFormat,
+  etcdFormat,
+  etcdOutageFormat,
+  etcdRestoreFormat,
+} from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 import { serviceFormat } from './service-format.js';
@@ -205,6 +211,7 @@ export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
     etcdOutageFormat(),
     etcdDeletionFormat(),
     etcdChargesFormat(),
+    etcdRestoreFormat(),
     serviceFormat(),
     ...unnumberedFormats(),
   ];

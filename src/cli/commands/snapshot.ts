@@ -251,7 +251,7 @@ const bootstrapWarning =
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
-  const { bumpDefault, readSnapshotsAt } = await door();
+  const { readSnapshotsAt } = await door();
   const imported = orNot('restored', await readImport(paths, config, flags));
   const snapshots = imported?.snapshots ?? paths.flatMap((path) => orNot('restored', readSnapshotsAt(path)));
   const directory = dataDirOf(flags, config.cluster);
@@ -285,7 +285,9 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
       `The ranges were divided by size (--placement ${placement}), so keys that shared a host may now be apart.\n`,
     );
   if (!json && config.application === 'etcd' && flags.bumpRevision === undefined)
-    process.stdout.write(`Raised the revision by ${bumpDefault} and compacted the history (--bump-revision).\n`);
+    process.stdout.write(
+      'The cluster will raise its revision to the date in microseconds, and compact the history (--bump-revision).\n',
+    );
   if (config.bootstrap === false) process.stderr.write(`ironkeel: warning: ${bootstrapWarning}.\n`);
   const fields = {
     cluster: config.cluster,
@@ -367,7 +369,7 @@ const registerRestore = (snapshot: Command): void => {
     )
     .option(
       '--bump-revision <count>',
-      "raise etcd's revision by this much and compact the history, so that no fencing token repeats and watchers resynchronize; 0 keeps the history (default: 1000000000)",
+      "raise etcd's revision by exactly this much and compact the history; 0 keeps the history (default: raise it to the date in microseconds, so that no fencing token repeats)",
       wholeFlag('--bump-revision', 0, bumpMax),
     )
     .option('--accept-loss', 'restore snapshots that may lack acknowledged writes')

@@ -55,6 +55,8 @@ export const errors = {
   stopped: ofEtcd(codes.unavailable, 'server stopped'),
   /** Gateways repeat the request instead of passing this on. */
   deleting: new EtcdError(codes.unavailable, 'ironkeel: a large delete of these keys is in progress'),
+  /** Gateways send their date, and then repeat the request. */
+  awaitsDate: new EtcdError(codes.unavailable, 'ironkeel: the restored store has not raised its revision yet'),
   invalidCompare: new EtcdError(codes.invalidArgument, 'ironkeel: a comparison has an unknown target or operator'),
   malformed: new EtcdError(codes.internal, 'grpc: error unmarshalling request: not a valid message of this call'),
 } as const;

@@ -26,10 +26,17 @@ const wide = { value: 0 as number | string, bytes: new Uint8Array(10), length: 1
 const widen = (value: number | string): number => {
   if (value === wide.value) return wide.length;
   let at = 0;
-  let left = bitsOf(value);
-  for (; left > 0xffffffffn; left >>= 7n) wide.bytes[at++] = 128 | Number(left & 127n);
+  let low: number;
+  if (typeof value === 'number' && value >= 0 && Number.isSafeInteger(value)) {
+    // Every revision of a restored store is this large, and a BigInt would slow down each of its replies.
+    for (low = value; low > 0xffffffff; low = Math.floor(low / 128)) wide.bytes[at++] = 128 | (low & 127);
+  } else {
+    let left = bitsOf(value);
+    for (; left > 0xffffffffn; left >>= 7n) wide.bytes[at++] = 128 | Number(left & 127n);
+    low = Number(left);
+  }
   wide.value = value;
-  wide.length = writeNat(wide.bytes, at, Number(left));
+  wide.length = writeNat(wide.bytes, at, low);
   return wide.length;
 };
 

@@ -112,7 +112,7 @@ export class EtcdMonitor {
   /** Checks a command's reply, and updates the parts of the model outside the spec. Returns the spec's steps. */
   #follow({ before, executed }: Origin, state: EtcdState): readonly SpecStep[] {
     const kind = commandKinds[executed?.command[0] ?? -1];
-    if (executed === undefined || kind === undefined) {
+    if (executed === undefined || kind === undefined || kind === 'date') {
       this.#model = withBackground(this.#model, state);
       return [...before.deadlines.values()].filter((id) => !state.leases.has(id)).map((id) => ({ tag: 'expire', id }));
     }

@@ -3,6 +3,7 @@ import type { CommandFailure, LocalService } from '../../client/local-service.js
 import type { JudgedSteps } from '../../node/judged-steps.js';
 import { EtcdError, errors } from '../api/errors.js';
 import { type CommandKind, type CommandReply, commandOf, commandReply } from '../store/commands.js';
+import { dateRequest } from '../store/restore.js';
 import { completeRevision, type EtcdState, initialState } from '../store/state.js';
 import type { Turns } from './scheduler.js';
 
@@ -112,6 +113,8 @@ export class Replica {
       if (typeof outcome === 'string') return done(failures[outcome]);
       const reply = commandReply.decode(outcome);
       this.#acknowledged = Math.max(this.#acknowledged, reply.sequence);
+      if (reply.details === errors.awaitsDate.details)
+        return this.#sendDate(onSuccess(done, () => this.#send(kind, request, done)));
       if (reply.details === errors.deleting.details)
         return this.afterDeletions(
           reply.revision,
@@ -119,6 +122,14 @@ export class Replica {
         );
       done(reply.code === 0 ? reply : new EtcdError(reply.code, reply.details));
     });
+  }
+
+  /** The store refuses every date after the first as malformed, which serves the caller just as well. */
+  #sendDate(done: Done<unknown>): void {
+    const date = dateRequest.encode({ dateMs: (this.#turns.dateMs ?? Date.now)() });
+    this.#service.request(commandOf('date', date), false, (outcome) =>
+      done(typeof outcome === 'string' ? failures[outcome] : outcome),
+    );
   }
 
   /**

@@ -6,6 +6,8 @@ export interface Turns {
   /** Calls back in a later turn. */
   soon(callback: () => void): void;
   nowMs(): number;
+  /** The date, as `Date.now` gives it, which is the default. */
+  readonly dateMs?: () => number;
 }
 
 const turnMsMax = 4;

@@ -18,11 +18,12 @@ import { chunksOf } from '../api/slices.js';
 import { operationIn } from '../api/validate.js';
 import { withPackedCharges } from './charges.js';
 import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
-import { bumpRevision, compact, isPurgeDue, isPurged, purge } from './compaction.js';
+import { compact, isPurgeDue, isPurged, purge } from './compaction.js';
 import { deletionsVersion, isDeleting, removeDeleted } from './deletions.js';
 import { expire, firstExpired, grant, renew, revoke } from './leases.js';
 import { execute } from './operations.js';
 import { nextTickMs, recordTick, withOutages } from './outages.js';
+import { bumpRevision, dateRequest, withDate } from './restore.js';
 import { alarms, type Draft, draftOf, type EtcdState, initialState, storeVersion } from './state.js';
 import { join, piece, sample } from './transfer.js';
 import { Budget, completed } from './work.js';
@@ -85,6 +86,11 @@ const answer = (state: EtcdState, result: Chunks | EtcdError, timeless = false):
 
 const apply = (state: EtcdState, command: Uint8Array, timeMs: number, request?: RequestBudget): Applied<EtcdState> => {
   const kind = commandKinds[command[0] ?? -1];
+  if (state.awaitsDate) {
+    if (kind !== 'date') return answer(state, errors.awaitsDate);
+    const date = attempt(() => dateRequest.decode(command.subarray(1)));
+    return date instanceof EtcdError ? answer(state, date) : answer(withDate(state, date.dateMs, timeMs), []);
+  }
   if (kind === 'barrier') return answer(state, [], true);
   if (kind === 'clock') return answer(state, [clockReading.encode({ timeMs })]);
   const draft = draftOf(state);

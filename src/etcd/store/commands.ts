@@ -14,6 +14,7 @@ export const commandKinds = [
   'revoke',
   'alarm',
   'announce',
+  'date',
 ] as const;
 
 /** One of `commandKinds`. */

@@ -1,7 +1,7 @@
 /** A compaction takes effect at once. The log's ticks then purge the history in bounded steps. */
 import { errors } from '../api/errors.js';
 import { changeBytes, versionBytes } from './charges.js';
-import { alarms, completeRevision, type Draft, draftOf, type EtcdState, pastPrefix, position } from './state.js';
+import { alarms, completeRevision, type Draft, type EtcdState, pastPrefix, position } from './state.js';
 
 /**
  * A follower may execute some puts and their compaction in one step. If that step also purged them, its gateway would
@@ -31,14 +31,6 @@ export const compact = (draft: Draft, revision: number, timeMs: number): void =>
   if (revision > draft.revision) throw errors.futureRevision;
   draft.compacted = revision;
   schedule(draft, timeMs);
-};
-
-/** See `AnyApplication.bumpRevision`. The compaction cancels the watches that resume from the old cluster. */
-export const bumpRevision = (state: EtcdState, count: number, timeMs: number): EtcdState => {
-  const draft = draftOf(state);
-  draft.revision += count;
-  compact(draft, draft.revision, timeMs);
-  return draft;
 };
 
 /** Whether `purge` has work to do. It waits for deletions, whose changes would otherwise be recorded behind it. */

@@ -73,6 +73,8 @@ export interface Draft {
   gateways: OrderedMap<string>;
   /** Whether `usedBytes` counts packed sizes (charges.ts). Absent before protocol version 6. */
   hasPackedCharges?: true;
+  /** Set from a restore until the log has raised the revision to the date (restore.ts). */
+  awaitsDate?: true;
   /** Absent before protocol version 4. */
   outages?: Outages;
   /** Oldest first. Absent before protocol version 5. */

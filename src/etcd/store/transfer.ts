@@ -24,6 +24,7 @@ const scalars = message({
   outages: [11, message({ tickMs: [1, int], pausedMs: [2, int], resumedMs: [3, int], graceEndsMs: [4, int] })],
   deletions: [12, message({ pending: [1, list(deletion)] })],
   hasPackedCharges: [13, bool],
+  awaitsDate: [14, bool],
 });
 
 const leaseFields = message({ ttl: [1, int], endsAtMs: [2, int], extensions: [3, int] });
@@ -118,10 +119,11 @@ const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdSt
   const { version, scalars: numbers, parts } = pieceMessage.decode(encoded);
   if (version !== storeVersion)
     return E.left(`the piece has format version ${version}, but this release reads ${storeVersion}`);
-  const { outages, deletions, hasPackedCharges, ...others } = { ...before, ...numbers };
+  const { outages, deletions, hasPackedCharges, awaitsDate, ...others } = { ...before, ...numbers };
   let state: EtcdState = {
     ...others,
     ...(hasPackedCharges && { hasPackedCharges }),
+    ...(awaitsDate && { awaitsDate }),
     ...(outages && { outages }),
     ...(deletions && { deletions }),
   };

@@ -170,9 +170,9 @@ export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapsho
       ...engine.withClock(initial, engine.clockOf(ofPeer)),
       executor: { ...initial.executor, machine: ofPeer.executor.machine },
     }),
-    bumpRevision: (s, count) => {
+    bumpRevision: (s, bump) => {
       const { app, time } = s.executor.machine;
-      const bumped = s.constants.configuration.app.bumpRevision?.(app, count, time);
+      const bumped = s.constants.configuration.app.bumpRevision?.(app, bump, time);
       return bumped === undefined ? undefined : begunFrom(s, { app: bumped, time });
     },
     portable: {

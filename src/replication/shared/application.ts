@@ -188,8 +188,8 @@ export interface AnyApplication extends Application<unknown> {
   readonly expiry?: Expiry<unknown>;
   /** Built-in applications and services only: reads and sets the memory quota. */
   readonly quota?: QuotaAccess<unknown>;
-  /** Built-in applications only: skips `count` revisions of a restored state, and compacts its history. */
-  bumpRevision?(state: unknown, count: number, timeMs: number): unknown;
+  /** Built-in applications only: see `SnapshotParts.bumpRevision`. It also compacts the history. */
+  bumpRevision?(state: unknown, bump: number | 'date', timeMs: number): unknown;
   /** Users' code only: executes a command of the leader's node. */
   command?(state: unknown, command: ServiceCommand, timeMs: number): unknown;
   /**

@@ -63,14 +63,11 @@ export interface NewNode {
   readonly placement?: Placement | undefined;
   /** Gives each `{tag}` one owner, even if the data then does not fit. */
   readonly wholeTags?: boolean | undefined;
-  /** For the application etcd: the revisions to skip, `bumpDefault` by default. It must be the same on every node. */
+  /** For the application etcd: the revisions to skip, the same on every node. By default, the date decides. */
   readonly bumpRevision?: number | undefined;
   /** Restores the snapshots although they may lack acknowledged writes. */
   readonly acceptsLoss?: boolean | undefined;
 }
-
-/** More than the old cluster can be expected to have written since its backup, so that no fencing token repeats. */
-export const bumpDefault = 1_000_000_000;
 
 /** Reads a system's snapshots for another system of the same service. */
 export interface SnapshotSource {
@@ -198,13 +195,13 @@ const digestOf = (
   snapshots: readonly SnapshotFile[],
   revised = false,
   fingerprint?: string,
-  bump = 0,
+  bump: number | 'date' = 0,
   isFirstEntry = false,
 ): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
   if (revised) digests.push('revised');
   if (fingerprint !== undefined) digests.push(fingerprint);
-  if (bump > 0) digests.push(`bump ${bump}`);
+  if (bump !== 0) digests.push(`bump ${bump}`);
   if (isFirstEntry) digests.push(firstEntryTerm.value);
   return createHash('sha256').update(digests.join()).digest('hex');
 };
@@ -383,7 +380,7 @@ export const makeNode = async <T extends HostTypes>(
   const report = withDoubts(told, snapshots);
   if (report.lacks !== undefined && node.acceptsLoss !== true && !isGivenUp(report, node))
     return E.left(`the snapshots may be missing ${report.lacks}. To restore them all the same, pass --accept-loss`);
-  const bump = node.bumpRevision ?? bumpDefault;
+  const bump = node.bumpRevision ?? 'date';
   const bumped = bump === 0 ? undefined : parts.bumpRevision?.(restored, bump);
   if (bumped === undefined && node.bumpRevision)
     return E.left('only the application etcd has revisions, so remove --bump-revision');
@@ -400,7 +397,11 @@ export const makeNode = async <T extends HostTypes>(
       digestOf(snapshots, revised, fingerprint, bumped === undefined ? 0 : bump, advanced !== undefined),
     ),
   };
-  const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
+  // An earlier release would serve the store without raising its revision, so it must not open the directory.
+  const awaitsDate = bumped !== undefined && bump === 'date';
+  const version = awaitsDate
+    ? currentVersion(definition)
+    : writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = (s: T['state']): unknown => reverted(definition, constants.right, trace.strip(s), version);
   const origin =
     advanced === undefined ? state : definition.refinement.protocol.init(constants.right, node.node.address);

@@ -17,7 +17,7 @@ import { type Saved, type SaveOptions, saveNode } from './saved-node.js';
 import type { SnapshotFile } from './snapshot-file.js';
 
 export { readSnapshotsAt } from './backup-directory.js';
-export { bumpDefault, type NewNode, type RestoreReport } from './new-node.js';
+export type { NewNode, RestoreReport } from './new-node.js';
 export { withDataFiles } from './one-copy.js';
 export type { Saved } from './saved-node.js';
 export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';

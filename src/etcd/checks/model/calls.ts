@@ -9,7 +9,7 @@ import { Refusal, refusals } from './refusal.js';
 import { bytesOfLease, type Model, requireSpace } from './space.js';
 
 /** A command of the log, or a read that a gateway answers from its replica. */
-export type CallKind = CommandKind | 'range' | 'timeToLive' | 'leases';
+export type CallKind = Exclude<CommandKind, 'date'> | 'range' | 'timeToLive' | 'leases';
 
 /** A response with its revision, or an error if `code` is not 0. */
 export type Reply = Omit<CommandReply, 'sequence'>;
