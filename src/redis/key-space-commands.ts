@@ -8,6 +8,7 @@ import type { StoreAt } from './backing.js';
 import { type ConnectionCommand, type ConnectionState, onceReady } from './connection-state.js';
 import { isOutage, refusalOf, storeError } from './execution.js';
 import { costlyPattern, isMatch, literalPrefixOf } from './glob.js';
+import { keysAtOnce, listKeys, storeSize } from './key-space.js';
 import { watchKeys } from './observe.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import { partBytes } from './slots.js';
@@ -15,8 +16,8 @@ import { partBytes } from './slots.js';
 const failed = (why: string): Reply => errorReply(isOutage(why) ? why : `ERR ${why}`);
 
 const dbsize = async (_args: Args, { session }: StoreAt): Promise<Reply> => {
-  const keys = await session.countKeys();
-  return keys === undefined ? failed('the keys cannot be counted, because a node did not answer') : integer(keys);
+  const keys = await storeSize(session);
+  return typeof keys === 'string' ? failed(keys) : integer(keys);
 };
 
 /** What SCAN looks for. */
@@ -52,9 +53,6 @@ const matching = (keys: readonly Uint8Array[], pattern: string): readonly Uint8A
   return budget.isExceeded ? undefined : found;
 };
 
-/** Keys that one step of a search looks at, at most. */
-const keysAtOnce = 1000;
-
 /** Redis reads a cursor with C's `strtoul`, which accepts a sign, leading zeros and the empty string. */
 const cursorOf = (arg: Uint8Array | undefined): string | undefined => {
   const text = quoted(arg);
@@ -82,21 +80,21 @@ const keys = async (args: Args, { session, reads }: StoreAt, { replyBytesMax }: 
   const prefix = bytesOfKey(literalPrefixOf(pattern));
   const matches = new Set<string>();
   let bytes = 0;
-  for (let cursor = '0'; ;) {
-    const found = await session.keys(cursor, keysAtOnce, prefix);
-    if (typeof found === 'string') return failed(found);
-    const page = matching(found.keys, pattern);
-    if (page === undefined) return costlyPattern;
+  let refusal: Reply | undefined;
+  const why = await listKeys(session, prefix, (listed) => {
+    const page = matching(listed, pattern);
     const bytesBefore = bytes;
-    for (const key of page) {
+    for (const key of page ?? []) {
       matches.add(textOf(key));
       bytes += key.length + partBytes;
     }
     reads.add(bytes - bytesBefore);
-    if (bytes > replyBytesMax) return tooManyKeys;
-    if (found.next === '0') return array(Array.from(matches, (key) => bulk(bytesOfKey(key))));
-    cursor = found.next;
-  }
+    if (page === undefined) refusal = costlyPattern;
+    else if (bytes > replyBytesMax) refusal = tooManyKeys;
+    return refusal === undefined;
+  });
+  if (why !== undefined) return failed(why);
+  return refusal ?? array(Array.from(matches, (key) => bulk(bytesOfKey(key))));
 };
 
 const randomkey = async (_args: Args, { session }: StoreAt): Promise<Reply> => {

@@ -103,6 +103,13 @@ export interface StoreSession {
    * again returns every key that existed throughout. A store may skip the keys that lack `prefix`.
    */
   keys(cursor: string, count: number, prefix?: Uint8Array): Promise<KeysFound | string>;
+  /**
+   * Passes the keys of one moment to `take`, page by page, until that returns false. Returns an error message on
+   * failure. A store may skip the keys that lack `prefix`. Use it through `key-space.ts`, like `size`.
+   */
+  listKeys?(prefix: Uint8Array, take: (keys: readonly Uint8Array[]) => boolean): Promise<string | undefined>;
+  /** For a store whose `countKeys` adds up counts of different moments: the count at one, or an error message. */
+  size?(): Promise<number | string>;
   /** Returns a random key, null if the store is empty, or an error message. */
   randomKey(): Promise<Uint8Array | string | null>;
   /** Removes all keys. Returns an error message on failure. */

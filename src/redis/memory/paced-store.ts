@@ -6,6 +6,7 @@
 import type { Command, Outcome } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
 import type { Gate } from '../../ports/memory/gate.js';
+import { keysAtOnce, listKeys, storeSize } from '../key-space.js';
 import { metLimit, type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
 import { ValueSizes } from './value-sizes.js';
 
@@ -143,6 +144,15 @@ class PacedSession implements StoreSession {
 
   keys(cursor: string, count: number, prefix?: Uint8Array): ReturnType<StoreSession['keys']> {
     return this.#call(count * commandBytes, () => this.#session.keys(cursor, count, prefix), messageOf);
+  }
+
+  listKeys(prefix: Uint8Array, take: (keys: readonly Uint8Array[]) => boolean): Promise<string | undefined> {
+    const takeWhileOpen: typeof take = (keys) => !this.#isClosed && take(keys);
+    return this.#call(keysAtOnce * commandBytes, () => listKeys(this.#session, prefix, takeWhileOpen), messageOf);
+  }
+
+  size(): Promise<number | string> {
+    return this.#call(commandBytes, () => storeSize(this.#session), messageOf);
   }
 
   randomKey(): ReturnType<StoreSession['randomKey']> {

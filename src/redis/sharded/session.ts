@@ -1,6 +1,7 @@
 /** A connection's session on a sharded store. It turns each use into a call for the connection's pipelines. */
 import type { Command } from '../../key-value/commands.js';
 import type { Gate } from '../../ports/memory/gate.js';
+import { listKeys, storeSize } from '../key-space.js';
 import type { RespStore, StoreFailure, StoreSession } from '../store.js';
 import type { Call, Finished, Origin } from './calls.js';
 import { KeyOrder } from './key-order.js';
@@ -73,6 +74,14 @@ export class ShardedSession implements StoreSession {
 
   keys(cursor: string, count: number, prefix?: Uint8Array): ReturnType<StoreSession['keys']> {
     return this.#onAllKeys((session) => session.keys(cursor, count, prefix));
+  }
+
+  listKeys(prefix: Uint8Array, take: (keys: readonly Uint8Array[]) => boolean): Promise<string | undefined> {
+    return this.#onAllKeys((session) => listKeys(session, prefix, take));
+  }
+
+  size(): Promise<number | string> {
+    return this.#onAllKeys(storeSize);
   }
 
   randomKey(): ReturnType<StoreSession['randomKey']> {

@@ -40,7 +40,9 @@ import {
   valueBytesMax,
 } from '../shared/applications/kv.js';
 import { touchedChargesVersion } from '../shared/budgets.js';
+import { applicationTime } from '../shared/requests.js';
 import { openRsmGateway } from './gateway.js';
+import { type LocalReplica, localKeysOf } from './local-keys.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import { type Asked, askedOf } from './pending.js';
 import { batchFor, logFence } from './resp-batches.js';
@@ -87,7 +89,7 @@ const rsmSession = (
   sizeOf: RespStore['sizeOf'],
   versionsOf: (keys: readonly Uint8Array[]) => KvOperation,
   activeVersion: () => number,
-): StoreSession => {
+): StoreSession & Required<Pick<StoreSession, 'versions'>> => {
   const canSelect = (): boolean => activeVersion() >= selectionVersion;
   const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
     const operation = operationCodec.encode(command);
@@ -176,12 +178,13 @@ const rsmSession = (
   };
 };
 
-/** The store on a gateway's sessions. `sizeOf` and `activeVersion` describe the local replica. */
+/** The store on a gateway's sessions. The last three parameters describe the local replica. */
 export const rsmStoreOn = (
   gateway: Pick<GatewaySessions<unknown, Asked, Outcome>, 'session' | 'close'>,
   requestBytesMax: number,
   sizeOf: RespStore['sizeOf'],
   activeVersion: () => number,
+  replica?: LocalReplica,
 ): RespStore => {
   const versionsOf = (keys: readonly Uint8Array[]): KvOperation =>
     keys.some((key) => versionWeight(key) > 1) ? { tag: 'versions', keys, weighted: true } : { tag: 'versions', keys };
@@ -189,11 +192,31 @@ export const rsmStoreOn = (
   return {
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(connect(), requestBytesMax, sizeOf, versionsOf, activeVersion),
+    session: () => {
+      const session = rsmSession(connect(), requestBytesMax, sizeOf, versionsOf, activeVersion);
+      return replica === undefined ? session : { ...session, listKeys: localKeysOf(session, replica) };
+    },
     sizeOf,
     close: () => gateway.close(),
   };
 };
+
+const replicaOf = ({
+  host,
+  guard,
+  state,
+  steps,
+  timeoutMs,
+}: RespStoreParts<ServiceTypes & { readonly host: ServiceRoles }>): LocalReplica | undefined =>
+  steps && {
+    executed: guard(() => {
+      const machine = state?.()?.executor.machine;
+      const timeMs = machine === undefined ? host.executor.applicationTime : applicationTime(machine);
+      return { app: (machine ?? host.executor).app as KvState, timeMs };
+    }, undefined),
+    afterCommit: (callback) => (steps().afterCommit ?? steps().afterSync)(callback),
+    timeoutMs,
+  };
 
 /** Opens the Redis gateway's store. Each store command is one operation, however many keys it has. */
 export const rsmRespStore = async <H extends ServiceRoles>(
@@ -214,7 +237,7 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   // Once the protocol has taken over from the host, the host's state is stale, so skip the LOADING check. That is safe,
   // because the engine still orders every command.
   const whyLoading = guard(() => (hostActs() ? loading(host) : undefined), undefined);
-  const store = rsmStoreOn(opened.right, requestBytesMax, sizeOf, () => parts.activeVersion?.() ?? 1);
+  const store = rsmStoreOn(opened.right, requestBytesMax, sizeOf, () => parts.activeVersion?.() ?? 1, replicaOf(parts));
   const localCounts = guard(() => {
     const { values, ends } = (parts.state?.()?.executor.machine ?? host.executor).app as KvState;
     return { keys: values.size, keysWithTtl: ends.size };

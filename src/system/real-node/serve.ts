@@ -114,6 +114,8 @@ export interface RespStoreParts<T extends HostTypes> {
   readonly state?: () => T['state'] | undefined;
   /** The protocol version that this node has switched to. */
   readonly activeVersion?: () => number;
+  /** For a store that reads the node's state itself, and must wait until that is durable. */
+  readonly steps?: () => JudgedSteps;
   /** Wrap every call to `host` in this guard, which catches its exceptions. */
   readonly guard: HostGuard;
   readonly me: EndPoint;
@@ -196,6 +198,7 @@ const servedNodeOf = <T extends HostTypes>(
     hostActs: () => judge.hostActs,
     state: () => judge.state,
     activeVersion: () => node.versions?.active ?? 1,
+    steps: () => node.judgedSteps,
     guard,
     me: options.me,
     openDoor: (client, listener) => {
