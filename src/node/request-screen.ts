@@ -1,7 +1,7 @@
 /**
  * Rehearses requests before they enter the inbox. A request that nearly exhausts the stack could make replicas differ,
- * and one that loops or exhausts the heap would stop them all. The leader drops such a packet, and logs that the request
- * fails. The client's retry then fails on every replica without executing.
+ * and one that loops or exhausts the heap would stop them all. The leader drops such a packet, and logs that the
+ * request fails. The client's retry then fails on every replica without executing.
  */
 import { stackSlots, withLessStack } from '../protocol/purity/call-stack.js';
 import type { Rehearser } from '../refinement/call-limiter.js';
@@ -19,8 +19,8 @@ export const requestStackSlots = (): number => Math.max(0, Math.floor(stackSlots
 const passedMax = 4096;
 
 /**
- * A filter for the node's inbox. With a `rehearser`, followers rehearse too: an IronRSM follower holds the requests that
- * it receives, and proposes them once it leads.
+ * A filter for the node's inbox. With a `rehearser`, followers rehearse too: an IronRSM follower holds the requests
+ * that it receives, and proposes them once it leads.
  */
 export const requestScreen = <M>(
   { service, offer }: Pick<RolloutParts<M>, 'service' | 'offer'>,

@@ -82,7 +82,7 @@ export interface ServiceControl<M> {
    * Returns an input if the log must first record that the request overflows, or that it no longer does.
    */
   overflowInput(message: M, stackSlots: number): M | undefined;
-  /** Like `overflowInput`, under the node's limits. With `isAbort`, no replica may hold the request before the input. */
+  /** Like `overflowInput`, under the node's limits. With `isAbort`, no replica may hold the request earlier. */
   precondition?(
     message: M,
     stackSlots: number,

@@ -380,8 +380,7 @@ export class NodeServer {
     const { cluster, application } = config;
     // Only now, because a stored build may be the cause.
     const message = extraRunNotice();
-    if (message !== undefined)
-      this.#log('info', 'runtimeWarning', { message, name: 'Notice', code: 'IRONKEEL_EXTRA_RUN' });
+    if (message !== undefined) this.#log('info', 'extraRun', { message });
     this.#log('info', 'ready', {
       address,
       ...(port !== undefined && { resp: port.port }),

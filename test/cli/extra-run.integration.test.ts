@@ -53,5 +53,5 @@ it('check and a node name the line with a catch', async () => {
   const { stdout } = await bench.start('check', file, '--seconds', '1', '--json').ended;
   expect(lastJson(stdout).warnings).toContainEqual(expect.stringContaining('system.ts:2 has a catch'));
   const node = await bench.serve(await bench.cluster(1, `system: ${file}\n`), 'a');
-  expect(node.stderr).toMatch(/system\.ts:2 has a catch.*IRONKEEL_EXTRA_RUN/);
+  expect(node.stderr).toMatch(/"event":"extraRun".*system\.ts:2 has a catch/);
 });

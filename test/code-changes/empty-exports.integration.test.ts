@@ -91,7 +91,7 @@ it('a cluster of this release never has such a copy, even after a restore', asyn
   onTestFinished(() => client.close());
   const [restored, sum] = await Promise.all([serve('restored'), client.call('jump')]);
   expect(sum).toBe(20);
-  expect((await restored.kill()).stderr).not.toMatch(/"event":"violation"|"level":"warn".*"event":"runtimeWarning"/);
+  expect((await restored.kill()).stderr).not.toMatch(/"event":"violation"|"event":"runtimeWarning"/);
 });
 
 it.runIf(isCampaign)('a service that calls such a library while it loads starts under a held version', async () => {

@@ -1,4 +1,4 @@
-/** The costs of users' commands stay as `table.tsv` records them. `npm run counts:record` updates it (CONTRIBUTING.md). */
+/** The costs of users' commands stay as `table.tsv` records them. `npm run counts:record` updates it. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Bench } from '../cli/command-line.js';
 import { explored, protocolStates, runs } from './runs.js';

@@ -82,7 +82,7 @@ export const changeOf = (before: Figure | undefined, { row, value, unit }: Figur
   return `${row}: ${shown(value)} ${unit}, from ${shown(before.value)} (${value >= before.value ? '+' : ''}${percent}%)`;
 };
 
-/** A report on each row that has moved beyond its tolerance. A row that fell must be recorded too, or it could grow back. */
+/** Reports each row beyond its tolerance. A row that fell must be recorded too, or it could grow back. */
 export const differences = (recorded: readonly Figure[], measured: readonly Figure[]): readonly string[] => [
   ...measured.flatMap((now) => {
     const before = recorded.find(({ row }) => row === now.row);

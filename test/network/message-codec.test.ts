@@ -140,10 +140,11 @@ describe('the codec', () => {
     );
   });
 
-  test('never writes again to bytes that it returned, and returns them exactly sized', () => {
-    const made = fc
-      .sample(messages, { numRuns: sized(1000, 3_000), seed: 7 })
-      .map((message) => ({ message, bytes: codec.encode(message) }));
+  test('never writes again to bytes that it returned, and returns them exactly sized', async () => {
+    const made = (await fc.sample(messages, { numRuns: sized(1000, 3_000), seed: 7 })).map((message) => ({
+      message,
+      bytes: codec.encode(message),
+    }));
     for (const { message, bytes } of made) {
       expect(Object.keys(bytes).length).toBe(bytes.length);
       expect(Buffer.compare(codec.encode(message), bytes)).toBe(0);

@@ -46,7 +46,7 @@ const resolve = async (flags: AdminFlags & { readonly batch: number }): Promise<
     if (failed && !json)
       process.stdout.write(`Batch ${batch} has failed. The replicas continue from the state before it.\n`);
     const exitCode = reportPending(flags, failed ? undefined : notTaken);
-    conclude({ command: 'resolve', exitCode, json, fields: { batch, failed } });
+    conclude({ command: 'resolve', exitCode, json, fields: { batch, hasFailed: failed } });
   } finally {
     await monitor.close();
   }

@@ -22,9 +22,10 @@ const copiedFields = (value: PlainObject, copyOf: (field: unknown) => unknown): 
   for (const name in copy) {
     const field = fieldAt(copy, name);
     if (typeof field !== 'object' || field === null) continue;
-    copy[name] = copyOf(field);
+    const own = copyOf(field);
+    copy[name] = own;
     // A user's state would otherwise be copied once more, at the first request after a restart.
-    if (isLoaded(field) || isStoredState(field)) noteLoaded(copy[name], 0);
+    if (isLoaded(field) || isStoredState(field)) noteLoaded(own, 0);
   }
   return isStoredBare(value) ? madeBare(copy) : copy;
 };

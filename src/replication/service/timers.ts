@@ -58,7 +58,7 @@ export const changedTimers = (timers: Timers, changes: readonly TimerChange[], n
   return failed?.size ? { queue, positions, scheduled, failed } : { queue, positions, scheduled };
 };
 
-/** The delay after a timer's first failure. It doubles with each further one, because every attempt stalls the leader. */
+/** The delay after a timer's first failure. It doubles with each further one, because an attempt stalls the leader. */
 const firstRetryMs = 60_000;
 const retryMsMax = 86_400_000;
 

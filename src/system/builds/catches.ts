@@ -15,5 +15,5 @@ const findingsOf = (modules: readonly BuildModule[]): UserCode => {
 export const noteCatchesIn = (modules: readonly BuildModule[]): void =>
   noteUserCode({ catches: findingsOf(modules).catches });
 
-/** Notes the CommonJS of a build too. A program that embeds the node may have loaded it before the hooks could see it. */
+/** Notes the CommonJS of a build too. A program that embeds the node may have loaded it before the hooks saw it. */
 export const noteCodeIn = (modules: readonly BuildModule[]): void => noteUserCode(findingsOf(modules));

@@ -1,6 +1,6 @@
 /**
  * Outside strict mode, JavaScript ignores a write to a frozen object. A handler in a CommonJS file could then modify
- * its frozen state, acknowledge the request, and keep nothing of it. This file examines what a user's module has loaded.
+ * its frozen state, acknowledge the request, and keep nothing of it. This file examines what a user's module loads.
  */
 
 import { existsSync, readFileSync } from 'node:fs';

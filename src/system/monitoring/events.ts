@@ -71,6 +71,7 @@ export interface EventFields {
   requestAborted: Described & { request: string; kind: string; cause: string; position: number | undefined };
   requestFailed: Described & { request: string; stack: string | undefined };
   returning: Described;
+  extraRun: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
   confirmResults: { isOn: boolean };
   resultsAgree: Described;

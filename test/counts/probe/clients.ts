@@ -70,7 +70,7 @@ interface Bank {
   balance(args: { account: string }): Promise<number>;
 }
 
-/** For the service of `templates/replicated`. An entry deposits the length of its value. The library's calls count too. */
+/** For the service of `templates/replicated`. An entry deposits the length of its value. Client calls count too. */
 const bankClient = async (): Promise<Client> => {
   const library = await import(pathToFileURL(`${order.root}dist/src/index.js`).href);
   const bank = (await library.connect(order.config)) as Bank;

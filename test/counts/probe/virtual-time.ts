@@ -1,6 +1,6 @@
 /**
- * Replaces the clocks and timers of a process. Time passes only while the process has nothing else to do, so heartbeats,
- * batches and checkpoints fall between the same requests on an idle and on a busy machine.
+ * Replaces the clocks and timers of a process. Time passes only while the process has nothing else to do, so
+ * heartbeats, batches and checkpoints fall between the same requests on an idle and on a busy machine.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
