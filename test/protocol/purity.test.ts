@@ -97,6 +97,7 @@ const circular = (): unknown => {
 const mistakes: readonly (readonly [string, (state: State) => unknown])[] = [
   [', state.table.a.value is a Map', () => new Map()],
   ['value[1].inner is a Set', () => Object.freeze([0, Object.freeze({ inner: new Set() })])],
+  ['is an Instant', () => Temporal.Instant.fromEpochMilliseconds(5)],
   ['is a Date', () => new Date(5)],
   ['is an Account', () => new (class Account {})()],
   ['is a Float64Array', () => new Float64Array(1)],
@@ -112,9 +113,15 @@ const mistakes: readonly (readonly [string, (state: State) => unknown])[] = [
   ['process.hrtime()', () => process.hrtime()[0]],
   ['process.hrtime.bigint()', () => process.hrtime.bigint()],
   ['process.uptime()', () => Math.floor(process.uptime() / 3600)],
+  ['Temporal.Now.instant()', () => Temporal.Now.instant().epochMilliseconds > Date.UTC(2100, 0)],
+  ['Temporal.Now.zonedDateTimeISO()', () => Temporal.Now.zonedDateTimeISO('Asia/Tokyo').year],
+  ['Temporal.Now.plainDateTimeISO()', () => Temporal.Now.plainDateTimeISO().month],
+  ['Temporal.Now.plainDateISO()', () => Temporal.Now.plainDateISO().dayOfWeek],
+  ['Temporal.Now.plainTimeISO()', () => Temporal.Now.plainTimeISO('UTC').minute],
   ['Math.random()', () => Math.random() < 1e-6],
   ['Math.random()', () => Math.floor(Math.random() * 6) === 3],
   ['crypto.randomUUID()', () => crypto.randomUUID()],
+  ['crypto.randomUUIDv7()', () => nodeCrypto.randomUUIDv7().slice(0, 4)],
   ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))[0] === 0],
   ['crypto.randomInt()', () => nodeCrypto.randomInt(1, 7) === 3],
   ['crypto.randomBytes()', () => nodeCrypto.randomBytes(256)],
@@ -129,6 +136,7 @@ const writes: typeof mistakes = [
   ['in place', ({ list }) => list.pop()],
   ["property 'value'", ({ table }) => Object.assign(table.get('a') ?? {}, { value: 1 })],
   ['wrote to a Uint8Array', ({ bytes }) => bytes.fill(1)],
+  ['wrote to a Uint8Array', ({ bytes }) => bytes.setFromHex('ff')],
 ];
 
 const inChecker = (step: () => unknown) => (): unknown =>

@@ -3,6 +3,7 @@
  * readings in every call, so a WAL replay reaches the same result and verdict as the original step. For cryptographic
  * sources, see secrets.ts.
  */
+/// <reference lib="esnext.temporal" />
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import { Secrets } from './secrets.js';
@@ -73,7 +74,7 @@ export class Probe {
 }
 
 type Reader = (...args: unknown[]) => unknown;
-type Fake = (probe: Probe) => unknown;
+type Fake = (probe: Probe, args: readonly unknown[]) => unknown;
 
 let active: Probe | undefined;
 /** Chooses the probe for a reading outside any step, while a module loads. */
@@ -92,7 +93,7 @@ const watched = <F>(real: F, source: Source, fake?: Fake): F =>
     apply: (target, self, args) => {
       const probe = probeFor(source);
       if (probe === undefined) return Reflect.apply(target, self, args);
-      return fake === undefined ? probe.secret(Reflect.apply(target, self, args), args) : fake(probe);
+      return fake === undefined ? probe.secret(Reflect.apply(target, self, args), args) : fake(probe, args);
     },
   }) as F;
 
@@ -130,6 +131,20 @@ const watchedGlobals = ([date, random, now]: Globals): Globals => {
 
 const globalsInStep = watchedGlobals(currentGlobals());
 
+const instantOf = (probe: Probe): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(probe.nowMs());
+
+const zonedOf = (probe: Probe, [zone = Temporal.Now.timeZoneId()]: readonly unknown[]): Temporal.ZonedDateTime =>
+  instantOf(probe).toZonedDateTimeISO(zone as Temporal.TimeZoneLike);
+
+/** The clocks of `Temporal.Now`. */
+const temporalClocks: Readonly<Record<string, Fake>> = {
+  instant: instantOf,
+  zonedDateTimeISO: zonedOf,
+  plainDateTimeISO: (probe, args) => zonedOf(probe, args).toPlainDateTime(),
+  plainDateISO: (probe, args) => zonedOf(probe, args).toPlainDate(),
+  plainTimeISO: (probe, args) => zonedOf(probe, args).toPlainTime(),
+};
+
 /** Watches the sources in Node's modules, including their named imports. Returns the function that undoes it. */
 const watchBuiltIns = (): (() => void) => {
   const undo: (() => void)[] = [];
@@ -138,13 +153,17 @@ const watchBuiltIns = (): (() => void) => {
     Reflect.set(owner, key, watched(real, source, fake));
     undo.push(() => Reflect.set(owner, key, real));
   };
-  for (const key of ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID'])
+  for (const key of ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID', 'randomUUIDv7'])
     watch(crypto, key, { name: `crypto.${key}()`, kind: 'secret' });
   for (const key of ['getRandomValues', 'randomUUID'])
     watch(Object.getPrototypeOf(crypto.webcrypto), key, { name: `crypto.${key}()`, kind: 'secret' });
   watch(process.hrtime, 'bigint', clock('process.hrtime.bigint()'), (probe) => BigInt(probe.nowMs()) * 1_000_001n);
   watch(process, 'hrtime', clock('process.hrtime()'), (probe) => [probe.nowMs(), probe.nowMs() % 1e9]);
   watch(process, 'uptime', clock('process.uptime()'), nowMs);
+  // Node.js can be built without Temporal.
+  if ('Temporal' in globalThis)
+    for (const [key, fake] of Object.entries(temporalClocks))
+      watch(Temporal.Now, key, clock(`Temporal.Now.${key}()`), fake);
   syncBuiltinESMExports();
   return () => {
     for (const restore of undo) restore();
