@@ -2,6 +2,14 @@
 // Loads the built command line; `npm ci` (its prepare script) builds it.
 import { createRequire } from 'node:module';
 
+// npm only warns about `engines`. On an older Node.js, a command would fail halfway, perhaps after writing files.
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(
+    `ironkeel: Node.js 26 or later is required, but ${process.execPath} is ${process.version}. Install Node.js 26, and put it first on PATH.\n`,
+  );
+  process.exit(2);
+}
+
 // A node that is still loading has read no file yet, so it has nothing to reload. `main` adds the real handler.
 const isNode = process.argv[2] === 'serve';
 if (isNode) process.on('SIGHUP', () => {});

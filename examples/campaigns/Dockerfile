@@ -4,7 +4,7 @@
 # The project needs the NATS client in its devDependencies. The build sees only the project's directory, so if
 # package.json installs ironkeel from a file elsewhere, bring that file in first:
 #   cp /path/to/ironkeel-VERSION.tgz . && npm install ./ironkeel-VERSION.tgz
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 WORKDIR /project
 COPY . .
 RUN npm ci

@@ -1,5 +1,5 @@
 # Runs one node. Build the package first, in a checkout: npm pack --pack-destination examples/deploy
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 COPY ironkeel-*.tgz /tmp/
 RUN npm install --global --omit=dev /tmp/ironkeel-*.tgz && rm /tmp/ironkeel-*.tgz
 # Compose runs a node as the owner of its secret files, who may be any user. The node keeps its own files private.

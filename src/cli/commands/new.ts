@@ -51,6 +51,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
   const isBundled = template === 'replicated';
   const isProved = template === 'monitored';
   const own = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8')) as {
+    readonly engines: Readonly<Record<string, string>>;
     readonly devDependencies: Readonly<Record<string, string>>;
     readonly overrides: Readonly<Record<string, string>>;
   };
@@ -67,6 +68,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
     version: '0.1.0',
     private: true,
     type: 'module',
+    engines: own.engines,
     scripts: {
       test: `tsc && ${isProved ? `ironkeel prove ${system} && ` : ''}vitest run`,
       check: `ironkeel check ${system}`,
