@@ -35,12 +35,9 @@ const builtPackage: Plugin = {
 const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets and processes'): ProjectConfig => ({
   name,
   include: [`test/**/*.${name}.test.ts`],
-  setupFiles: [
-    'test/setup/costs.ts',
-    'test/setup/engine-flags.ts',
-    'test/setup/fixed-seed.ts',
-    'test/setup/equal-bytes.ts',
-  ].concat(resources === 'none' ? 'test/setup/no-sockets-or-processes.ts' : []),
+  setupFiles: ['test/setup/costs.ts', 'test/setup/fixed-seed.ts', 'test/setup/equal-bytes.ts'].concat(
+    resources === 'none' ? 'test/setup/no-sockets-or-processes.ts' : [],
+  ),
   server: { deps: { external: [/\/dist\//] } },
   // Tests own sockets and child processes, so workers are processes rather than threads.
   pool: 'forks',

@@ -3,10 +3,11 @@
  * first, then `{ survey: seeds }` or `{ mutant: N, runs, byProtocol }`, and answers each.
  */
 import { Session } from 'node:inspector/promises';
-import { register } from 'node:module';
+import { registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { mutantHooks } from './hooks.mjs';
 
 let setup;
 
@@ -38,10 +39,9 @@ const watch = () => {
 };
 const alive = watch();
 
-const begin = async (told) => {
+const begin = (told) => {
   setup = told;
-  (await import(hrefOf('src/checks/simulator/v8-flags.js'))).tuneEngineForSimulation();
-  register('./hooks.mjs', { parentURL: import.meta.url, data: told.mutants });
+  registerHooks(mutantHooks(told.mutants));
 };
 
 const hrefOf = (...path) => pathToFileURL(join(setup.dist, ...path)).href;
@@ -155,7 +155,7 @@ const judge = async ({ mutant: number, runs, byProtocol }) => {
 
 process.on('message', async (told) => {
   try {
-    if (told.setup !== undefined) await begin(told.setup);
+    if (told.setup !== undefined) begin(told.setup);
     else process.send(told.survey === undefined ? await judge(told) : await survey(told.survey));
   } catch (error) {
     process.send({ failure: error.stack ?? String(error) });

@@ -9,7 +9,7 @@ const isPackaged = (): boolean =>
   'pkg' in process ||
   '__nexe' in process ||
   process.versions.electron !== undefined ||
-  process.getBuiltinModule('node:sea')?.isSea() === true;
+  process.getBuiltinModule('node:sea').isSea();
 
 /**
  * This process's executable, if it is certainly Node.js. `isPackaged` cannot detect every packager, so the file name is

@@ -5,8 +5,8 @@ import { runInNewContext } from 'node:vm';
 
 const mebibyte = 2 ** 20;
 
-/** The largest default of any supported version: Node 20 has 48 MiB, Node 24 has 192, and Node 26 has 96. */
-const youngBytesMax = 192 * mebibyte;
+/** The largest young generation that V8 chooses by itself. */
+const youngBytesMax = 96 * mebibyte;
 
 /** The flags with which Node was started. */
 export const processOptions = (): string => [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
@@ -25,7 +25,9 @@ export const oldSpaceBytes = (
   const givenBytes =
     percent > 0 ? Math.floor((percent / 100) * visibleBytes) : flagIn(nodeOptions, 'max-old-space-size') * mebibyte;
   if (givenBytes > 0) return Math.min(heapLimitBytes, givenBytes);
-  const estimate = heapLimitBytes - Math.min(heapLimitBytes / 4, youngBytesMax);
+  // The young generation has two semi-spaces, and as much room as one of them for large objects.
+  const youngBytes = Math.max(youngBytesMax, 3 * flagIn(nodeOptions, 'max-semi-space-size') * mebibyte);
+  const estimate = heapLimitBytes - Math.min(heapLimitBytes / 4, youngBytes);
   // V8's default below 15 GiB. Its young generation is then much smaller than the estimate assumes.
   const byDefault = Math.min(Math.max(visibleBytes / 2, 256 * mebibyte), 2048 * mebibyte);
   const isDefault = byDefault < heapLimitBytes && flagIn(nodeOptions, 'max-heap-size') === 0;
@@ -50,5 +52,5 @@ const exposedGc = (): Gc => {
 /** Runs a full collection. If V8 ignores the flag at run time, it does nothing, and callers count garbage as live. */
 export const collectGarbage = (): void => exposedGc()?.();
 
-/** Runs a collection that also shrinks the young generation to its minimum. Node 20 keeps the size. */
+/** Runs a collection that also shrinks the young generation to its minimum. */
 export const shrinkHeap = (): void => exposedGc()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });

@@ -16,7 +16,7 @@ afterEach(() => bench.clean());
 /** Runs `explore ... --json` in a build that `patch` changed. */
 const exploredWith = async (patch: Patch, ...args: readonly string[]) => {
   const hooks = new URL('../../dist/src/campaign/plants/plant-hooks.js', import.meta.url).href;
-  const loader = `import { register } from 'node:module'; register('${hooks}', { data: ${JSON.stringify([patch])} });`;
+  const loader = `import { registerPatches } from '${hooks}'; registerPatches(${JSON.stringify([patch])});`;
   const execArgv = ['--import', `data:text/javascript,${encodeURIComponent(loader)}`];
   const { code, stdout } = await bench.startWith({ execArgv }, ['explore', ...args, '--json']).ended;
   return { code, stdout, json: lastJson(stdout) };

@@ -48,6 +48,12 @@ it.each([
   ['JSON from createRequire', `${required} const b = load('./rules/b.json');`, 'b', '7'],
   ['a module that a request requires', required, "load('./rules/' + x + '.cjs').fee", '3'],
   ['an awaited import()', "const { fee } = await import('./rules/b.cjs');", 'fee', '3'],
+  [
+    'an import() that ends while it loads',
+    "let fee; import('./rules/b.cjs').then((b) => { fee = b.fee; });",
+    'fee',
+    '3',
+  ],
   ['a variable that it read while it loaded', "const v = process.env['fee'.toUpperCase() + '_RATE'];", 'v', '19'],
   ['a variable that a request reads', '', 'process.env.FEE_RATE', '19'],
   ['a variable with a prefix', "import { env } from 'node:process';", "env['FEE_' + 'rate'.toUpperCase()]", '19'],
@@ -137,7 +143,8 @@ it.each([
   onTestFinished(() => void Reflect.deleteProperty(extensions, '.min.js'));
   const { record } = await configured({
     'imports.cjs': "'use strict'; import('./later.mjs');",
-    'later.mjs': '',
+    // Node finishes an import within a few microtasks, unless the module itself waits.
+    'later.mjs': 'for (let i = 0; i < 1000; i++) await 0;',
     'cache.cjs': "'use strict'; require.cache;",
     large: head.includes('large') ? ' '.repeat(buildBytesMax + 1) : '',
     'service.mjs': asking(head, '1'),

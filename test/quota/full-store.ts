@@ -117,7 +117,7 @@ const stoppedAndFull = async (run: FullStore) => {
     serveFlags: () => ['--metrics', '0', ...(application === 'etcd' ? ['--etcd', '0'] : [])],
     execArgv: [
       `--max-old-space-size=${mebibytes / 2}`,
-      `--max-semi-space-size=${mebibytes > 512 ? 16 : 1}`,
+      `--max-semi-space-size=${Math.min(32, mebibytes / 128)}`,
       `--import=data:text/javascript,process.constrainedMemory=()=>${mebibytes}*2**20`,
     ],
   });

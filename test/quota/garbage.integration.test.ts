@@ -13,7 +13,7 @@ const youngGenerationGrows = async (flags: readonly string[]): Promise<boolean> 
     import { limitYoungGeneration } from '${garbage}';
     limitYoungGeneration();
     const size = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
-    // The first collection commits the second of its two halves, and from Node 24 on any collection may add a few
+    // The first collection commits the second of its two halves, and any collection may add a few
     // pages for a while. Only growth doubles both halves.
     const [grownBytes, kept] = [4 * Math.max(size(), 2 ** 20), []];
     for (let i = 0; i < 100 && size() < grownBytes; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
@@ -30,7 +30,7 @@ it.for([
   expect(await youngGenerationGrows(flags)).toBe(grows);
 });
 
-it.runIf(Number.parseInt(process.versions.node, 10) >= 24).for([
+it.for([
   ['shrinks under a parent limit of 512 MiB', 2 ** 29, true],
   ['keeps its size under one of 1 GiB', 2 ** 30, false],
 ] as const)('a young generation that has grown %s', async ([, limit, isSmall]) => {
@@ -44,6 +44,21 @@ it.runIf(Number.parseInt(process.versions.node, 10) >= 24).for([
   const bytes = Number((await promisify(execFile)(process.execPath, flags)).stdout);
   expect(bytes).toBeGreaterThan(0);
   expect(bytes < 2 ** 22, `it has ${bytes} bytes`).toBe(isSmall);
+});
+
+it.for([
+  ['count in the heap limit under 4 GiB', 2 ** 32, [], true],
+  ['keep their own limit under 512 MiB', 2 ** 29, [], false],
+  ["follow the operator's flag", 2 ** 32, ['--no-external-memory-accounted-in-global-limit'], false],
+] as const)('buffers %s', async ([, limit, given, isChanged]) => {
+  const program = `
+    import { cachedDataVersionTag as digestOfFlags } from 'node:v8';
+    import { countBuffersInHeapLimit } from '${garbage}';
+    const before = digestOfFlags();
+    countBuffersInHeapLimit();
+    console.log(String(digestOfFlags() !== before));`;
+  const flags = [...asUnderParentLimit(limit), ...given, '--input-type=module', '-e', program];
+  expect(await promisify(execFile)(process.execPath, flags)).toMatchObject({ stdout: `${isChanged}\n`, stderr: '' });
 });
 
 it('short-lived garbage causes no full collection close to the limit', async () => {
@@ -64,7 +79,10 @@ it('short-lived garbage causes no full collection close to the limit', async () 
   expect((await promisify(execFile)(process.execPath, flags)).stdout.trim()).toBe('0');
 });
 
-it('serve limits the young generation under such a limit', async () => {
+it.for([
+  ['limits the young generation under 512 MiB', 2 ** 29, '--semi-space-growth-factor=1'],
+  ['counts buffers in the heap limit under 4 GiB', 2 ** 32, '--external-memory-accounted-in-global-limit'],
+] as const)('serve %s', async ([, limit, flag]) => {
   const logFlags = `
     import v8 from 'node:v8';
     import { syncBuiltinESMExports } from 'node:module';
@@ -74,9 +92,7 @@ it('serve limits the young generation under such a limit', async () => {
       console.error(JSON.stringify({ time: new Date(), level: 'info', node: '', event: flag }));
     };
     syncBuiltinESMExports();`;
-  const execArgv = [...asUnderParentLimit(2 ** 29), `--import=data:text/javascript,${encodeURIComponent(logFlags)}`];
+  const execArgv = [...asUnderParentLimit(limit), `--import=data:text/javascript,${encodeURIComponent(logFlags)}`];
   const { nodes } = await startStore({ system: 'ironkv', nodes: 1, execArgv });
-  await expect
-    .poll(() => nodes[0].log().map(({ event }) => event), patiently)
-    .toContain('--semi-space-growth-factor=1');
+  await expect.poll(() => nodes[0].log().map(({ event }) => event), patiently).toContain(flag);
 });

@@ -55,8 +55,8 @@ it('derives the default from the old generation of the heap, or from the contain
       memoryBudget({ heapLimitBytes: heap * MiB, nodeOptions, containerBytes: container * MiB }).storeBytes / MiB,
     );
   expect(mebibytes(448, '--max-old-space-size=64 --max_old_space_size=256')).toBe(41);
-  expect([mebibytes(4288, ''), mebibytes(80, '--max-old-space-size=32')]).toEqual([809, 1]);
-  expect([512, 65_536].map((container) => mebibytes(4288, '', container))).toEqual([41, 809]);
+  expect([mebibytes(4192, ''), mebibytes(80, '--max-old-space-size=32')]).toEqual([809, 1]);
+  expect([512, 65_536].map((container) => mebibytes(4192, '', container))).toEqual([41, 809]);
 });
 
 it.each([

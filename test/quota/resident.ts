@@ -15,8 +15,8 @@ import { expectHealthy, patiently, startStore } from './processes.js';
 /** The heap that Node chooses in a container of 512 MiB, and the limit that it reports there. */
 export const asIn512MiB = [
   '--max-old-space-size=256',
-  // Node's default in such a container. Here V8 sees the whole machine, for which Node 24 would take 64.
-  '--max-semi-space-size=1',
+  // Node's default in such a container. Here V8 sees the whole machine, for which Node would take 32.
+  '--max-semi-space-size=4',
   '--import=data:text/javascript,process.constrainedMemory=()=>2**29',
 ];
 

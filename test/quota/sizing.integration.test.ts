@@ -23,7 +23,7 @@ it.runIf(process.platform === 'linux')("the guide's container holds its keys, an
     // The heap that Node chooses in that container, and the limit that it reports there.
     execArgv: [
       `--max-old-space-size=${container / 2}`,
-      '--max-semi-space-size=1',
+      '--max-semi-space-size=4',
       `--import=data:text/javascript,process.constrainedMemory=()=>${container}*2**20`,
     ],
   });

@@ -2,14 +2,14 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
-/** Module hooks by which no file of the host can be loaded. */
-const hooks = `export const load = (url, context, next) => {
-  if (/systems.iron(kv|rsm).host/.test(url)) throw new Error('host code is loaded');
-  return next(url, context);
-};`;
-
-const program = `import { register } from 'node:module';
-register(${JSON.stringify(`data:text/javascript,${encodeURIComponent(hooks)}`)});
+/** Imports a module under a hook by which no file of the host can be loaded. */
+const program = `import { registerHooks } from 'node:module';
+registerHooks({
+  load: (url, context, next) => {
+    if (/systems.iron(kv|rsm).host/.test(url)) throw new Error('host code is loaded');
+    return next(url, context);
+  },
+});
 await import(process.argv[1]);`;
 
 const load = (file: string): string => {

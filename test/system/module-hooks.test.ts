@@ -1,8 +1,7 @@
-/** The hooks that Node 26 uses, called directly so that the tests run on every version. */
-import module, { type ResolveFnOutput, type ResolveHookContext } from 'node:module';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { inThreadHooks, load, resolve } from '../../src/system/modules/hooks.js';
-import { registerModuleHooks } from '../../src/system/modules/in-thread.js';
+/** The hooks that load users' modules, called directly. */
+import type { ResolveFnOutput, ResolveHookContext } from 'node:module';
+import { describe, expect, it } from 'vitest';
+import { moduleHooks } from '../../src/system/modules/hooks.js';
 
 const importedBy = (parentURL: string, condition = 'import'): ResolveHookContext =>
   ({ parentURL, conditions: ['node', condition], importAttributes: {} }) as ResolveHookContext;
@@ -14,55 +13,27 @@ const resolveInProject = (specifier: string, context?: Partial<ResolveHookContex
   throw Object.assign(new Error(`no ${specifier}`), { code: 'ERR_MODULE_NOT_FOUND' });
 };
 
-describe.each([
-  ['synchronous', inThreadHooks],
-  ['asynchronous', { resolve, load }],
-] as const)('the %s hooks', (_, hooks) => {
-  const urlOf = async (specifier: string, parent: string): Promise<string> =>
-    (await hooks.resolve(specifier, importedBy(parent), resolveInProject)).url;
+describe('the module hooks', () => {
+  const hooks = moduleHooks({ virtualModules: new Map(), onImport: () => {}, onLoad: () => {} });
+  const urlOf = (specifier: string, parent: string, condition?: string): string =>
+    hooks.resolve(specifier, importedBy(parent, condition), resolveInProject).url;
 
-  it('find TypeScript sources, and pass on the mark of a copy', async () => {
-    expect(await urlOf('./host.js', 'file:///p/system.ts?apart=judge')).toBe('file:///p/host.ts?apart=judge');
-    await expect(urlOf('./host.js', 'file:///p/system.mjs')).rejects.toThrow('no ./host.js');
+  it('find TypeScript sources, and pass on the mark of a copy', () => {
+    expect(urlOf('./host.js', 'file:///p/system.ts?apart=judge')).toBe('file:///p/host.ts?apart=judge');
+    expect(() => urlOf('./host.js', 'file:///p/system.mjs')).toThrow('no ./host.js');
   });
 
-  it('resolve the package from the copy that runs', async () => {
-    expect(await urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toBe(
-      new URL('../../dist/', import.meta.url).href,
-    );
+  it('resolve the package from the copy that runs', () => {
+    expect(urlOf('ironkeel', 'file:///p/system.ts?apart=judge')).toBe(new URL('../../dist/', import.meta.url).href);
   });
 
-  it('strip types', async () => {
+  it('strip types', () => {
     const context = { ...importedBy(''), format: undefined };
-    const loaded = await hooks.load('file:///p/a.ts', context, () => ({ format: 'module', source: 'let a: number;' }));
+    const loaded = hooks.load('file:///p/a.ts', context, () => ({ format: 'module', source: 'let a: number;' }));
     expect(loaded.source).toBe('let a;');
   });
-});
 
-it('the synchronous hooks leave require alone', () => {
-  const context = importedBy('file:///p/a.ts?apart=judge', 'require');
-  expect(inThreadHooks.resolve('./b.ts', context, resolveInProject).url).toBe('file:///p/b.ts');
-});
-
-describe('registration', () => {
-  const { node } = process.versions;
-  const original = { register: module.register, registerHooks: Reflect.get(module, 'registerHooks') as unknown };
-  const pretendNode = (value: string): unknown => Object.defineProperty(process.versions, 'node', { value });
-
-  afterEach(() => {
-    pretendNode(node);
-    Object.assign(module, original);
-  });
-
-  it.each([
-    ['24.0.0', 1, 0],
-    ['24.12.0', 0, 1],
-    ['26.0.0', 0, 1],
-  ])('on Node %s uses the interface that is not deprecated', (version, asynchronous, synchronous) => {
-    const [register, registerHooks] = [vi.fn(), vi.fn()];
-    pretendNode(version);
-    Object.assign(module, { register, registerHooks });
-    registerModuleHooks(inThreadHooks, new URL('file:///hooks.js'));
-    expect([register.mock.calls.length, registerHooks.mock.calls.length]).toEqual([asynchronous, synchronous]);
+  it('leave require alone', () => {
+    expect(urlOf('./b.ts', 'file:///p/a.ts?apart=judge', 'require')).toBe('file:///p/b.ts');
   });
 });

@@ -1,7 +1,6 @@
 /** Module hooks that apply a plant's patches while files are loaded (Node's customization hooks). */
-import type { InitializeHook, LoadFnOutput, LoadHook } from 'node:module';
+import { type LoadFnOutput, registerHooks } from 'node:module';
 import { applyPatch, type Patch } from '../../checks/plants/plant.js';
-import { registerModuleHooks } from '../../system/modules/in-thread.js';
 
 const patched = (patches: readonly Patch[], url: string, loaded: LoadFnOutput): LoadFnOutput => {
   const file = url.replace(/ts$/, 'js');
@@ -12,20 +11,6 @@ const patched = (patches: readonly Patch[], url: string, loaded: LoadFnOutput): 
   return { ...loaded, source: concerning.reduce(applyPatch, source) };
 };
 
-let received: readonly Patch[] = [];
-
-/** Takes the patches from the loader. */
-export const initialize: InitializeHook<readonly Patch[]> = (data) => {
-  received = data;
-};
-
-/** Loads a file, patched where a patch names it. */
-export const load: LoadHook = async (url, context, next) => patched(received, url, await next(url, context));
-
 /** Applies `patches` to every module that this process loads from now on. */
 export const registerPatches = (patches: readonly Patch[]): void =>
-  void registerModuleHooks(
-    { load: (url, context, next) => patched(patches, url, next(url, context)) },
-    new URL(import.meta.url),
-    patches,
-  );
+  void registerHooks({ load: (url, context, next) => patched(patches, url, next(url, context)) });

@@ -2,14 +2,12 @@
  * The child process of one trial: it receives a plant's patches and a range of seeds, simulates them, and sends back
  * what the checks reported. It imports patched code only after the hooks are registered.
  */
-import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { preventHangAtExit } from '../../platform/exit.js';
 import { registerPatches } from './plant-hooks.js';
 import { preloadFramework } from './preload.js';
 import type { Trial, TrialAnswer } from './trial.js';
 
 const answerTo = async (trial: Trial): Promise<TrialAnswer> => {
-  tuneEngineForSimulation();
   await preloadFramework(trial.patches, true);
   registerPatches(trial.patches);
   try {

@@ -2,7 +2,6 @@
 
 import type { JobAnswer, JobRequest } from '../../campaign/job-process.js';
 import type { Outcome } from '../../campaign/kind.js';
-import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { preventHangAtExit } from '../../platform/exit.js';
 import { kindOf } from './kinds/kinds.js';
 
@@ -20,7 +19,6 @@ const answerTo = async (request: JobRequest): Promise<JobAnswer> => {
   }
 };
 
-tuneEngineForSimulation();
 preventHangAtExit();
 process.on('message', async (request: JobRequest) => {
   process.send?.(await answerTo(request));

@@ -13,7 +13,6 @@ import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/si
 import { type ExecutedScript, recordCoverage } from '../../checks/simulator/line-coverage/recorder.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { otherRunsWarning } from '../../checks/simulator/simulator-version.js';
-import { tuneEngineForSimulation } from '../../checks/simulator/v8-flags.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { checkName } from '../../refinement/check-kind.js';
 import { subjectNamed } from '../../registry/subject.js';
@@ -248,7 +247,6 @@ const orFailure = async (
 
 /** The simulation and the campaign that the flags select. */
 export const planSimulation = async (system: string, flags: SimulateFlags) => {
-  tuneEngineForSimulation();
   const runner = runnerOf(flags.run);
   const steering = await steeringOf(system, flags.plant);
   const named: Parameters<typeof simulationNamed> = [system, runner, flags.application, steering];

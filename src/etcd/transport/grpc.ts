@@ -74,8 +74,6 @@ export class GrpcWire implements Wire {
   end(error: EtcdError | undefined): void {
     const { output, isOpen } = this.#exchange;
     if (!isOpen) return;
-    // The client's own reset is on its way, and Node does not report one for a stream that has closed.
-    if (error?.code === codes.deadlineExceeded) this.#exchange.countReset();
     const status = error ? { 'grpc-status': error.code, 'grpc-message': percentEncoded(error.details) } : ok;
     if (output.headersSent) output.on('wantTrailers', () => output.sendTrailers(status));
     else output.respond({ ...head, ...status }, { endStream: true });

@@ -12,19 +12,15 @@ export class Http2Exchange implements Exchange {
   readonly input: ServerHttp2Stream;
   readonly output: ServerHttp2Stream;
   onClose: (() => void) | undefined;
-  #onReset: (() => void) | undefined;
   #linger: NodeJS.Timeout | undefined;
 
-  /** `onReset` is called at most once, if the client has reset the stream or is likely to. */
-  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Account, onReset?: () => void) {
+  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Account) {
     this.method = headers[':method'] ?? '';
     this.url = headers[':path'] ?? '';
     this.headers = headers;
     this.connection = connection;
     this.input = this.output = stream;
-    this.#onReset = onReset;
     const close = (): void => {
-      if (stream.aborted || stream.rstCode) this.countReset();
       clearTimeout(this.#linger);
       this.onClose?.();
       this.onClose = undefined;
@@ -39,11 +35,6 @@ export class Http2Exchange implements Exchange {
     return !this.output.closed && !this.output.destroyed;
   }
 
-  countReset(): void {
-    this.#onReset?.();
-    this.#onReset = undefined;
-  }
-
   respond(status: number, headers: OutgoingHttpHeaders): void {
     if (this.isOpen) this.output.respond({ ':status': status, ...headers });
   }
@@ -55,7 +46,6 @@ export class Http2Exchange implements Exchange {
     if (stream.readableEnded) return;
     stream.resume();
     if (stream.endAfterHeaders) return;
-    this.countReset();
     this.#linger = setInterval(() => stream.writableLength === 0 && stream.close(), lingerMs).unref();
   }
 }

@@ -5,7 +5,6 @@ import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { Gate } from '../../ports/memory/gate.js';
 import { Account } from './accounts.js';
 import { Http2Exchange } from './http2-exchange.js';
-import { limitsResets, ResetGuard } from './reset-guard.js';
 import { UploadWindow } from './upload-window.js';
 
 const pingPeriodMs = 120_000;
@@ -63,7 +62,6 @@ export class Http2Connections {
     this.#server.on('session', (session) => {
       const account = new Account(memory, () => session.destroy());
       account.window = new UploadWindow(session, wideWindows, (bytes) => account.add(bytes));
-      const guard = limitsResets ? new ResetGuard(() => session.close()) : undefined;
       this.#sessions.add(session);
       keepAlive(session);
       if (onRefused !== undefined) watchRefusals(session, onRefused);
@@ -71,7 +69,7 @@ export class Http2Connections {
       session.on('stream', (stream, headers) => {
         this.#streams++;
         stream.on('close', this.#onStreamClose);
-        const exchange = new Http2Exchange(stream, headers, account, guard?.opened(headers));
+        const exchange = new Http2Exchange(stream, headers, account);
         if (exchange.isOpen) serve(exchange);
       });
     });

@@ -9,8 +9,7 @@ import type { Entry } from '../shared/messages.js';
 /** It has 31 bits, so that an array holds it without an allocation. */
 const checksumOf = ({ term, stamp, data }: Entry): number => {
   const seed = (Math.imul(term, 0x9e3779b1) ^ stamp) >>> 0;
-  // For no bytes, Node 20 returns either the seed or 0, depending on whether the array's buffer has been read.
-  return (data.length === 0 ? seed : crc32(data, seed)) >> 1;
+  return crc32(data, seed) >> 1;
 };
 
 /** The checksums of a log's entries, each taken when the entry was appended. */

@@ -76,13 +76,10 @@ describe('without a server', () => {
   });
 
   it('a command says what to install if the NATS client is missing', async () => {
-    const hooks = bench.file(
-      'hooks.mjs',
-      "export const resolve = (name, context, next) => next(name.replace(/^@nats-io\\//, '$&missing-'), context);",
-    );
-    const loader = bench.file('loader.mjs', `(await import('node:module')).register('file://${hooks}');`);
+    const resolve = "(name, context, next) => next(name.replace(/^@nats-io\\//, '$&missing-'), context)";
+    const loader = bench.file('loader.mjs', `(await import('node:module')).registerHooks({ resolve: ${resolve} });`);
     const words = ['campaign', 'cancel', 'c', '--server', await closedPort()];
-    expect(await bench.startWith({ execArgv: ['--no-warnings', '--import', loader] }, words).ended).toMatchObject({
+    expect(await bench.startWith({ execArgv: ['--import', loader] }, words).ended).toMatchObject({
       code: 2,
       stderr:
         'ironkeel: Campaigns need the NATS client, so install it beside ironkeel: npm install @nats-io/transport-node@3 @nats-io/jetstream@3 @nats-io/kv@3 @nats-io/obj@3\n',

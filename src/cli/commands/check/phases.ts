@@ -1,7 +1,6 @@
 /** Decides which phases of `ironkeel check` apply to its argument, and shares the time between them. */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { tuneEngineForSimulation } from '../../../checks/simulator/v8-flags.js';
 import { configBeside, readDeployment } from '../../../registry/deployed.js';
 import { serviceNamed, subjectNamed } from '../../../registry/subject.js';
 import { simulationNamed, systemNamed } from '../../../registry/systems.js';
@@ -107,7 +106,6 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
       [await specPhase(name, ms, true, safetyOnly)],
       [...omitted, 'simulation: no cluster.yaml beside the spec names it'],
     );
-  tuneEngineForSimulation();
   if (application !== undefined) return checkApplication(name, system, { ...options, application });
   // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
   await simulationNamed(system, 'host');

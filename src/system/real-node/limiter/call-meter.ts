@@ -1,10 +1,8 @@
 /** Measures a slow call of users' code while it runs. */
 import { collectGarbage, oldSpaceBytes, usedHeapBytes } from '../../../platform/heap.js';
 
-/** Bound now, because a stored build runs with other functions on `process`. Node 20 has no time for one thread. */
-const cpuUsage = ((Reflect.get(process, 'threadCpuUsage') ?? process.cpuUsage) as typeof process.cpuUsage).bind(
-  process,
-);
+/** Bound now, because a stored build runs with other functions on `process`. */
+const cpuUsage = process.threadCpuUsage.bind(process);
 
 /** The CPU time that this thread has used. */
 export const cpuMs = (): number => {
