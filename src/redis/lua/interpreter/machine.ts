@@ -34,8 +34,8 @@ type RuntimeName =
   | 'malloc'
   | 'free'
   | 'setThrew'
-  | 'stackSave'
-  | 'stackRestore'
+  | 'emscripten_stack_get_current'
+  | '_emscripten_stack_restore'
   | 'emscripten_stack_init'
   | 'emscripten_stack_get_base'
   | 'emscripten_stack_get_end'
@@ -107,13 +107,12 @@ export class Machine {
   /** Returns to the saved state, including that of `malloc`. It works even after an exception interrupted Lua. */
   restore(): void {
     for (const { address, bytes } of this.#saved) this.heap.set(bytes, address);
-    this.c.stackRestore(this.c.emscripten_stack_get_base());
+    this.c._emscripten_stack_restore(this.c.emscripten_stack_get_base());
   }
 
   /** Memory management and error handling. Every other import, such as those for files and processes, throws. */
   #importsOf(module: object): Imports {
     const provided: Imports[string] = {
-      emscripten_memcpy_js: (to, from, length) => void this.heap.copyWithin(to, from, from + length),
       emscripten_resize_heap: (bytes) => this.#grow(bytes >>> 0),
       _emscripten_throw_longjmp: () => {
         throw longjmp;
@@ -139,12 +138,12 @@ export class Machine {
 
   /** Emscripten's side of `setjmp`. Other exceptions pass through, so Lua cannot catch them. */
   #invoke(pointer: number, first: number, second: number): void {
-    const stackPointer = this.c.stackSave();
+    const stackPointer = this.c.emscripten_stack_get_current();
     try {
       this.c.__indirect_function_table.get(pointer)(first, second);
     } catch (thrown) {
       if (thrown !== longjmp) throw thrown;
-      this.c.stackRestore(stackPointer);
+      this.c._emscripten_stack_restore(stackPointer);
       this.c.setThrew(1, 0);
     }
   }
