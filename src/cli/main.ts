@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { preventHangAtExit } from '../platform/exit.js';
+import { containDetachedErrors } from '../protocol/purity/detached-errors.js';
 import { ImpureStep } from '../protocol/purity/pure.js';
 import { addSystems } from '../registry/systems.js';
 import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
@@ -165,6 +166,8 @@ export const main = async (argv: readonly string[], systems: Readonly<Record<str
     argv[0] === 'serve' ? prepareNodeProcess(argv) : { exit: exitWith, fail: internal };
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
+  // A checker must not pass code whose asynchronous work fails.
+  if (!['check', 'simulate', 'explore'].includes(argv[0] ?? '')) containDetachedErrors();
   listenForInterrupts();
   preventHangAtExit();
   addSystems(systems);

@@ -1,6 +1,8 @@
 /** A timeout of `node:vm` terminates a step without running its `finally` blocks, which undo the checks' changes. */
 import { saveAmbient } from './ambient.js';
 import { saveOptimization } from './call-stack.js';
+import { saveOrigin } from './detached-errors.js';
+import { watchInheritedObjects } from './inherited-objects.js';
 import { setStepMode, stepMode } from './mode.js';
 
 /**
@@ -11,6 +13,8 @@ export const savePurityState = (): (() => void) => {
   const mode = stepMode();
   const restoreAmbient = saveAmbient();
   const restoreOptimization = saveOptimization();
+  const restoreOrigin = saveOrigin();
+  const restoreInherited = watchInheritedObjects();
   // A run on views replaces these.
   const clone = structuredClone;
   const { isFrozen } = Object;
@@ -19,6 +23,8 @@ export const savePurityState = (): (() => void) => {
     setStepMode(mode);
     restoreAmbient();
     restoreOptimization();
+    restoreOrigin();
+    restoreInherited();
     globalThis.structuredClone = clone;
     Object.assign(Object, { isFrozen });
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });

@@ -84,11 +84,19 @@ class WriteRefused extends ImpureStep {
   }
 }
 
-const notDeterministic = (words: StepWords, why: string): ImpureStep =>
-  new ImpureStep(`${words.name} is not deterministic, so a restart could not replay it: ${why}`);
+/** Two runs of one call have had different results. */
+export class NotDeterministic extends ImpureStep {
+  /** The `name` of the function's `StepWords`. */
+  readonly step: string;
+
+  constructor(words: StepWords, why: string) {
+    super(`${words.name} is not deterministic, so a restart could not replay it: ${why}`);
+    this.step = words.name;
+  }
+}
 
 const dependsOn = (words: StepWords, { name, kind }: Source): ImpureStep =>
-  notDeterministic(words, `it depends on ${name}. ${kind === 'clock' ? words.clock : words.random}`);
+  new NotDeterministic(words, `it depends on ${name}. ${kind === 'clock' ? words.clock : words.random}`);
 
 const runUnder = <A extends readonly unknown[], R>(
   words: StepWords,
@@ -149,7 +157,8 @@ class SecretCheck {
 
   #assertNotKept(result: unknown, earlier: Probe | undefined, later: Probe): void {
     if (earlier?.secrets?.mayBeKeptIn(result, later.secrets)) this.#kept = earlier.secretSource;
-    if (this.#kept !== undefined) throw dependsOn(this.#words, this.#kept);
+    // This verdict belongs to the process and not to one call, so it must stop the node.
+    if (this.#kept !== undefined) throw new ImpureStep(dependsOn(this.#words, this.#kept).message);
   }
 }
 
@@ -182,7 +191,7 @@ export const deterministic = <A extends readonly unknown[], R>(
       // merely log the time, and differ because of a counter in its module.
       if (early.source && !runsDiffer(result, runUnder(words, new Probe(0), run, args)))
         throw dependsOn(words, early.source);
-      throw notDeterministic(
+      throw new NotDeterministic(
         words,
         `two calls with the same arguments gave different results${placeOf(path)}. Keep counters and other variables in the state, not in the module`,
       ).quoting(placeOf(path));
@@ -191,7 +200,7 @@ export const deterministic = <A extends readonly unknown[], R>(
     const twin = checked.twin as typeof step;
     const inTwin = runsDiffer(result, runUnder(words, new Probe(0), wrap?.(twin) ?? twin, args));
     if (inTwin === undefined) return result;
-    throw notDeterministic(
+    throw new NotDeterministic(
       words,
       `its result${placeOf(inTwin)} depends on a time or a random number that its module read while loading. Use a constant`,
     ).quoting(placeOf(inTwin));

@@ -82,6 +82,17 @@ const extraKeyOf = (items: readonly unknown[]): string | symbol | undefined => {
   return keys[keys.lastIndexOf('length') + 1];
 };
 
+const copiedMapWords =
+  'holds the private fields of a map, as structuredClone, JSON or a spread copies them, and is no longer a map. Keep the map itself, which never changes, and copy only the plain parts of the state';
+
+/** Such a copy could be stored, but no request could read its entries again. */
+const isCopiedMap = (firstKey: string | undefined, fields: PlainObject): boolean => {
+  if (firstKey !== 'trie' && firstKey !== 'tree') return false;
+  const { trie, count, tree } = fields;
+  if (Array.isArray(trie)) return isObject(trie[0]) && typeof trie[1] === 'number' && typeof count === 'number';
+  return isObject(tree) && 'owner' in tree && ('digits' in tree || ('keys' in tree && 'values' in tree));
+};
+
 /** The items of the previous array, each of which can be taken once. */
 class EarlierItems {
   readonly items: readonly unknown[];
@@ -156,6 +167,7 @@ class Copier {
     this.#charge(value, keys.length);
     if (Object.getOwnPropertySymbols(value).length > 0) this.#refuse(symbolKeyWords);
     if (this.#occasion !== 'reload') {
+      if (isCopiedMap(keys[0], copy)) this.#refuse(copiedMapWords);
       const names = Object.getOwnPropertyNames(value);
       if (names.length > keys.length) this.#lose(names.find((name) => !Object.hasOwn(copy, name)));
     }

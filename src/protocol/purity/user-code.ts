@@ -11,6 +11,8 @@ export interface UserCode {
   readonly nonStrict?: string | undefined;
   /** Code that may hide a write in another way, such as `Reflect.set`. Release 0.8.0 did not look for it. */
   readonly indirect?: string | undefined;
+  /** Code that turns the error of a write into a rejected promise, which only a service survives. */
+  readonly asynchronous?: string | undefined;
   /** Code that may catch the error of a write. */
   readonly catches?: string | undefined;
 }
@@ -26,6 +28,7 @@ export const noteUserCode = (found: UserCode): void => {
     commonJs: known.commonJs ?? found.commonJs,
     nonStrict: known.nonStrict ?? found.nonStrict,
     indirect: known.indirect ?? found.indirect,
+    asynchronous: known.asynchronous ?? found.asynchronous,
     catches: known.catches ?? found.catches,
   };
 };

@@ -2,8 +2,6 @@
 
 import { asOneRequest } from '../../platform/signals.js';
 import { stackSlots } from '../../protocol/purity/call-stack.js';
-import { applyWords } from '../../protocol/purity/machine.js';
-import { pureStep } from '../../protocol/purity/pure.js';
 import { joinPiece, pieceOf, wholeOrPieceOf } from '../../protocol/values/pieces.js';
 import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
@@ -18,10 +16,11 @@ import { bytesOf } from '../../system/service/machine.js';
 import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../shared/application.js';
 import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';
+import { applyingAlone, checkedTick } from './checked-calls.js';
 import { executeCommand } from './commands.js';
 import { containmentOf } from './containment.js';
 import { editMistake } from './edits.js';
-import { applyOperation, fireTimers, withEntry } from './execution.js';
+import { applyOperation, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
 import { admitsTick } from './rehearsal.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
@@ -35,16 +34,14 @@ const nextDueMs = (app: unknown): number =>
 const timersOf = (code: ServiceCode): Expiry<unknown> => {
   // Measured now, because the first timer may fire at any depth.
   stackSlots();
-  const fire = pureStep(applyWords("a timer's request"), (app: ManagedState, nowMs: number) => ({
-    state: fireTimers(code, app, nowMs),
-  }));
+  const fire = checkedTick(code);
   return {
     isPending: (app) => isManaged(app) && app.timers.queue.size > 0,
     hasBacklog: (app, nowMs) => nextDueMs(app) <= nowMs,
     nextDueMs,
     admitsTick: (app, nowMs) => nextDueMs(app) > nowMs || admitsTick(code, app as ManagedState, nowMs),
     sweep: (app, nowMs) =>
-      isManaged(app) && nextDueMs(app) <= nowMs ? code.repairing(app, () => fire(app, nowMs)).state : app,
+      isManaged(app) && nextDueMs(app) <= nowMs ? code.repairing(app, () => fire(app, nowMs)) : app,
   };
 };
 
@@ -129,6 +126,7 @@ export const serviceApplication = (
       return received;
     },
   });
+  const apply = applyingAlone(code, checked.apply);
   return {
     ...checked,
     // A node learns both from its data directory, after it has loaded the application.
@@ -138,8 +136,7 @@ export const serviceApplication = (
     get initial() {
       return code.initial;
     },
-    apply: (app, operation, nowMs) =>
-      asOneRequest(() => code.repairing(app, () => checked.apply(app, operation, nowMs))),
+    apply: (app, operation, nowMs) => asOneRequest(() => code.repairing(app, () => apply(app, operation, nowMs))),
     api,
     serviceCode: () => code,
     ...watchedReads(code),

@@ -17,7 +17,7 @@ export interface Timer {
 
 export interface TimerFailure {
   /** `disputed`: no majority of the replicas had the same result. */
-  readonly cause: AbortCause | 'disputed';
+  readonly cause: AbortCause | 'disputed' | 'nondeterministic';
   /** The attempts so far. */
   readonly count: number;
 }

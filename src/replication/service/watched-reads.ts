@@ -1,4 +1,5 @@
 /** Finds out what the reply to a watched read depends on. */
+import { asUserCall } from '../../protocol/purity/detached-errors.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
@@ -38,7 +39,8 @@ export const dependenciesOf = (
   const { view, finish } = tracked(seenStateOf(app));
   // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
   const isAlike = E.tryCatch(() => {
-    const returned = definition.apply(view, service.language.argumentsOf(request.right));
+    const args = service.language.argumentsOf(request.right);
+    const returned = asUserCall(request.right.tag, () => definition.apply(view, args));
     return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
   }, E.toError);
   return E.isRight(isAlike) && isAlike.right ? holdsIn(code, service, finish()) : undefined;

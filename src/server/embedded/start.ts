@@ -1,5 +1,6 @@
 /** Runs the node of `ironkeel serve` without taking over the process. */
 
+import { containDetachedErrors } from '../../protocol/purity/detached-errors.js';
 import { serviceOf } from '../../registry/operations.js';
 import { exitCodes } from '../../system/define/tools/outcome.js';
 import { NodeEvents } from '../../system/monitoring/events.js';
@@ -83,6 +84,7 @@ let loading: Promise<unknown> = Promise.resolve();
 export const start: Starter['start'] = async (path, options) => {
   const { node: id, onEvent = logWriter(id, 'warn', (line) => process.stderr.write(line)) } = options;
   const flags = flagsOf(path, options);
+  containDetachedErrors();
   const preparing = loading.then(async () => {
     const { loaded, run } = await prepareNode(flags);
     return { run, refusesEmptyRequests: loaded.config.application === 'kv' || (await serviceOf(loaded)) !== undefined };

@@ -11,9 +11,11 @@ const findingsOf = (modules: readonly BuildModule[]): UserCode => {
   return findingsIn(files, hidingCommonJs(files));
 };
 
-/** Notes whether the build may catch the error of a write to frozen state. */
-export const noteCatchesIn = (modules: readonly BuildModule[]): void =>
-  noteUserCode({ catches: findingsOf(modules).catches });
+/** Notes whether the build may hide the error of a write to frozen state. */
+export const noteCatchesIn = (modules: readonly BuildModule[]): void => {
+  const { catches, indirect, asynchronous } = findingsOf(modules);
+  noteUserCode({ catches, indirect, asynchronous });
+};
 
 /** Notes the CommonJS of a build too. A program that embeds the node may have loaded it before the hooks saw it. */
 export const noteCodeIn = (modules: readonly BuildModule[]): void => noteUserCode(findingsOf(modules));

@@ -2,6 +2,7 @@
 
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
+import { asUserCall } from '../../protocol/purity/detached-errors.js';
 import { freeze, pathText } from '../../protocol/purity/storable.js';
 import type { PlainObject } from '../../protocol/values/kind.js';
 import { misfitWords } from '../../refinement/service-control.js';
@@ -73,7 +74,8 @@ export const shapeMistake = (active: Definition, next: Definition, state: unknow
 const breach = ({ invariants }: Definition, rule: string, state: unknown): string | undefined => {
   freeze(state);
   try {
-    return evidenceOf(invariants[rule]?.(state), () => ({})) === undefined ? undefined : 'does not hold';
+    const verdict = asUserCall('an invariant', () => invariants[rule]?.(state));
+    return evidenceOf(verdict, () => ({})) === undefined ? undefined : 'does not hold';
   } catch (thrown) {
     return thrown instanceof TypeError ? 'throws a TypeError' : 'throws';
   }

@@ -2,6 +2,8 @@
 
 import type { Successor } from '../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../protocol/purity/call-stack.js';
+import { asUserCall } from '../../protocol/purity/detached-errors.js';
+import { inheritedWriteWords, watchInheritedObjects } from '../../protocol/purity/inherited-objects.js';
 import { isWriteRefused, unlessInMemory } from '../../protocol/purity/pure.js';
 import { growthOf } from '../../protocol/values/footprint.js';
 import type { Rehearser } from '../../refinement/call-limiter.js';
@@ -86,10 +88,12 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       reportFailure(service.name, request.tag, { reply, thrown });
       return refusing(s, id, reply);
     };
+    const undoWrites = namesAborts(s.usage) ? watchInheritedObjects() : undefined;
     let next: Next;
     try {
-      next = warmedUp(onInput);
+      next = asUserCall(request.tag, () => warmedUp(onInput));
     } catch (thrown) {
+      undoWrites?.();
       if (thrown instanceof StopNode || isWriteRefused(thrown)) throw thrown;
       // A replay may have enough memory, and would then reach another state.
       if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
@@ -97,6 +101,7 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       if (isStackOverflow(thrown)) return failed(overflowFailure(request.tag), thrown);
       return failed(failure(`onInput threw ${thrownText(thrown)} on ${request.tag}`), thrown);
     }
+    if (undoWrites?.()) return failed(failure(`onInput ${inheritedWriteWords}`));
     if (dismissPromise(next?.state.state))
       return failed(failure('onInput returned a promise: it must not be asynchronous'));
     if (next === undefined || !exceedsQuota(service, request, s, next)) return next;

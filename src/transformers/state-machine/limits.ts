@@ -23,6 +23,7 @@ import {
 import { reportFailure, reportResult } from '../../system/service/failures.js';
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf, requestIn, textOf } from '../../system/service/machine.js';
+import { failsAlone, nondeterminismFailure } from '../../system/service/nondeterminism.js';
 import {
   configured,
   confirmingVersion,
@@ -156,7 +157,15 @@ const withinLimits =
       const name = textOf(request).slice(abortMark(cause).length);
       return refused(name, abortFailure(name, cause));
     }
-    const { state, reply } = underVersion(usage, () => machine.apply(before, request, timeMs));
+    let applied: Omit<Limited<A>, 'usage'>;
+    try {
+      applied = underVersion(usage, () => machine.apply(before, request, timeMs));
+    } catch (error) {
+      const parsed = requestIn(service.language, request);
+      if (!failsAlone(error, 'apply') || !namesAborts(usage) || E.isLeft(parsed)) throw error;
+      return refused(parsed.right.tag, nondeterminismFailure(service.name, parsed.right.tag, error));
+    }
+    const { state, reply } = applied;
     const { limitBytes, usedBytes = 0 } = usage;
     if (limitBytes === undefined || state === before) return { state, reply, usage };
     const { bytes, entries } = growthOf(before, state);

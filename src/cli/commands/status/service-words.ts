@@ -55,7 +55,8 @@ const timerWords = (known: readonly Known[]): string => {
   const lines = next.map(({ request, cause, failures, retryInMs }) => {
     const timer = `A timer for ${printable(request)}`;
     const known = abortCauses.find((one) => one === cause);
-    const what = known ? abortClause(timer, known) : `${timer} had no result on which a majority agreed`;
+    const other = cause === 'nondeterministic' ? 'is not deterministic' : 'had no result on which a majority agreed';
+    const what = known ? abortClause(timer, known) : `${timer} ${other}`;
     const attempts = failures === 1 ? '' : ` (${failures} attempts)`;
     return `${what}${attempts}. It runs again in ${Math.ceil(retryInMs / 1000)} s, or when you deploy new code.\n`;
   });

@@ -1,0 +1,42 @@
+/** What a request leaves behind in the process does not end a node, or its replay. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import { clusterOf, patiently } from './forms.js';
+
+const source = `import { E } from 'ironkeel';
+const notify = async (text) => { throw new Error('no mail for ' + text); };
+const mistakes = {
+  rejected: (list) => (notify('ann@example.org'), [...list, 1]),
+  timeout: (list) => (setTimeout(() => list.push(0), 1), [...list, 2]),
+  swallowed: (list) => (E.tryCatch(() => list.push(0), String), list),
+  dated: (list) => [...list, Date.now()],
+};
+export const api = service({ name: 'list', init: [], requests: {
+  add: { args: { how: S.text(16) }, apply: (list, { how }) => [Object.hasOwn(mistakes, how) ? mistakes[how](list) : list, 'ok'] },
+  all: { returns: S.list(S.nat, 9), read: (list) => list },
+} });`;
+
+it('a node survives a rejection, a throwing callback, a hidden write and a clock, also in its replay', async () => {
+  const { serve, kill, ask, nodes } = await clusterOf('application on ironrsm', 1, '', source);
+  await serve('a');
+  expect([await ask('add rejected'), await ask('add timeout')]).toEqual(['ok', 'ok']);
+  expect(await ask('add swallowed')).toContain('in place');
+  expect(await ask('add dated')).toContain('add is not deterministic');
+  await expect.poll(() => nodes.get('a').stderr, patiently).toMatch(/add started asynchronous work.*pages\.mjs/);
+  expect(nodes.get('a').stderr).not.toContain('ann@example.org');
+  await kill('a');
+  await serve('a');
+  expect(await ask('all')).toBe('[1,2]');
+});
+
+it("the process's own errors still end it, also after a call was terminated", async () => {
+  const url = (path: string): string => JSON.stringify(new URL(`../../dist/src/${path}.js`, import.meta.url));
+  const program = `import { asUserCall, containDetachedErrors } from ${url('protocol/purity/detached-errors')};
+    import { endsWithin } from ${url('refinement/ends-within')};
+    containDetachedErrors();
+    endsWithin(20, () => asUserCall('spin', () => { for (;;); }));
+    Promise.reject(new Error('a bug of the node'));`;
+  const ended = promisify(execFile)(process.execPath, ['--input-type=module', '-e', program]);
+  await expect(ended).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('Error: a bug of the node') });
+});
