@@ -16,7 +16,7 @@ const isUserLoading = (): boolean => {
   const frames = (new Error().stack ?? '').split('\n');
   Error.stackTraceLimit = stackTraceLimit;
   const others = ['/node_modules/', 'node:', 'at async ', ownDirectory, fileURLToPath(ownDirectory)];
-  const evaluation = frames.findIndex((frame) => frame.includes('ModuleJob.run'));
+  const evaluation = frames.findIndex((frame) => frame.includes('node:internal/modules/esm/module_job'));
   return frames
     .slice(0, Math.max(0, evaluation))
     .some((frame) => /:\d+:\d+/.test(frame) && !others.some((other) => frame.includes(other)));
