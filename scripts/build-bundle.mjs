@@ -10,8 +10,11 @@ const dist = resolve('dist');
 const directory = join(dist, 'bundle');
 const inDist = (path) => relative(dist, path).replaceAll(sep, '/');
 
-/** Every command needs these. All other packages are loaded from node_modules when they are used. */
-const bundledPackage = /^(commander|dgram-as-promised|fp-ts|io-ts|msgpackr|yaml)(\/|$)/;
+/**
+ * Every command needs these, or in the case of leven, `require` would not find its default export. All other packages
+ * are loaded from node_modules when they are used.
+ */
+const bundledPackage = /^(commander|dgram-as-promised|fp-ts|io-ts|leven|msgpackr|yaml)(\/|$)/;
 
 /** The host, the judge and the spec each load their own instance of a built-in application. */
 const applications = 'src/replication/shared/applications';

@@ -1,5 +1,5 @@
 /** The license notices that must accompany bundled libraries. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The packages that the modules at these paths belong to. */
@@ -9,5 +9,6 @@ export const librariesIn = (moduleIds) =>
 /** A package's name, version and license. Throws if it has no license file. */
 export const noticeOf = (library) => {
   const read = (name) => readFileSync(join('node_modules', library, name), 'utf8');
-  return `${library} ${JSON.parse(read('package.json')).version}\n\n${read('LICENSE').replaceAll('\r', '').trim()}\n`;
+  const license = readdirSync(join('node_modules', library)).find((name) => /^license$/i.test(name)) ?? 'LICENSE';
+  return `${library} ${JSON.parse(read('package.json')).version}\n\n${read(license).replaceAll('\r', '').trim()}\n`;
 };
