@@ -111,7 +111,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.role }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: Renew it, as in docs/guides/secure.md. Clients cannot connect after it has expired.
+          description: Renew it, as in docs/guides/change-credentials.md. Clients cannot connect after it has expired.
       - alert: IronkeelBackupOverdue
         # A restart sets the metric to 0, so the rule looks back. It leaves a new cluster 26 hours for its first backup.
         expr: >-

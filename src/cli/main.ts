@@ -39,6 +39,7 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
     resolve: async () => (await import('./commands/resolve.js')).registerResolve,
     snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
     config: async () => (await import('./commands/config.js')).registerConfig,
+    credential: async () => (await import('./commands/credential.js')).registerCredential,
     keys: async () => (await import('./commands/keys.js')).registerKeys,
     bench: async () => (await import('./commands/bench.js')).registerBench,
   },

@@ -29,6 +29,13 @@ const noRoom = (holder: string, limit: number): CallError =>
     message: `${holder} has reached its limit of ${limit} watches: end some first`,
   });
 
+const keyRefused = (): CallError =>
+  new CallError({
+    tag: 'Failed',
+    known: 'not executed',
+    message: "the nodes no longer accept this program's key: connect again with a key that their configuration lists",
+  });
+
 const refuse = (why: string): never => {
   throw new CallError(badArgument(why));
 };
@@ -125,11 +132,14 @@ export class Watches {
       throw new CallError({ tag: 'Failed', known: 'not executed', message: port.left });
     }
     if (values.hasEnded) return;
-    const { watches, reader } = port.right;
+    const { watches, reader, isRefused } = port.right;
     const cancel = watches.add({
       request,
       read: (done) =>
-        void reader.request(request, { reads: true }).then((reply) => done(E.isRight(reply) ? reply.right : undefined)),
+        void reader.request(request, { reads: true }).then((reply) => {
+          if (E.isLeft(reply) && isRefused()) values.end(keyRefused());
+          done(E.isRight(reply) ? reply.right : undefined);
+        }),
       onReply: (reply) => {
         const result = service.language.resultIn(tag, Buffer.from(reply).toString());
         if (isRefusal(result)) values.end(refusalError(result.error));

@@ -331,7 +331,18 @@ export class Transport<M> {
 
   /** This transport's public key in base64, for messages that name their sender's key. Empty without encryption. */
   get opener(): string {
-    return this.#options.keys?.own.publicKey.toString('base64') ?? '';
+    return this.#sealing?.ownKeys()[0]?.publicKey.toString('base64') ?? '';
+  }
+
+  /** Whether `peer` refused this transport's key in the latest handshake. */
+  isRefusedBy(peer: EndPoint): boolean {
+    return this.#sealing?.isRefusedBy(peer) === true;
+  }
+
+  /** Counts a message that the key of `source` may not send, and warns the operator at most once a minute. */
+  reportForbidden(source: EndPoint, warning: string): void {
+    this.counters.droppedKey++;
+    this.#sealing?.reportForbidden(source, warning);
   }
 
   /** The public key that `source` has proved to own; `undefined` without keys. */

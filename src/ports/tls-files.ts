@@ -1,5 +1,5 @@
 /** Reads and checks the PEM files of a TLS port. */
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -28,6 +28,8 @@ export interface Credentials {
   readonly certificate: X509Certificate;
   /** The rest of its chain, and the authorities of clients. */
   readonly authorities: readonly X509Certificate[];
+  /** The authorities of clients, if they need certificates. */
+  readonly clientAuthorities: readonly X509Certificate[] | undefined;
   readonly options: SecureContextOptions;
 }
 
@@ -120,11 +122,18 @@ export const credentialsIn = (files: TlsFiles, texts: PemTexts): Credentials => 
     cert: chain.join('\n'),
     key: key.export({ type: 'pkcs8', format: 'pem' }),
     minVersion: 'TLSv1.2',
-    ...(authorities && { ca: authorities.map(String) }),
+    // A resumed session has no chain, without which its client's rights cannot be decided.
+    ...(authorities && { ca: authorities.map(String), secureOptions: constants.SSL_OP_NO_TICKET }),
   };
   // OpenSSL has checks of its own, such as the size of the key.
   createSecureContext(options);
-  return { texts, certificate: chain[0], authorities: [...chain.slice(1), ...(authorities ?? [])], options };
+  return {
+    texts,
+    certificate: chain[0],
+    authorities: [...chain.slice(1), ...(authorities ?? [])],
+    clientAuthorities: authorities,
+    options,
+  };
 };
 
 /** One sentence for an error that a function of this file has thrown. */

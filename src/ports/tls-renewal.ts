@@ -1,5 +1,4 @@
-/** Replaces the credentials of a TLS port when its files change. Open connections are not affected. */
-import type { SecureContextOptions } from 'node:tls';
+/** Replaces the credentials of a TLS port when its files change. */
 import { isDeepStrictEqual } from 'node:util';
 import { E } from '../spec/prelude.js';
 import {
@@ -19,12 +18,12 @@ export type Renewed = E.Either<string, string> | undefined;
 /** Calls must not overlap. */
 export class TlsRenewal {
   readonly #files: TlsFiles;
-  readonly #install: (options: SecureContextOptions) => void;
+  readonly #install: (credentials: Credentials) => void;
   #inUse: Credentials;
   #lastRead: E.Either<string, PemTexts> | undefined;
   #reported: string | undefined;
 
-  constructor(files: TlsFiles, inUse: Credentials, install: (options: SecureContextOptions) => void) {
+  constructor(files: TlsFiles, inUse: Credentials, install: (credentials: Credentials) => void) {
     this.#files = files;
     this.#inUse = inUse;
     this.#install = install;
@@ -72,7 +71,7 @@ export class TlsRenewal {
       // A certificate that is not valid yet is applied by a later poll.
       const invalid = invalidity(next);
       if (invalid !== undefined && invalidity(this.#inUse) === undefined) return E.left(invalid);
-      this.#install(next.options);
+      this.#install(next);
       this.#inUse = next;
       return E.right(next.certificate.validTo);
     } catch (error) {

@@ -2,9 +2,19 @@
 
 import type { Socket } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { sendSignal } from '../platform/signals.js';
 import { E } from '../spec/prelude.js';
-import { codeOf, credentialsIn, problemOf, readTexts, type TlsFiles, validityWarning } from './tls-files.js';
+import { ClientCertificates, type ClientRules } from './client-certificates.js';
+import {
+  type Credentials,
+  codeOf,
+  credentialsIn,
+  problemOf,
+  readTexts,
+  type TlsFiles,
+  validityWarning,
+} from './tls-files.js';
 import { TlsRenewal } from './tls-renewal.js';
 
 /** What differs between the protocols behind TLS. */
@@ -13,6 +23,8 @@ export interface TlsProtocol {
   readonly advice: string;
   /** For ALPN, in the order of preference. */
   readonly protocols?: readonly string[];
+  /** Whether it enforces `isReadOnlyClient`. Any other protocol refuses such clients. */
+  readonly limitsClients?: boolean;
 }
 
 /** Wraps a listener for connections, which then gets each one after its handshake. */
@@ -24,6 +36,8 @@ export interface GatewayTls {
   /** Why clients will reject the certificate today. It is no error, because a node must be able to restart. */
   readonly warning: string | undefined;
   readonly renewal: TlsRenewal;
+  /** Applies the rules for clients' certificates, also to the open connections. */
+  readonly setRules: (rules: ClientRules) => void;
 }
 
 /** Limits how long a client that never completes its handshake occupies a connection. */
@@ -37,7 +51,7 @@ const handshakeFailures: Readonly<Record<string, string>> = {
 
 const setUp = (
   files: TlsFiles,
-  { advice, protocols }: TlsProtocol,
+  { advice, protocols, limitsClients }: TlsProtocol,
   onFailure: (reason: string) => void,
 ): GatewayTls => {
   const credentials = credentialsIn(files, readTexts(files));
@@ -59,13 +73,31 @@ const setUp = (
     else if (code !== 'ECONNRESET') onFailure(handshakeFailures[code] ?? code);
     socket.destroy();
   });
+  const clients = credentials.clientAuthorities && new ClientCertificates(credentials.clientAuthorities);
+  let rules: ClientRules = {};
+  const install = ({ options, clientAuthorities = [] }: Credentials): void => {
+    clients?.update(clientAuthorities, rules);
+    server.setSecureContext({ ...options, ...(clients && { ca: clients.trusted }) });
+  };
+  const renewal = new TlsRenewal(files, credentials, install);
   return {
     handshake: (onSecure) => {
-      server.on('secureConnection', onSecure);
+      server.on('secureConnection', (socket) => {
+        if (clients?.admits(socket) !== false) return onSecure(socket);
+        sendSignal({ tag: 'loginRefused', credential: 'certificate' });
+        onFailure("the client's certificate was revoked, or its authority is no longer trusted");
+        socket.destroy();
+      });
       return (socket) => server.emit('connection', socket);
     },
     warning: validityWarning(files.certificate, credentials.certificate),
-    renewal: new TlsRenewal(files, credentials, (options) => server.setSecureContext(options)),
+    renewal,
+    setRules: (next) => {
+      const relevant = limitsClients === true ? next : { revoked: next.revoked };
+      if (clients === undefined || isDeepStrictEqual(relevant, rules)) return;
+      rules = relevant;
+      install(renewal.inUse);
+    },
   };
 };
 

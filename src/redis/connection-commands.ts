@@ -11,7 +11,7 @@ import {
 } from './connection-state.js';
 import { redisVersion } from './info.js';
 import { array, bulk, errorReply, integer, nil, ok, type Reply, verbatim } from './resp-reply.js';
-import { isPasswordOf } from './users.js';
+import { loginOf } from './users.js';
 
 const isName = (text: string): boolean => !/[^\x21-\x7e]/.test(text);
 
@@ -23,12 +23,14 @@ const wrongPass = errorReply('WRONGPASS invalid username-password pair or user i
 /** Authenticates the client, or returns the error. Without users, `default` needs no password, as in Redis. */
 const logIn = (connection: ConnectionState, name: string, password: Uint8Array): Reply | undefined => {
   const { users } = connection;
-  const isRight = users === undefined ? name === 'default' : isPasswordOf(users, name, password);
+  const login = users && loginOf(users, name, password);
+  const isRight = users === undefined ? name === 'default' : login !== undefined;
   if (!isRight) {
     sendSignal({ tag: 'loginRefused', credential: 'password' });
     return wrongPass;
   }
   connection.user = name;
+  connection.login = login;
   return undefined;
 };
 
@@ -173,6 +175,7 @@ const reset = (_args: Args, connection: ConnectionState): Reply => {
   connection.name = '';
   connection.isElsewhere = false;
   connection.user = connection.users === undefined ? 'default' : undefined;
+  connection.login = undefined;
   return { tag: 'simple', text: 'RESET' };
 };
 

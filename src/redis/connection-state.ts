@@ -8,7 +8,7 @@ import type { Caller, Scripts } from './lua/scripts.js';
 import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { SentinelSession } from './sentinel/session.js';
 import type { Transaction } from './transaction.js';
-import type { Users } from './users.js';
+import type { Login, Users } from './users.js';
 
 /** A gateway's identity, and its counters since it started. */
 export interface GatewayMetrics {
@@ -41,9 +41,11 @@ export interface ConnectionState extends Caller {
   version: RespVersion;
   name: string;
   /** Absent if authentication is off. */
-  readonly users: Users | undefined;
+  users: Users | undefined;
   /** The authenticated user; `undefined` while the client still has to authenticate. */
   user: string | undefined;
+  /** Absent until a password was accepted. */
+  login: Login | undefined;
   /** The client tried to select another database. Key commands then fail, instead of silently using database 0. */
   isElsewhere: boolean;
   readonly transaction: Transaction<ServedCommand>;

@@ -36,7 +36,7 @@ import { ShardedSession } from './sharded/session.js';
 import { readSnapshot } from './sharded/snapshot-read.js';
 import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
-import type { Users } from './users.js';
+import { isCurrent, type Users } from './users.js';
 
 /** The allowed overestimate of a value's size. The command's own overhead is at least this large. */
 const roomSlackBytes = 2 * argumentBytes;
@@ -181,6 +181,7 @@ export class RespConnection {
       name: '',
       users,
       user: users === undefined ? 'default' : undefined,
+      login: undefined,
       isElsewhere: false,
       transaction: new Transaction(),
       figures,
@@ -232,6 +233,13 @@ export class RespConnection {
   drain(): void {
     this.#draining = true;
     this.#turnSoon();
+  }
+
+  /** Applies reloaded users. If its password is gone or its limit has changed, the connection ends at once. */
+  setUsers(users: Users): void {
+    const { user = '', login } = this.#state;
+    this.#state.users = users;
+    if (login !== undefined && !isCurrent(users, user, login)) this.evict();
   }
 
   /** Ends the connection at once, without its replies. */

@@ -1,4 +1,5 @@
 /** Checks a Redis command, and decides whether it is answered at once, queued, or passed to the store. */
+
 import { E } from '../spec/prelude.js';
 import { type Args, fitsArity, lower, quoted, wrongNumber } from './arguments.js';
 import type { StoreAt } from './backing.js';
@@ -20,6 +21,7 @@ import { keySpaceCommands } from './key-space-commands.js';
 import { evalNames, scriptCommands } from './lua/commands.js';
 import { executeDependent } from './optimistic.js';
 import { operandsOf, type Plan } from './plans.js';
+import { refusalToReader } from './read-only-users.js';
 import { errorReply, loadingReply, type Reply } from './resp-reply.js';
 import { refusalToSubscriber, sentinelCommands } from './sentinel/commands.js';
 import { serverCommands } from './server-commands.js';
@@ -182,6 +184,8 @@ export const courseOf = (words: Args, skipped: number, connection: ConnectionSta
   if (error !== undefined) return refused(connection, name, error);
   if (connection.user === undefined && !allowedBeforeAuth.has(name))
     return refused(connection, name, errorReply('NOAUTH Authentication required.'));
+  const forbidden = connection.login?.isReadOnly ? refusalToReader(name, command, args) : undefined;
+  if (forbidden !== undefined) return refused(connection, name, forbidden);
   const misplaced = isSubscriber(connection) ? refusalToSubscriber(name) : undefined;
   if (misplaced !== undefined) return replied(misplaced);
   if (skipped >= 0)

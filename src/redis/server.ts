@@ -96,6 +96,7 @@ export class RespPort {
   #health: (() => StoreHealth | undefined) | undefined;
   #isSharded = false;
   #isReleased = false;
+  #users: Users | undefined;
   readonly #order: RespOrder;
   /** A live view of the counters. */
   readonly counts: GatewayCounts;
@@ -104,9 +105,10 @@ export class RespPort {
 
   /** Serves the connections of `server`. Outside the simulator, use `take`. */
   constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions, runner?: ScriptRunner) {
-    const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
+    const { version = '', cluster = 'ironkeel', onHttp, onAnswered } = options;
     const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
+    this.#users = options.users;
     this.#order = options.order ?? 'connection';
     this.#backing.relaxations = options.relaxations ?? {};
     this.#backing.hold = options.hold;
@@ -149,7 +151,7 @@ export class RespPort {
         all,
         id,
         figures,
-        users,
+        users: this.#users,
         onAnswered,
         onHttp: reportHttp,
       };
@@ -219,6 +221,12 @@ export class RespPort {
   /** With several groups, the keys of the other groups may be reachable without this node's quorum. */
   get #needsOwnQuorum(): boolean {
     return !this.#isSharded || this.#health?.()?.groups?.members?.length === 1;
+  }
+
+  /** Replaces the users, and ends the connections whose login is no longer valid. */
+  setUsers(users: Users): void {
+    this.#users = users;
+    for (const connection of this.#connections.values()) connection.setUsers(users);
   }
 
   /** Sets the reason in the `LOADING` error that clients get until there is a store. */

@@ -77,6 +77,7 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
   const { language } = service;
   const operation = (name: string, args: readonly string[]): ClientOperation => ({
     args,
+    isRead: service.requests.get(name)?.isRead === true,
     run: async (context) => {
       const line = E.tryCatch(
         () => loggedLine(serviceFor(context.config, service), language.asWritten(askedOf([name, ...context.args]))),
@@ -113,6 +114,19 @@ export const operationsOf = async (system: System, api?: AnyService): Promise<Cl
   return api ? (await import('./client-check.js')).withLayoutCheck(all, api, system) : all;
 };
 
+/**
+ * The nodes drop what a key may not send, with the other operations in its request. This check gives the caller an
+ * error instead of a timeout, and spares those operations. `request` carries any request, so only the nodes judge it.
+ */
+const assertWithinLimit = ({ keys }: ClusterConfig, name: string, { isRead }: ClientOperation): void => {
+  const limit = keys?.limits?.get(keys.own?.publicKey.toString('base64') ?? '');
+  if (limit === undefined || name === 'status' || (name === 'request' && limit !== 'backup')) return;
+  if (typeof limit === 'string' ? limit === 'read' && isRead === true : limit.includes(name)) return;
+  const allowed =
+    typeof limit === 'string' ? { read: 'read', backup: 'save backups' }[limit] : `call ${limit.join(', ')}`;
+  throw new UsageError(`NOPERM: this key may only ${allowed}. Use another key for "${name}".`);
+};
+
 const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {
   const otherForm = argsIfAbsent === undefined ? '' : ` (with --absent: ${argsIfAbsent.join(' ')})`;
   return `${[name, ...args].join(' ')}${otherForm}${hint === undefined ? '' : `, ${hint}.`}`;
@@ -144,5 +158,6 @@ export const chosenOperation = (
     throw new UsageError(`--absent applies only to ${withAbsent.join(', ')}.`);
   if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], argumentCount))
     throw new UsageError(`Wrong arguments for "${name}". Usage: ${syntaxOf(name, operation)}`);
+  assertWithinLimit(config, name, operation);
   return operation;
 };

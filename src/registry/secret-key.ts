@@ -1,7 +1,7 @@
 /** Adds this process's secret key to a loaded cluster configuration. */
 import type { ClientKeys } from '../network/encryption/key-ring.js';
 import { E } from '../spec/prelude.js';
-import { nodeKeyFile, readKeyFile } from '../system/config/key-file.js';
+import { nodeKeyFile, readKeyFile, readKeyPairs } from '../system/config/key-file.js';
 import { UsageError } from '../system/define/tools/outcome.js';
 import { type LoadedCluster, nodeIn } from './cluster-config.js';
 
@@ -13,7 +13,10 @@ export const keyIn = (file: string): NonNullable<ClientKeys['own']> => {
 };
 
 /** Adds `keys` to the configuration, if the cluster uses keys. */
-export const withKeys = (loaded: LoadedCluster, keys: Pick<ClientKeys, 'own' | 'onNews'>): LoadedCluster => {
+export const withKeys = (
+  loaded: LoadedCluster,
+  keys: Pick<ClientKeys, 'own' | 'ownKeys' | 'onNews'>,
+): LoadedCluster => {
   const { config } = loaded;
   return config.keys === undefined ? loaded : { ...loaded, config: { ...config, keys: { ...config.keys, ...keys } } };
 };
@@ -34,8 +37,15 @@ export const asNode = (
     return loaded;
   }
   const keyFile = key ?? nodeKeyFile(file, id);
-  const own = keyIn(keyFile);
-  const isRight = keys.members.get(nodeIn(loaded.config, file, id).address) === own.publicKey.toString('base64');
-  if (isRight) return withKeys(loaded, { own, onNews });
-  throw new UsageError(`The secret key in ${keyFile} does not match the public key of node "${id}" in ${file}.`);
+  const pairs = readKeyPairs(keyFile);
+  if (E.isLeft(pairs)) throw new UsageError(`${pairs.left}.`);
+  const { address } = nodeIn(loaded.config, file, id);
+  const listed = [keys.members.get(address), keys.spareKeys?.get(address)].filter((one) => one !== undefined);
+  const own = listed.flatMap((one) => pairs.right.find(({ publicKey }) => publicKey.toString('base64') === one) ?? []);
+  if (own.length === listed.length) return withKeys(loaded, { own: own[0], ownKeys: () => own, onNews });
+  const advice =
+    listed.length > 1 ? ' The node has two keys while they are changed, so copy its new key file too.' : '';
+  throw new UsageError(
+    `The secret key in ${keyFile} does not match the public key of node "${id}" in ${file}.${advice}`,
+  );
 };

@@ -4,6 +4,7 @@ import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define/define-system.js';
 import { applications, etcdApplication, isBuiltIn } from './applications.js';
 import type { ServiceRoles } from './host/service-host.js';
+import { messagePermits } from './key-limits.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
 import { requestResequencer } from './request-order.js';
@@ -73,6 +74,8 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
         service: async (node) => (await import('./client/local-service.js')).openLocalService<T['host']>(node),
       }),
       watched: watchedOn,
+      permits: (node) =>
+        messagePermits(node.config.application, (request, limit) => watchedOn(node).permits?.(request, limit) === true),
       admission: ({ config, host: { executor }, state }, queueBytes) => {
         if (config.application !== kv.name) return undefined;
         return replyAdmission(() => {

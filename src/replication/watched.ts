@@ -1,8 +1,10 @@
 /** Gives watches access to a replica's application state. */
+
 import { Budget } from '../key-value/budget.js';
 import type { RespStoreParts } from '../system/real-node/serve.js';
 import type { Watched } from '../system/service/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
+import { permitsOperation } from './key-limits.js';
 import type { ServiceTypes } from './refinement/types.js';
 import type { TracksReads } from './service/watched-reads.js';
 import type { AnyApplication } from './shared/application.js';
@@ -14,6 +16,7 @@ const watchedOf = (application: AnyApplication, state: unknown, timeMs: number):
     const read = (): Uint8Array => application.apply(state, request, timeMs, new Budget()).reply;
     return (application as Partial<TracksReads>).limitedRead?.(state, request, read) ?? read();
   },
+  permits: (request, limit) => permitsOperation(application, state, request, limit),
   dependenciesOf: (request, reply) => (application as Partial<TracksReads>).dependenciesOf?.(state, request, reply),
 });
 

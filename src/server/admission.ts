@@ -11,7 +11,8 @@ const udpWords = ({ keys }: ClusterConfig): string => {
   if (keys === undefined) return anyone;
   if (keys.clients === undefined) return 'any client that has the public configuration, without a password';
   const administrators = counted(keys.administrators.keys.size, 'administrator key');
-  return `the nodes, ${administrators} and ${counted(keys.clients.size, 'client key')}`;
+  const limited = keys.limits === undefined ? '' : `, and ${counted(keys.limits.size, 'limited key')}`;
+  return `the nodes, ${administrators} and ${counted(keys.clients.size, 'client key')}${limited}`;
 };
 
 const gatewayWords = (authority: string | undefined, users?: ClusterConfig['users']): string => {

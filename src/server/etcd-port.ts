@@ -57,7 +57,13 @@ export const checkEtcdFlags = (flags: EtcdFlags): void => {
 };
 
 /** gRPC clients offer only h2. Probes offer both protocols, and must get the first. */
-const tlsPort = { name: 'etcd', flag: '--etcd', advice: 'use an https:// endpoint', protocols: ['http/1.1', 'h2'] };
+const tlsPort = {
+  name: 'etcd',
+  flag: '--etcd',
+  advice: 'use an https:// endpoint',
+  protocols: ['http/1.1', 'h2'],
+  limitsClients: true,
+};
 
 /** Leases need this protocol version even while a member is down, and no earlier build has the application etcd. */
 export const versionMinOf = (application: string | undefined): number | undefined =>
@@ -87,7 +93,12 @@ export const openEtcdPort = async (
   if (flags.etcd === undefined) return undefined;
   if (config.application !== 'etcd')
     throw new UsageError('--etcd requires "application: etcd" in the cluster configuration, with IronRSM or Raft.');
-  const handshake = await handshakeOf(tlsPort, { cert: flags.etcdCert, key: flags.etcdKey, ca: flags.etcdCa }, log);
+  const handshake = await handshakeOf(
+    tlsPort,
+    { cert: flags.etcdCert, key: flags.etcdKey, ca: flags.etcdCa },
+    config,
+    log,
+  );
   const written = etcdAddress(flags.etcd);
   const address = await listenAddress(written, '--etcd', log);
   const host = ['0.0.0.0', '::'].includes(written.host) ? addressOf(me) : written.host;

@@ -10,6 +10,7 @@ import type { RespOrder } from '../redis/sharded/shards.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
 import { E } from '../spec/prelude.js';
 import { readFormerNames } from '../system/backup/former-names.js';
+import type { ClusterConfig } from '../system/config/cluster-file.js';
 import { memoryBudget, spareMeter } from '../system/config/memory-limit.js';
 import type { Runner } from '../system/define/define-system.js';
 import { UsageError } from '../system/define/tools/outcome.js';
@@ -21,6 +22,7 @@ import { followCertificate } from './certificates.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';
 import { nodeEvents } from './process-log.js';
+import { onReloaded } from './reloaded-config.js';
 
 /** The flags of the gateway. */
 export interface GatewayFlags {
@@ -127,6 +129,7 @@ const tlsPort = { name: 'Redis', flag: '--resp', advice: 'pass --tls to redis-cl
 export const handshakeOf = async (
   port: TlsProtocol & { readonly name: string; readonly flag: string },
   { cert, key, ca }: Readonly<Record<'cert' | 'key' | 'ca', string | undefined>>,
+  config: ClusterConfig,
   log: Log,
 ): Promise<Handshake | undefined> => {
   if (cert === undefined || key === undefined) return undefined;
@@ -141,6 +144,8 @@ export const handshakeOf = async (
   const tls = gatewayTls(files, port, throttled(onFailure));
   if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
   if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
+  tls.right.setRules(config.certificates ?? {});
+  onReloaded(({ certificates = {} }) => tls.right.setRules(certificates));
   followCertificate(port.name, tls.right.renewal, log);
   watchCertificateEnds(port.name, tls.right.renewal, log);
   return tls.right.handshake;
@@ -156,7 +161,12 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   if (lowLimit !== undefined) log('warn', 'connectionLimit', { message: lowLimit, connectionsMax });
   const problem = system.gatewayProblem(config, runner);
   if (problem !== undefined) throw new UsageError(`The gateway cannot start: ${problem}.`);
-  const handshake = await handshakeOf(tlsPort, { cert: flags.respCert, key: flags.respKey, ca: flags.respCa }, log);
+  const handshake = await handshakeOf(
+    tlsPort,
+    { cert: flags.respCert, key: flags.respKey, ca: flags.respCa },
+    config,
+    log,
+  );
   const listenAt = await listenAddress(respAddress(flags.resp), '--resp', log);
   const onHttp = throttled((address) => {
     const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
@@ -187,5 +197,6 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   const taken = await RespPort.take(listenAt, limits.connections, options);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
   onCutOffChange((isCutOff) => taken.right.quorumChanged(!isCutOff));
+  onReloaded((next) => next.users && taken.right.setUsers(next.users));
   return taken.right;
 };

@@ -3,6 +3,7 @@
 import { entry, hosts } from '../../src/system/define/checks/exploration-entry.js';
 import { defineSystem } from '../../src/system/define/define-system.js';
 import { plainIronkv } from './checks/plain-constants.js';
+import { kvPermits } from './key-limits.js';
 import { ironkvCluster } from './refinement/cluster.js';
 import { ironkvNodes } from './refinement/nodes.js';
 import { ironkvSnapshots } from './refinement/snapshots.js';
@@ -27,6 +28,7 @@ export const ironkv = defineSystem({
   proofs: async () => (await import('./proof/link.js')).proofs,
   gateway: {
     open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts),
+    permits: kvPermits,
     resequencer: kvResequencer,
   },
   snapshots: ironkvSnapshots,

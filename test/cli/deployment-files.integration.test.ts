@@ -181,7 +181,7 @@ describe('config adopt', () => {
   const withoutRecord = async (nodes: readonly string[], name: string, text: string): Promise<void> => {
     await create('shop', ...nodes);
     for (const file of [record, 'backup.key']) fs.rmSync(at(file));
-    edit('cluster.yaml', /, backup: "[^"]*"|\n *backups?: .*/, '');
+    edit('cluster.yaml', /, backup: \{[^}]*\}/, '');
     fs.writeFileSync(at(name), text);
   };
 

@@ -103,6 +103,8 @@ export class TestClient {
       // gRPC then repeats only the calls that the server has provably not received.
       'grpc.enable_retries': Number(typeof port !== 'number'),
       'grpc.enable_http_proxy': 0,
+      // TLS takes no IP address as the server's name.
+      ...(security._isSecure() && { 'grpc.ssl_target_name_override': 'localhost' }),
       'grpc.initial_reconnect_backoff_ms': 100,
       'grpc.max_reconnect_backoff_ms': 200,
     });

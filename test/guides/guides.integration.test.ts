@@ -45,6 +45,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
   'using host names': () => guide('host-names'),
   'securing a cluster': () => guide('secure'),
+  'changing credentials': () => guide('change-credentials'),
   'repairing and replacing a node': () => [
     ...localCluster(),
     ...guide('recover-from-disk-damage'),
@@ -60,6 +61,7 @@ const leftToCampaigns: Readonly<Record<string, string>> = {
   'evolving a service': 'test/service/versions',
   'proving a protocol': 'test/proofs',
   'giving a protocol a monitor': 'test/proofs/skeleton',
+  'changing credentials': 'test/cli/credential',
   'using host names': 'test/cluster/host-names',
   'changing members': 'test/cluster/member',
 };

@@ -50,8 +50,8 @@ it.each(['1', '007', '1.10', '0x1F', '1e3', 'true', '12345678901234567890'])('th
 
 it('password hashes may be in upper case, or consist of digits', () => {
   const users = new Map([
-    ['app', 'ab'.repeat(32)],
-    ['007', '01'.repeat(32)],
+    ['app', { passwords: ['ab'.repeat(32)], isReadOnly: false }],
+    ['007', { passwords: ['01'.repeat(32)], isReadOnly: false }],
   ]);
   expect(read(file(`users: { app: ${'AB'.repeat(32)}, 007: ${'01'.repeat(32)} }`))).toMatchObject({ users });
 });

@@ -173,7 +173,9 @@ describe('the other files of an earlier release', () => {
 
   it.each(configurations)('a cluster configuration: $release, $file', async ({ release, file }) => {
     const { config, system } = await loadCluster(pathOf(release, file));
-    const users = Object.fromEntries(config.users ?? []);
+    const users = Object.fromEntries(
+      [...(config.users ?? [])].map(([name, { passwords }]) => [name, passwords.join()]),
+    );
     // Loading turns a choice into its index, and a system with groups into its replicated form.
     const table = (system as AnySystem).parts.parameters;
     const parameters = Object.fromEntries(

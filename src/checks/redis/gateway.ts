@@ -29,7 +29,12 @@ const runnerOn = (loop: EventLoop): ScriptRunner => ({
   close: async () => undefined,
 });
 
-const users = new Map(Object.entries(passwords).map(([name, password]) => [name, passwordHash(Buffer.from(password))]));
+const users = new Map(
+  Object.entries(passwords).map(([name, password]) => [
+    name,
+    { passwords: [passwordHash(Buffer.from(password))], isReadOnly: false },
+  ]),
+);
 
 /** A gateway whose limits are often small, so that even short pipelines meet backpressure. */
 export class SimulatedGateway {

@@ -9,6 +9,8 @@ const submitSeeds = 'ironkeel campaign submit simulate lock --runs 100 --name ni
 const workOnSeeds = 'ironkeel campaign work nightly &';
 const groups = '--config examples/replicated-store.yaml';
 const withGroups = '# With the cluster from "ironkeel group add --help" running';
+const shop = '--config shop/cluster.yaml';
+const newShop = 'ironkeel config new shop a=db1:7001 b=db2:7001 c=db3:7001 --dir shop';
 const withNodeD = [
   '# With the cluster from "ironkeel serve --help" running; four-replicas.yaml also lists node d',
   'ironkeel serve --config examples/four-replicas.yaml --node d --join &',
@@ -151,10 +153,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel compile systems/lock/proof/LockNode.tla --monitor --out generated',
   ],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
-  'ironkeel config new': [
-    'ironkeel config new shop a=db1:7001 b=db2:7001 c=db3:7001 --dir shop',
-    'ironkeel config new locks --application etcd --kubernetes --dir locks',
-  ],
+  'ironkeel config new': [newShop, 'ironkeel config new locks --application etcd --kubernetes --dir locks'],
   'ironkeel config add': [
     '# With the files from "ironkeel config new --help"',
     'ironkeel config add d=db4:7001 --config shop/cluster.yaml',
@@ -177,6 +176,22 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# To load it, add this to ~/.bashrc: source <(ironkeel completion bash)',
     'ironkeel completion bash',
   ],
+  'ironkeel credential list': [newShop, `ironkeel credential list ${shop}`],
+  'ironkeel credential add': [newShop, `ironkeel credential add password reports --only read ${shop}`],
+  'ironkeel credential renew': [newShop, `ironkeel credential renew certificate a ${shop}`],
+  'ironkeel credential switch': [
+    newShop,
+    `ironkeel credential renew key a ${shop}`,
+    '# Once every node has reloaded',
+    `ironkeel credential switch key a ${shop}`,
+  ],
+  'ironkeel credential retire': [
+    newShop,
+    `ironkeel credential renew password default ${shop}`,
+    '# Once every client has the new password',
+    `ironkeel credential retire password default ${shop}`,
+  ],
+  'ironkeel credential revoke': [newShop, `ironkeel credential revoke key client ${shop}`],
   'ironkeel keys password': ['ironkeel keys password'],
   'ironkeel keys new': ['ironkeel keys new a.key'],
 };

@@ -35,6 +35,7 @@ export const overLimit = (text: string): EtcdError => new EtcdError(codes.resour
 /** The errors with a fixed text. */
 export const errors = {
   emptyKey: ofEtcd(codes.invalidArgument, 'key is not provided'),
+  permissionDenied: ofEtcd(codes.permissionDenied, 'permission denied'),
   keyNotFound: ofEtcd(codes.invalidArgument, 'key not found'),
   valueProvided: ofEtcd(codes.invalidArgument, 'value is provided'),
   leaseProvided: ofEtcd(codes.invalidArgument, 'lease is provided'),

@@ -40,6 +40,8 @@ export interface Call {
   readonly doneInParts?: (response: Response<Parts>) => void;
   /** Whether the client has given up. */
   readonly isCanceled?: () => boolean;
+  /** Whether the client may only read. */
+  readonly isReadOnly?: boolean;
   /** Absent in a simulation. */
   readonly room?: Room;
 }
@@ -139,6 +141,7 @@ export class Gateway {
     // Decoded, a transaction can take 50 times its size. No closure here may refer to it, or a waiting call keeps it.
     const leaves = leavesOf(operationIn(kind, call.request));
     if (kind !== 'range' && leaves.some(({ range }) => range === undefined)) {
+      if (call.isReadOnly === true) throw errors.permissionDenied;
       const bytes = leaves.reduce((sum, leaf) => sum + operationBytes + this.#replyBytesOf(leaf), call.request.length);
       const write = (): void => this.forward(kind, call);
       if (bytes <= smallBytesMax || call.room?.take('requests', bytes, write) !== false) write();

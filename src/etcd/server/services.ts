@@ -1,4 +1,5 @@
 /** Binds the gateway to etcd's services, and limits the number of their calls. */
+
 import type { StartupHold } from '../../ports/startup-hold.js';
 import { attempt, codes, EtcdError, errors, overLimit } from '../api/errors.js';
 import { lengthOf } from '../api/protobuf.js';
@@ -16,6 +17,7 @@ import { checkHealth, watchHealth } from './health.js';
 import { newLeaseId } from './lease-id.js';
 import { LongCall } from './long-call.js';
 import { checkRangeStream, rangeMessages } from './range-stream.js';
+import { callsOfReaders } from './read-only-clients.js';
 import { chargeRetained } from './retained.js';
 import { Stream } from './streams.js';
 import { UnaryRoom } from './unary-room.js';
@@ -119,6 +121,11 @@ export class Services {
     return this.#info.isVoter;
   }
 
+  /** The paths of all gRPC methods. */
+  get paths(): readonly string[] {
+    return [...this.#methods.keys()];
+  }
+
   /** Whether `path` names a gRPC method. */
   has(path: string): boolean {
     return this.#methods.has(path);
@@ -129,6 +136,7 @@ export class Services {
     const method = this.#methods.get(path);
     if (method === undefined) call.end(new EtcdError(codes.unimplemented, `unknown method ${path.slice(0, 200)}`));
     else if (call.hasEnded) return;
+    else if (call.account.connection.isReadOnly && !callsOfReaders.has(path)) call.end(errors.permissionDenied);
     else if (!this.#hold.isHolding) method(call);
     else call.onEnd(this.#hold.wait(timeoutMs, (serves) => (serves ? method(call) : call.end(errors.noLeader))));
   }
@@ -171,7 +179,15 @@ export class Services {
     const error = attempt(() => {
       if (request.length > requestBytesMax) throw errors.tooLarge;
       if (this.calls > callsMax) throw errors.tooManyRequests;
-      handler(this.#gatewayFor(call), { request, done, doneInParts: done, room, isCanceled: () => call.hasEnded });
+      const { isReadOnly } = call.account.connection;
+      handler(this.#gatewayFor(call), {
+        request,
+        done,
+        doneInParts: done,
+        room,
+        isReadOnly,
+        isCanceled: () => call.hasEnded,
+      });
     });
     if (error instanceof EtcdError) done(error);
   }

@@ -12,6 +12,8 @@ const callBytes = 8 * 1024;
 export class Account implements Holder {
   bytes = 0;
   stalledSinceMs: number | undefined;
+  /** Whether the client's certificate allows only reads. */
+  isReadOnly = false;
   /** Only for HTTP/2. */
   window: UploadWindow | undefined;
   readonly memory: ClientMemory;

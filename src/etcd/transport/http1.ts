@@ -1,6 +1,8 @@
 /** The HTTP/1 connections of the etcd port. */
+
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { isReadOnlyClient } from '../../ports/client-certificates.js';
 import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { Account } from './accounts.js';
 import { type Exchange, lingerMs } from './wire.js';
@@ -25,6 +27,7 @@ class Connection {
 
   constructor(socket: Socket, memory: ClientMemory, serve: (exchange: Exchange) => void) {
     this.account = new Account(memory, () => socket.destroy());
+    this.account.isReadOnly = isReadOnlyClient(socket);
     this.#socket = socket;
     this.#serve = serve;
     this.#closeAfter(firstRequestMsMax);

@@ -1,6 +1,8 @@
 /** The HTTP/2 connections of the etcd port. */
+
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
+import { isReadOnlyClient } from '../../ports/client-certificates.js';
 import type { ClientMemory } from '../../ports/memory/client-memory.js';
 import { Gate } from '../../ports/memory/gate.js';
 import { Account } from './accounts.js';
@@ -61,6 +63,7 @@ export class Http2Connections {
     const wideWindows = new Gate(memory.bytesMax / 8);
     this.#server.on('session', (session) => {
       const account = new Account(memory, () => session.destroy());
+      account.isReadOnly = isReadOnlyClient(session.socket);
       account.window = new UploadWindow(session, wideWindows, (bytes) => account.add(bytes));
       this.#sessions.add(session);
       keepAlive(session);

@@ -132,6 +132,7 @@ const gatewayOf = ({
   service,
   watched,
   admission,
+  permits,
   resequencer,
   ...gateway
 }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
@@ -139,6 +140,7 @@ const gatewayOf = ({
   open: (parts) => gateway.open(upperParts(parts)),
   ...(watched && { watched: (parts) => watched(upperParts(parts)) }),
   ...(admission && { admission: (parts, queueBytes) => admission(upperParts(parts), queueBytes) }),
+  ...(permits && { permits: (parts) => permits(upperParts(parts)) }),
   ...(resequencer && { resequencer: (parts) => resequencer(upperParts(parts)) }),
   ...(service && { service: (parts) => service(upperParts(parts)) }),
 });

@@ -21,6 +21,8 @@ export interface ChannelParts {
   readonly peer: EndPoint;
   /** The peer's public key, in base64. */
   readonly key: string;
+  /** This side's public key. */
+  readonly ownKey: Buffer;
   /** Identifies the channel in incoming datagrams. Outgoing ones carry `remoteIndex`, which the peer chose. */
   readonly index: number;
   readonly remoteIndex: number;

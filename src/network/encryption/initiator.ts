@@ -17,7 +17,8 @@ const forgedMax = 4;
 /** The dependencies of an `Initiator`. */
 export interface InitiatorParts {
   readonly clusterName: string;
-  readonly own: KeyPair;
+  /** The first one starts handshakes. */
+  readonly ownKeys: () => readonly KeyPair[];
   readonly random: (bytes: number) => Buffer;
   readonly time: TransportTime;
   /** An index that is not in use, for keys with `peer`. */
@@ -30,6 +31,7 @@ interface Attempt {
   readonly index: number;
   readonly target: EndPoint;
   readonly key: string;
+  readonly ownKey: Buffer;
   readonly initiation: Initiation;
   /** `undefined` until the peer replies to the last hello with a cookie. */
   cookie: Uint8Array | undefined;
@@ -69,7 +71,8 @@ export class Initiator {
    */
   begin(target: EndPoint, remote: Uint8Array, mark: number, nowMs: number): void {
     if (this.#indices.has(target)) return;
-    const { clusterName, own, random, newIndex } = this.#parts;
+    const { clusterName, ownKeys, random, newIndex } = this.#parts;
+    const own = ownKeys()[0] as KeyPair;
     const index = newIndex(target);
     const initiation = initiate(own, remote, prologueOf(clusterName, index), random(32));
     if (initiation === undefined) {
@@ -78,7 +81,17 @@ export class Initiator {
     }
     const times = { beganAtMs: nowMs, waitMs: answerMs.first, nextAtMs: nowMs };
     const key = Buffer.from(remote).toString('base64');
-    const attempt = { index, target, key, initiation, cookie: undefined, mark, forged: 0, ...times };
+    const attempt = {
+      index,
+      target,
+      key,
+      ownKey: own.publicKey,
+      initiation,
+      cookie: undefined,
+      mark,
+      forged: 0,
+      ...times,
+    };
     this.#attempts.set(index, attempt);
     this.#indices.set(target, index);
     this.#ask(attempt, nowMs);
@@ -91,9 +104,9 @@ export class Initiator {
     this.#indices.delete(target);
   }
 
-  /** Ends the attempts whose peer's key is no longer valid. */
-  endUnless(isValid: (target: EndPoint, key: string) => boolean): void {
-    for (const { target, key } of this.#attempts.values()) if (!isValid(target, key)) this.end(target);
+  /** Ends the attempts in which either side's key is no longer valid. */
+  endUnless(isValid: (target: EndPoint, key: string, ownKey: Buffer) => boolean): void {
+    for (const { target, key, ownKey } of this.#attempts.values()) if (!isValid(target, key, ownKey)) this.end(target);
   }
 
   /** Handles an answer. A valid one proves that the peer has the keys of the returned channel. */
@@ -108,10 +121,11 @@ export class Initiator {
     this.end(source);
     const { payload, keys } = finished;
     if (payload[0] !== statuses.taken) return 'refused';
-    const { index, key } = attempt;
+    const { index, key, ownKey } = attempt;
     return new Channel({
       peer: source,
       key,
+      ownKey,
       index,
       remoteIndex: uint32(payload, 1),
       keys,

@@ -1,6 +1,7 @@
 /** The keys that a running node accepts. They follow its configuration and its cluster's membership. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import { type ClientKeys, type KeyRing, keysOfClient, objectionTo, type PublicKey } from './key-ring.js';
+import { type ClientKeys, type KeyLimit, type KeyRing, keysOfClient, objectionTo, type PublicKey } from './key-ring.js';
+import type { KeyPair } from './noise.js';
 import type { TransportKeys } from './sealing.js';
 
 /** The membership as one node knows it. */
@@ -31,16 +32,25 @@ export class MemberKeys {
   readonly #administrators = new Set<EndPoint>();
   readonly #removals = new Map<EndPoint, Removal>();
   #ring: KeyRing;
+  #own: readonly KeyPair[];
   #holders: KeyHolders | undefined;
   #revision = 0;
 
   constructor(keys: ClientKeys & KeyRing) {
     this.#ring = keys;
+    this.#own = keys.own === undefined ? [] : [keys.own];
     this.replace(keys);
-    this.forClients = { members: this.#configured, own: keys.own, onNews: keys.onNews, revision: () => this.#revision };
+    this.forClients = {
+      members: this.#configured,
+      own: keys.own,
+      ownKeys: keys.own && (() => this.#own.slice(0, 1)),
+      onNews: keys.onNews,
+      revision: () => this.#revision,
+    };
     const asClient = keysOfClient(this.forClients);
     this.forTransport = {
       ...asClient,
+      ownKeys: keys.own && (() => this.#own),
       administrators: this.#administrators,
       keyOf: (target) => (this.#isRevoked(target) ? undefined : asClient.keyOf(target)),
       know: (target, key) => {
@@ -66,8 +76,14 @@ export class MemberKeys {
     return this.#keyOf(source) !== undefined && !this.#removals.has(source);
   }
 
-  /** Applies the keys of a new configuration. */
-  replace(ring: KeyRing): void {
+  /** The limit of `key`, if it has one. */
+  limitOf(key: PublicKey): KeyLimit | undefined {
+    return this.#ring.limits?.get(key);
+  }
+
+  /** Applies the keys of a new configuration. Without `ownKeys`, the node keeps its secret keys. */
+  replace(ring: KeyRing & Pick<ClientKeys, 'ownKeys'>): void {
+    this.#own = ring.ownKeys?.() ?? this.#own;
     this.#ring = ring;
     this.#configured.clear();
     for (const [node, key] of ring.members) this.#configured.set(node, key);
@@ -122,7 +138,12 @@ export class MemberKeys {
       return 'the node at that address was removed from the cluster';
     }
     const ofNode = this.#keyOf(source);
-    if (ofNode !== undefined) return objectionTo({ ...this.#ring, members: new Map([[source, ofNode]]) }, source, key);
+    if (ofNode !== undefined) {
+      // A change of a removed node's key must not make its old key valid again, as the spare one.
+      const isRemovedKey = key !== ofNode && this.#removals.get(source)?.key === key;
+      if (isRemovedKey) return 'its key belongs to a node that was removed from the cluster';
+      return objectionTo({ ...this.#ring, members: new Map([[source, ofNode]]) }, source, key);
+    }
     const objection = objectionTo(this.ring, source, key);
     const isOfNode = !this.#administrators.has(source) && [...this.#configured.values()].includes(key);
     return objection !== undefined && isOfNode ? 'its key belongs to a node that is not a member' : objection;

@@ -9,7 +9,7 @@ import { type KeyPair, respond } from './noise.js';
 /** The dependencies of a `Responder`. */
 export interface ResponderParts {
   readonly clusterName: string;
-  readonly own: KeyPair;
+  readonly ownKeys: () => readonly KeyPair[];
   readonly random: (bytes: number) => Buffer;
   /** Why `key` is not authorized at `source`, or `undefined` if it is. */
   readonly objectionTo: (source: EndPoint, key: Buffer) => string | undefined;
@@ -33,7 +33,7 @@ export class Responder {
 
   /** Handles a hello. `isKnown` means that the source is a member or an administrator, or already has a channel. */
   onHello(source: EndPoint, datagram: Uint8Array, isKnown: boolean, nowMs: number): HelloOutcome {
-    const { clusterName, own, random, objectionTo, newIndex, emit } = this.#parts;
+    const { clusterName, ownKeys, random, objectionTo, newIndex, emit } = this.#parts;
     const remoteIndex = indexIn(datagram);
     const noiseAt = bodyAt + cookieBytes;
     const verdict = this.#gate.judge(source, datagram.subarray(bodyAt, noiseAt), isKnown, nowMs);
@@ -43,8 +43,12 @@ export class Responder {
       emit(source, cookie);
     }
     if (verdict !== 'take') return 'droppedBusy';
-    const begun = respond(own, prologueOf(clusterName, remoteIndex), datagram.subarray(noiseAt));
-    if (begun === undefined) return 'droppedForged';
+    let begun: ReturnType<typeof respond>;
+    const own = ownKeys().find((pair) => {
+      begun = respond(pair, prologueOf(clusterName, remoteIndex), datagram.subarray(noiseAt));
+      return begun !== undefined;
+    });
+    if (own === undefined || begun === undefined) return 'droppedForged';
     const objection = objectionTo(source, begun.remote);
     const index = newIndex(source);
     const told = Buffer.alloc(5);
@@ -56,7 +60,8 @@ export class Responder {
     emit(source, answer);
     if (objection !== undefined) return { objection };
     const key = begun.remote.toString('base64');
-    return new Channel({ peer: source, key, index, remoteIndex, keys, isMine: false, madeAtMs: nowMs });
+    const ownKey = own.publicKey;
+    return new Channel({ peer: source, key, ownKey, index, remoteIndex, keys, isMine: false, madeAtMs: nowMs });
   }
 
   /**

@@ -18,7 +18,7 @@ import { Responder } from './responder.js';
 
 /** A one-sentence warning about keys, for the operator. Each kind is reported at most once a minute. */
 export interface KeyNews {
-  readonly what: 'unsealed' | 'wrongKey' | 'refused';
+  readonly what: 'unsealed' | 'wrongKey' | 'refused' | 'forbidden';
   readonly source: EndPoint;
   readonly message: string;
 }
@@ -26,6 +26,8 @@ export interface KeyNews {
 /** A transport's key pair and its authorization rules. */
 export interface TransportKeys {
   readonly own: KeyPair;
+  /** Replaces `own` if that can change. The first pair starts handshakes, and all of them answer. */
+  readonly ownKeys?: (() => readonly KeyPair[]) | undefined;
   /** The public key of `target`, or `undefined` if it is learned only from that peer's handshake. */
   readonly keyOf: (target: EndPoint) => Uint8Array | undefined;
   /**
@@ -42,7 +44,7 @@ export interface TransportKeys {
   /** Generates the given number of random bytes. */
   readonly random: (bytes: number) => Buffer;
   readonly onNews?: ((news: KeyNews) => void) | undefined;
-  /** Changes whenever `keyOf` or `objectionTo` may answer differently. */
+  /** Changes whenever `ownKeys`, `keyOf` or `objectionTo` may answer differently. */
   readonly revision?: (() => number) | undefined;
 }
 
@@ -132,6 +134,7 @@ export class Sealing {
     this.#marks = new Marks(parts.random);
     const common = {
       ...parts,
+      ownKeys: this.ownKeys,
       marks: this.#marks,
       newIndex: (peer: EndPoint) => this.#newIndex(peer),
       emit: (target: EndPoint, datagram: Buffer) => parts.emit(datagram, portOf(target), addressOf(target)),
@@ -142,6 +145,9 @@ export class Sealing {
     this.#loudSenders =
       parts.shield && new LoudSenders(time, parts.random, (loud, share) => this.#mute(loud, share, time.nowMs()));
   }
+
+  /** The key pairs in use. The first one starts handshakes. */
+  readonly ownKeys = (): readonly KeyPair[] => this.#parts.ownKeys?.() ?? [this.#parts.own];
 
   /** Sends `frame`, or queues it until there are session keys. It must not be modified afterwards. */
   send(target: EndPoint, frame: Uint8Array): void {
@@ -193,6 +199,16 @@ export class Sealing {
     return this.#peers.get(source)?.channels[0]?.parts.key;
   }
 
+  /** Reports that a limited key has sent a message that its limit forbids. */
+  reportForbidden(source: EndPoint, message: string): void {
+    this.#report('forbidden', source, message, this.#parts.time.nowMs());
+  }
+
+  /** Whether `peer` refused the latest handshake. */
+  isRefusedBy(peer: EndPoint): boolean {
+    return this.#refusals.has(peer);
+  }
+
   /** A sentence about a peer that refused the latest handshake; `undefined` if none did. */
   get refusal(): string | undefined {
     const [first] = this.#refusals.values();
@@ -212,9 +228,10 @@ export class Sealing {
     const revision = this.#parts.revision?.();
     if (revision === this.#revision) return;
     this.#revision = revision;
-    this.#initiator.endUnless((target, key) => this.#accepts(target, key));
+    this.#initiator.endUnless((target, key, ownKey) => this.#accepts(target, key, ownKey));
     for (const channels of [this.#channels, this.#halfOpen])
-      for (const [index, { parts }] of channels) if (!this.#accepts(parts.peer, parts.key)) channels.delete(index);
+      for (const [index, { parts }] of channels)
+        if (!this.#accepts(parts.peer, parts.key, parts.ownKey)) channels.delete(index);
     for (const peer of this.#peers.values()) {
       const kept = peer.channels.filter(({ parts }) => this.#channels.has(parts.index));
       if (kept.length === 0 && peer.channels.length > 0) this.#peers.delete(peer.endPoint);
@@ -222,7 +239,8 @@ export class Sealing {
     }
   }
 
-  #accepts(peer: EndPoint, text: string): boolean {
+  #accepts(peer: EndPoint, text: string, ownKey: Buffer): boolean {
+    if (!this.ownKeys().some(({ publicKey }) => publicKey.equals(ownKey))) return false;
     const { objectionTo, keyOf } = this.#parts;
     const key = Buffer.from(text, 'base64');
     return objectionTo === undefined ? key.equals(keyOf(peer) ?? nothing) : objectionTo(peer, key) === undefined;
@@ -362,6 +380,11 @@ export class Sealing {
     const peer = this.#peerOf(endPoint);
     // The peer may have restarted, so wait for it to advertise its quiet port again.
     peer.quietUntilMs = 0;
+    // Limits go by the newest channel's key. A limited client that had this address before must not gain its rights.
+    if (!this.#isNamed(endPoint) && peer.channels.some(({ parts }) => parts.key !== channel.parts.key)) {
+      for (const { parts } of peer.channels) this.#channels.delete(parts.index);
+      peer.channels = [];
+    }
     peer.channels = [channel, ...peer.channels];
     for (const { parts } of peer.channels.slice(channelsOfPeerMax)) this.#channels.delete(parts.index);
     peer.channels = peer.channels.slice(0, channelsOfPeerMax);

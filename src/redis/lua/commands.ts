@@ -27,6 +27,7 @@ export const stepOfEval = async (name: string, args: Args, connection: Connectio
   const first = args[0] as Uint8Array;
   const isBySha = name.startsWith('evalsha');
   const isReadOnly = name.endsWith('_ro');
+  const isOfReader = connection.login?.isReadOnly === true;
   if (isBySha && first.length !== shaLength) return noScript;
   const keys = keysAmong(args);
   if ('tag' in keys) return keys;
@@ -42,7 +43,7 @@ export const stepOfEval = async (name: string, args: Args, connection: Connectio
     // Sending a view to another thread would copy the whole buffer behind it.
     keys: keys.map(compact),
     args: args.slice(2 + keys.length).map(compact),
-    isReadOnly: isReadOnly || script.declaresWrites === false,
+    isReadOnly: isReadOnly || script.declaresWrites === false || isOfReader,
     seed: randomInt(2 ** 31),
     version: connection.version,
     replyBytesMax: connection.replyBytesMax,

@@ -444,7 +444,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       this.#hasNoRoom = false;
       this.#opener.again(opening, nowMs);
       opening.target = undefined;
-      this.effects.send(replicas, opening.message);
+      this.effects.send(replicas, { ...opening.message, opener: this.#options.opener ?? '' });
     }
     for (const pending of again) {
       this.clock.backOff(pending, nowMs);

@@ -34,7 +34,6 @@ export const rsmSessionsOn = (
   { requestBytesMax, sessionWindow: window, sessionIdleMs: idleMsMax }: Configuration['parameters'],
   chosen: Partial<ClientCoreOptions> & Pick<ClientCoreOptions, 'replicas'>,
 ): Sessions => {
-  const { opener } = transport;
   const options = {
     ordered: true,
     requestBytesMax,
@@ -42,7 +41,10 @@ export const rsmSessionsOn = (
     idleMsMax,
     ...retries,
     token: drawToken,
-    opener,
+    // A reload can change the node's key.
+    get opener() {
+      return transport.opener;
+    },
     ...chosen,
   };
   return new GatewaySessions(transport, place, {

@@ -10,6 +10,8 @@ import { type ClientOptions, ClientPort, membersMs, openClientTransport } from '
 export interface WatchPort {
   readonly watches: WatchClient;
   readonly reader: RsmClient;
+  /** Whether a replica refuses this client's key, as it does after its revocation. */
+  isRefused(): boolean;
   close(): Promise<void>;
 }
 
@@ -35,6 +37,7 @@ export const openWatchPort = async (options: ClientOptions): Promise<E.Either<st
   return E.right({
     watches,
     reader,
+    isRefused: () => port.replicas().some((replica) => transport.isRefusedBy(replica)),
     close: () => {
       clearInterval(timer);
       return reader.close();

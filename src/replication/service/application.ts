@@ -23,6 +23,7 @@ import { editMistake } from './edits.js';
 import { applyOperation, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
 import { admitsTick } from './rehearsal.js';
+import { requestNames } from './request-names.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
 import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
@@ -140,6 +141,7 @@ export const serviceApplication = (
     api,
     serviceCode: () => code,
     ...watchedReads(code),
+    ...requestNames(code),
     editObjection: (app) => editMistake(code, managed(app, code.firstVersion)),
     activeVersion,
     takesTime: isTimed(configured.latest),

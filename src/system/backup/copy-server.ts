@@ -167,7 +167,8 @@ export class CopyServer {
         : 'this machine is not listed under "administrators"';
     const key = this.#transport.keyHeardFrom(source);
     if (key !== undefined && kind === 'openOrigin' && keys.members.get(source) === key) return undefined;
-    if (key !== undefined && keys.administrators.keys.has(key)) return undefined;
+    if (key !== undefined && (keys.administrators.keys.has(key) || keys.limits?.get(key) === 'backup'))
+      return undefined;
     return 'a backup needs --key with a key that is listed under keys.administrators';
   }
 

@@ -18,7 +18,7 @@ import { type Path, parseYaml, type YamlDocument } from '../../text/yaml.js';
 import { groupMistakes, replicatedName } from './groups.js';
 import { keyRingOf } from './keys.js';
 import { splitParameters } from './runtime-parameters.js';
-import { clusterFileOf, isPath, oneOf, type SchemaError, type SystemShape } from './schema.js';
+import { clusterFileOf, isPath, oneOf, type SchemaError, type SystemShape, type WrittenCredential } from './schema.js';
 
 export type { SystemShape } from './schema.js';
 
@@ -28,6 +28,21 @@ export interface NetworkLimits {
   readonly datagramBytesMax: number;
   /** The most messages that can wait for a step. Further messages are dropped. */
   readonly inboxMessagesMax: number;
+}
+
+/** A user of the Redis gateway. */
+export interface User {
+  /** The SHA-256 hash of each valid password. */
+  readonly passwords: readonly string[];
+  readonly isReadOnly: boolean;
+}
+
+/** Which client certificates the gateways refuse or limit. */
+export interface CertificateRules {
+  /** Serial numbers, in hexadecimal. */
+  readonly revoked?: readonly string[] | undefined;
+  /** Certificates of further authorities, as DER in base64. The etcd port lets their clients only read. */
+  readonly readOnlyAuthorities?: readonly string[] | undefined;
 }
 
 /** A validated cluster configuration. */
@@ -43,8 +58,9 @@ export interface ClusterConfig extends ClusterDescription {
   readonly bootstrap?: boolean;
   /** Absent if the nodes trust the network. `own` is the key pair of the program that read the file. */
   readonly keys?: ClientKeys & KeyRing;
-  /** The gateway's users, with the SHA-256 hash of each password. If absent, gateways require no password. */
-  readonly users?: ReadonlyMap<string, string>;
+  /** The gateway's users, by name. If absent, gateways require no password. */
+  readonly users?: ReadonlyMap<string, User>;
+  readonly certificates?: CertificateRules;
   /** How the clients of the program that read the file treat host names. */
   readonly names?: NameOptions;
   /** Set under `connect`. `nodes` and `keys.members` then grow as the connection discovers members. */
@@ -71,11 +87,11 @@ export const clientSocketFor = (config: ClusterConfig): ClientSocketOptions => (
 
 const inboxMessagesMaxDefault = 65_536;
 
-/** Names and password hashes are text even if YAML would read them as numbers. */
+/** Names, password hashes and serial numbers are text even if YAML would read them as numbers. */
 const isText = ([section, field]: readonly string[]): boolean =>
   section === 'cluster' ||
   (section === 'nodes' && (field === 'id' || field === 'group')) ||
-  (section === 'users' && field !== undefined);
+  ((section === 'users' || section === 'certificates') && field !== undefined);
 
 /** The result of `read`, or the error in the file `name` as one sentence. */
 const attempt = <A>(name: string, read: () => A): E.Either<readonly string[], A> => {
@@ -150,6 +166,14 @@ const familyMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => st
   ];
 };
 
+const usersOf = (written: Readonly<Record<string, WrittenCredential<'read'>>>): ReadonlyMap<string, User> =>
+  new Map(
+    Object.entries(written).map(([name, { values, only }]) => [
+      name,
+      { passwords: values, isReadOnly: only === 'read' },
+    ]),
+  );
+
 /** Resolves the path of an application module relative to the configuration file. */
 const placeOf = (application: string, file: string): string =>
   isPath(application) ? resolve(dirname(file), application) : application;
@@ -220,7 +244,8 @@ export const parseConfig = (
     nodes: inOrder(nodes),
     ...(file.bootstrap !== undefined && { bootstrap: file.bootstrap }),
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),
-    ...(file.users && { users: new Map(Object.entries(file.users)) }),
+    ...(file.users && { users: usersOf(file.users) }),
+    ...(file.certificates && { certificates: file.certificates }),
     ...splitParameters(shape, (file.parameters ?? {}) as Readonly<Record<string, number>>),
     network: {
       datagramBytesMax: file.network?.datagramBytesMax ?? datagramBytesMaxOf({ nodes }),

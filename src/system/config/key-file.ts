@@ -12,7 +12,11 @@ import { TextError } from '../../text/text-error.js';
 export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
 
 /** Reads a secret key and derives its key pair. `Left` is an error message. */
-export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
+export const readKeyFile = (path: string): E.Either<string, KeyPair> =>
+  E.map((pairs: readonly KeyPair[]) => pairs[0] as KeyPair)(readKeyPairs(path));
+
+/** Reads one secret key from each line. A node's file has two while its key is being changed. */
+export const readKeyPairs = (path: string): E.Either<string, readonly KeyPair[]> => {
   const noise = loadNoise();
   if (E.isLeft(noise)) return noise;
   let text: string;
@@ -22,8 +26,10 @@ export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
     if (!(error instanceof TextError)) throw error;
     return E.left(`${error.in(path)}; generate a key with ironkeel keys new, or pass its file with --key`);
   }
-  const secret = Buffer.from(text, 'base64');
-  if (secret.length === 32 && secret.toString('base64') === text) return E.right(keyPairOf(secret));
+  const lines = text.split(/\r?\n/);
+  const secrets = lines.map((line) => Buffer.from(line, 'base64'));
+  if (secrets.every((secret, i) => secret.length === 32 && secret.toString('base64') === lines[i]))
+    return E.right(secrets.map((secret) => keyPairOf(secret)));
   return E.left(`${path} does not contain a secret key; generate one with ironkeel keys new`);
 };
 

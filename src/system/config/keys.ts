@@ -1,24 +1,51 @@
 /** Validates the public keys in a cluster configuration against each other. */
 import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
-import type { KeyRing, PublicKey } from '../../network/encryption/key-ring.js';
+import type { KeyLimit, KeyRing, PublicKey } from '../../network/encryption/key-ring.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { Path } from '../../text/yaml.js';
+import type { WrittenCredential } from './schema.js';
+
+type Holders = Readonly<Record<string, WrittenCredential<KeyLimit>>>;
 
 /** The parts of a configuration that concern keys. */
 export interface WrittenKeys {
-  readonly nodes: readonly { readonly id: string; readonly address: EndPoint; readonly key?: PublicKey | undefined }[];
+  readonly nodes: readonly {
+    readonly id: string;
+    readonly address: EndPoint;
+    readonly key?: readonly PublicKey[] | undefined;
+  }[];
   readonly keys?:
-    | {
-        readonly administrators?: Readonly<Record<string, PublicKey>> | undefined;
-        readonly clients?: Readonly<Record<string, PublicKey>> | 'any' | undefined;
-      }
+    | { readonly administrators?: Holders | undefined; readonly clients?: Holders | 'any' | undefined }
     | undefined;
   readonly administrators?: readonly EndPoint[] | undefined;
 }
 
-const setOf = (named: Readonly<Record<string, PublicKey>> = {}): ReadonlySet<PublicKey> =>
-  new Set(Object.values(named));
+const unlimitedIn = (holders: Holders = {}): ReadonlySet<PublicKey> =>
+  new Set(Object.values(holders).flatMap(({ values, only }) => (only === undefined ? values : [])));
+
+/** The limited keys. Such a key may have only one entry, or it would be unclear which of them holds. */
+const limitsIn = (
+  { nodes, keys }: WrittenKeys,
+  where: (path: Path) => string,
+): E.Either<string, ReadonlyMap<PublicKey, KeyLimit>> => {
+  const entries = (['administrators', 'clients'] as const).flatMap((group) => {
+    const holders = keys?.[group];
+    return Object.entries(holders === 'any' ? {} : (holders ?? {})).map(([name, entry]) => ({
+      path: ['keys', group, name],
+      ...entry,
+    }));
+  });
+  const all = [...entries.map(({ values }) => values), ...nodes.map(({ key = [] }) => key)].flat();
+  const limits = new Map<PublicKey, KeyLimit>();
+  for (const { path, values, only } of entries) {
+    if (only === undefined) continue;
+    if (values.some((key) => all.indexOf(key) !== all.lastIndexOf(key)))
+      return E.left(`${where(path)}${path.join('.')} is limited, but its key is listed twice; give it its own`);
+    for (const key of values) limits.set(key, only);
+  }
+  return E.right(limits);
+};
 
 /** Whether `key` is a low-order point, such as all zeros, which no secret key yields (RFC 7748, section 6.1). */
 const isOfLowOrder = (key: PublicKey): boolean => {
@@ -46,28 +73,33 @@ export const keyRingOf = (
       `${where(['nodes', lacks])}${whose}: give a key to every node or to none, and generate keys with ironkeel keys new`,
     );
   }
-  const members = new Map(nodes.map(({ address, key }) => [address, key as PublicKey]));
-  for (const [i, { key }] of nodes.entries()) {
-    if (isOfLowOrder(key as PublicKey))
+  const members = new Map(nodes.map(({ address, key }) => [address, key?.[0] as PublicKey]));
+  for (const [i, { key = [] }] of nodes.entries()) {
+    if (key.some(isOfLowOrder))
       return E.left(
         `${where(['nodes', i, 'key'])}nodes[${i}].key is not a valid public key: generate one with ironkeel keys new`,
       );
-    const first = nodes.findIndex((node) => node.key === key);
+    const first = nodes.findIndex((node) => node.key?.some((other) => key.includes(other)));
     if (first === i) continue;
     const whose = `nodes[${i}].key is also used by nodes[${first}]`;
     return E.left(`${where(['nodes', i, 'key'])}${whose}; give each node its own`);
   }
-  const ordering = setOf(keys?.administrators);
+  const ordering = unlimitedIn(keys?.administrators);
   if (administrators.length > 0 && ordering.size === 0) {
     const mend = "add an administrator's public key under keys.administrators";
     return E.left(
       `${where(['administrators'])}"administrators" lists addresses, but no key may send admin commands: ${mend}`,
     );
   }
+  const limits = limitsIn({ nodes, keys }, where);
+  if (E.isLeft(limits)) return limits;
+  const spareKeys = new Map(nodes.flatMap(({ address, key }) => (key?.[1] === undefined ? [] : [[address, key[1]]])));
   return E.right({
     members,
     administrators: { from: new Set(administrators), keys: ordering },
-    clients: keys?.clients === 'any' ? undefined : setOf(keys?.clients),
+    clients: keys?.clients === 'any' ? undefined : unlimitedIn(keys?.clients),
+    ...(spareKeys.size > 0 && { spareKeys }),
+    ...(limits.right.size > 0 && { limits: limits.right }),
     ...(keys?.clients === undefined && { omitsClients: true }),
   });
 };

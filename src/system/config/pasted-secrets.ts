@@ -4,7 +4,6 @@ import { dirname, join } from 'node:path';
 import { E } from '../../spec/prelude.js';
 import { type Path, parseYaml } from '../../text/yaml.js';
 import { readKeyFile } from './key-file.js';
-import type { WrittenKeys } from './keys.js';
 
 /** The field and the subgroup order of Curve25519, and its constant (A - 2) / 4 (RFC 7748, section 4.1). */
 const prime = 2n ** 255n - 19n;
@@ -53,21 +52,30 @@ const secretsIn = (directory: string): ReadonlyMap<string, { readonly file: stri
   );
 };
 
+/** The keys in an entry, which is one key, a list of them, or a map with either under `key`. */
+const keysIn = (entry: unknown, place: Path): readonly (readonly [Path, string])[] => {
+  if (typeof entry === 'string') return [[place, entry]];
+  if (Array.isArray(entry)) return entry.flatMap((key, i) => keysIn(key, [...place, i]));
+  return entry instanceof Object && 'key' in entry ? keysIn(entry.key, [...place, 'key']) : [];
+};
+
 /** One sentence for each key in a valid configuration that is not a public key. No sentence repeats the key. */
 export const pastedSecrets = (text: string, path: string): readonly string[] => {
   const { value, lineOf } = parseYaml(text);
-  const { nodes, keys } = value as WrittenKeys;
-  const written: (readonly [Path, string | undefined])[] = [
-    ...nodes.map(({ key }, i) => [['nodes', i, 'key'], key] as const),
-    ...(['administrators', 'clients'] as const).flatMap((group) =>
-      Object.entries(typeof keys?.[group] === 'object' ? (keys[group] ?? {}) : {}).map(
-        ([name, key]) => [['keys', group, name], key] as const,
+  const { nodes, keys } = value as {
+    readonly nodes: readonly object[];
+    readonly keys?: Readonly<Record<string, object | 'any' | null>> | null;
+  };
+  const written = [
+    ...nodes.flatMap((node, i) => keysIn(node, ['nodes', i])),
+    ...Object.entries(keys ?? {}).flatMap(([group, holders]) =>
+      Object.entries(holders === 'any' ? {} : (holders ?? {})).flatMap(([name, entry]) =>
+        keysIn(entry, ['keys', group, name]),
       ),
     ),
   ];
   const secrets = secretsIn(dirname(path));
   return written.flatMap(([place, key]) => {
-    if (key === undefined) return [];
     const where = `${path}:${lineOf(place)}`;
     const advice = 'If others have seen this file, generate a new key';
     const secret = secrets.get(key);

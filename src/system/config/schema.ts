@@ -1,5 +1,6 @@
 /** The schema of the cluster configuration, as io-ts types that reject unknown keys and explain each error. */
 
+import { X509Certificate } from 'node:crypto';
 import * as t from 'io-ts';
 import { choicesOf, type Parameter, type ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
@@ -193,11 +194,64 @@ const passwordHash = spelled(textOf(/^[0-9a-f]{64}$/, 'a SHA-256 password hash f
   typeof u === 'string' ? u.toLowerCase() : u,
 );
 
+/** One value, or a list of up to `lengthMax`. A credential has several while it is being changed. */
+const oneOrMore = (value: t.Type<string, string, unknown>, lengthMax = 16) => {
+  const list = t.readonlyArray(value);
+  return new t.Type<readonly string[], unknown, unknown>(
+    'oneOrMore',
+    list.is,
+    (u, c) => {
+      if (!Array.isArray(u)) return E.map((one: string) => [one])(value.validate(u, c));
+      if (u.length >= 1 && u.length <= lengthMax) return list.validate(u, c);
+      return fail(u, c, `must list 1 to ${lengthMax} values, but lists ${u.length}`);
+    },
+    t.identity,
+  );
+};
+
+/** A user's password hashes or a holder's public keys, and their limit. */
+export interface WrittenCredential<Limit> {
+  readonly values: readonly string[];
+  readonly only?: Limit | undefined;
+}
+
+/** Either the values alone, or a map of `field` and `only`. Releases without limits refuse that map. */
+const credential = <Limit>(field: string, value: t.Type<string, string, unknown>, limit: t.Type<Limit, unknown>) => {
+  const values = oneOrMore(value);
+  const limited = exactly('credential', { [field]: values, only: limit }, {}, { only: 'give the limit' });
+  const inMap = (map: Readonly<Record<string, unknown>>) =>
+    ({ values: map[field], only: map.only }) as WrittenCredential<Limit>;
+  return new t.Type<WrittenCredential<Limit>, unknown, unknown>(
+    'credential',
+    (u): u is WrittenCredential<Limit> => isMap(u) && values.is(u.values),
+    (u, c) =>
+      isMap(u)
+        ? E.map(inMap)(limited.validate(u, c))
+        : E.map((list: readonly string[]) => ({ values: list }))(values.validate(u, c)),
+    t.identity,
+  );
+};
+
+const word = <W extends string>(only: W) => oneOf([only]) as unknown as t.Type<W, unknown>;
+
+const requestNames = t.readonlyArray(textOf(/^[\w-]+$/, "the name of a service's request"));
+
+const clientLimit = new t.Type<'read' | readonly string[], unknown, unknown>(
+  'limit',
+  (u): u is 'read' | readonly string[] => u === 'read' || requestNames.is(u),
+  (u, c) => {
+    if (u === 'read') return t.success(u);
+    if (Array.isArray(u) && u.length > 0) return requestNames.validate(u, c);
+    return fail(u, c, `must be read, or a list of one or more requests of the service, but is ${kindOf(u)}`);
+  },
+  t.identity,
+);
+
 /** A map from names to values. `what` describes the values in error messages. */
-const byName = (value: t.Type<string, string, unknown>, what: string) =>
-  new t.Type<Readonly<Record<string, string>>, unknown, unknown>(
+const byName = <A>(value: t.Type<A, unknown, unknown>, what: string) =>
+  new t.Type<Readonly<Record<string, A>>, unknown, unknown>(
     'byName',
-    (u): u is Readonly<Record<string, string>> => isMap(u) && Object.values(u).every(value.is),
+    (u): u is Readonly<Record<string, A>> => isMap(u) && Object.values(u).every(value.is),
     (u, c) =>
       isMap(u)
         ? t.record(t.string, value).validate(u, c)
@@ -205,7 +259,9 @@ const byName = (value: t.Type<string, string, unknown>, what: string) =>
     t.identity,
   );
 
-const namedKeys = section(byName(publicKey, 'public keys'));
+const administratorKeys = section(byName(credential('key', publicKey, word('backup')), 'public keys'));
+
+const namedKeys = section(byName(credential('key', publicKey, clientLimit), 'public keys'));
 
 const clientKeys = new t.Type<t.TypeOf<typeof namedKeys> | 'any', unknown, unknown>(
   'clients',
@@ -219,9 +275,35 @@ const clientKeys = new t.Type<t.TypeOf<typeof namedKeys> | 'any', unknown, unkno
 );
 
 /** The keys of administrators and clients. Unlisted client keys are rejected, unless `clients` is `any`. */
-const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: clientKeys }, {}));
+const keys = section(exactly('keys', {}, { administrators: administratorKeys, clients: clientKeys }, {}));
 
-const users = section(byName(passwordHash, 'password hashes'));
+const users = section(byName(credential('password', passwordHash, word('read')), 'password hashes'));
+
+const listOf = (item: t.Type<string, string, unknown>) => {
+  const list = t.readonlyArray(item);
+  const validate = (u: unknown, c: t.Context) =>
+    Array.isArray(u) ? list.validate(u, c) : fail<readonly string[]>(u, c, `must be a list, but is ${kindOf(u)}`);
+  return section(new t.Type<readonly string[], unknown, unknown>('list', list.is, validate, t.identity), []);
+};
+
+const isAuthority = (u: unknown): u is string => {
+  const read = E.tryCatch(() => typeof u === 'string' && new X509Certificate(Buffer.from(u, 'base64')).ca, String);
+  return E.isRight(read) && read.right;
+};
+
+const authority = new t.Type<string, string, unknown>(
+  'authority',
+  isAuthority,
+  (u, c) => (isAuthority(u) ? t.success(u) : fail(u, c, "must be an authority's certificate, as DER in base64")),
+  t.identity,
+);
+
+const serialNumber = textOf(/^[0-9A-Fa-f]{1,64}$/, 'a serial number in hexadecimal');
+
+/** See `CertificateRules`. */
+const certificates = section(
+  exactly('certificates', {}, { revoked: listOf(serialNumber), readOnlyAuthorities: listOf(authority) }, {}),
+);
 
 const trueOrFalse = new t.Type<boolean, unknown, unknown>(
   'trueOrFalse',
@@ -234,7 +316,7 @@ const trueOrFalse = new t.Type<boolean, unknown, unknown>(
 interface WrittenNode {
   readonly id: string;
   readonly address: EndPoint;
-  readonly key?: string | undefined;
+  readonly key?: readonly string[] | undefined;
   /** Whether the node was added after bootstrap. */
   readonly joined?: boolean;
   readonly role?: readonly string[];
@@ -271,7 +353,7 @@ const nodesOf = ({ joins, roles, groups }: SystemShape): t.Type<readonly Written
     'node',
     { id: nameText, address: addressOf('node') },
     {
-      key: publicKey,
+      key: oneOrMore(publicKey, 2),
       ...(joins === true ? { joined: trueOrFalse } : {}),
       ...(groups === true && { group: groupName }),
       ...(roles && { role: roleList(Object.keys(roles)) }),
@@ -373,6 +455,7 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[], ha
       network: section(network),
       keys,
       users,
+      certificates,
       bootstrap: trueOrFalse,
       ...(hasDeployment && { deployment: t.unknown }),
       ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),

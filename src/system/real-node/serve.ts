@@ -5,6 +5,7 @@ import type { Peer } from '../../bootstrap/peer-watch.js';
 import type { OpenDoor } from '../../client/gateway-sessions.js';
 import type { LocalService } from '../../client/local-service.js';
 import { realTime } from '../../host/real-time.js';
+import type { KeyLimit } from '../../network/encryption/key-ring.js';
 import type { Inbox, Resequencer } from '../../network/inbox.js';
 import type { ConfirmationStatus } from '../../node/confirmation/confirmation.js';
 import { type HostGuard, hostGuard } from '../../node/host-guard.js';
@@ -137,6 +138,8 @@ export interface GatewayParts<T extends HostTypes> {
     parts: RespStoreParts<T>,
     queueBytes: number,
   ) => ((message: T['message'], source: EndPoint) => boolean) | undefined;
+  /** Tests whether a key with a limit may send a message. Without it, such a key can only ask for the status. */
+  readonly permits?: (parts: RespStoreParts<T>) => (message: T['message'], limit: KeyLimit) => boolean;
   /** Restores the order of requests that the network has reordered. */
   readonly resequencer?: (parts: RespStoreParts<T>) => Resequencer<T['message']>;
   /** Why this configuration cannot have a Redis gateway, or `undefined` if it can. */
@@ -150,11 +153,13 @@ const watchesFor = async <T extends HostTypes>(
 ): Promise<((real: RealNode<T>, parts: RespStoreParts<T>) => void) | undefined> => {
   if (watched === undefined || !isModulePath(application)) return undefined;
   const { WatchServer } = await import('../service/watch/watch-server.js');
-  return ({ node, transport, addServer }, parts) => {
+  return ({ node, transport, access, addServer }, parts) => {
     const server = new WatchServer({
       timers: realTime,
       watched: () => (!node.isStopped && node.health?.leader?.address === parts.me ? watched(parts) : undefined),
       send: (target, bytes) => transport.sendAside(target, bytes),
+      admits: (client, request) =>
+        access.allows(client, (limit) => watched(parts).permits?.(request(), limit) === true),
     });
     addServer('watches', server);
     node.judgedSteps.onStep(() => server.wake());
@@ -171,6 +176,19 @@ const filterInbox = <T extends HostTypes>(
   const { crowdedBytes } = inbox;
   const admits = crowdedBytes === undefined ? undefined : gateway?.admission?.(parts, crowdedBytes);
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
+};
+
+/** Any key may ask for the status and the members, which a backup needs too. */
+const permitsOf = <T extends HostTypes>(
+  gateway: GatewayParts<T> | undefined,
+  parts: RespStoreParts<T>,
+): ((message: T['message'], limit: KeyLimit) => boolean) => {
+  const ofSystem = gateway?.permits?.(parts);
+  return (message, limit) => {
+    const { tag } = message as { readonly tag?: unknown };
+    if (tag === 'statusRequest' || tag === 'groupRequest') return true;
+    return limit !== 'backup' && ofSystem?.(message, limit) === true;
+  };
 };
 
 interface ServingParts<T extends HostTypes> {
@@ -207,6 +225,7 @@ const servedNodeOf = <T extends HostTypes>(
     },
     timeoutMs,
   });
+  access.permits = permitsOf(gateway, gatewayParts(0));
   serveWatches?.(real, gatewayParts(0));
   filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
   if (gateway?.resequencer) transport.inbox.resequence = gateway.resequencer(gatewayParts(0));

@@ -5,8 +5,10 @@
  * versions write `pay@2 {"from":"ann",...}`. Until version 2 is active, every replica refuses that as an unknown
  * request, in the same words whether or not it has the new code.
  */
+
 import { equalValues } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
+import { wordsOf } from '../define/clients/ask-words.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, versionsOf } from './definition.js';
 import { fromJson, jsonOf } from './language.js';
@@ -40,6 +42,9 @@ export const loggedRequest = (service: Definition, line: string): Request => {
   if (typeof args !== 'object' || args === null) throw new RangeError(`the arguments of ${tag} must be a JSON object`);
   return matchedByName(service, matchedByName(writer, { ...args, tag }));
 };
+
+/** The request that `loggedRequest` finds in `line`, if it finds one. */
+export const requestNameIn = (line: string): string => namedForm.exec(line)?.[1] ?? wordsOf(line)[0] ?? '';
 
 const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }: Request): string =>
   previous === undefined ? language.lineOf({ tag, ...args }) : `${tag}@${version} ${jsonOf(args)}`;

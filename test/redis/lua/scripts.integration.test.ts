@@ -109,7 +109,9 @@ describe('the sandbox', () => {
   });
 
   it('gives a script no rights that its user lacks', async () => {
-    const connect = await start({ users: new Map([['web', passwordHash(Buffer.from('secret'))]]) });
+    const connect = await start({
+      users: new Map([['web', { passwords: [passwordHash(Buffer.from('secret'))], isReadOnly: false }]]),
+    });
     const redis = connect({ username: 'web', password: 'secret' });
     const anonymous = new RawClient(redis.options.port as number);
     onTestFinished(() => void anonymous.socket.destroy());

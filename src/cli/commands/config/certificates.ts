@@ -1,6 +1,6 @@
-/** Issues the X.509 certificates of a new cluster. It is loaded only when one is needed. */
+/** Issues the X.509 certificates of a cluster. It is loaded only when one is needed. */
 import 'reflect-metadata';
-import { createPrivateKey, KeyObject, X509Certificate as NodeCertificate, webcrypto } from 'node:crypto';
+import { createPrivateKey, KeyObject, X509Certificate as NodeCertificate, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
@@ -13,16 +13,17 @@ export interface Issued {
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const dayMs = 86_400_000;
 
-/** Nothing renews these certificates, so a short life would only schedule an outage. */
-const validDays = 3650;
+/** Apple's verifier refuses a server's certificate that lasts longer than 825 days. */
+const validDays = { server: 825, other: 3650 };
 
 const newKeys = () => webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
 
 /** It starts a day early, in case a client's clock is behind. */
-const validity = () => ({
-  notBefore: new Date(Date.now() - dayMs),
-  notAfter: new Date(Date.now() + validDays * dayMs),
-});
+const validity = (days: number) => {
+  const startMs = Date.now() - dayMs;
+  // Both ends count, so the last second is left out.
+  return { notBefore: new Date(startMs), notAfter: new Date(startMs + days * dayMs - 1000) };
+};
 
 /** X.509 limits a common name to 64 characters. */
 const nameOf = (commonName: string): x509.JsonName => [{ CN: [commonName.slice(0, 64)] }];
@@ -32,12 +33,12 @@ const inPem = (certificate: x509.X509Certificate, privateKey: webcrypto.CryptoKe
   key: String(KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' })),
 });
 
-/** A certificate authority for one cluster. */
-export const newAuthority = async (cluster: string): Promise<Issued> => {
-  const keys = await newKeys();
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: nameOf(`Ironkeel CA of ${cluster}`),
-    ...validity(),
+/** Each authority gets a name of its own, because verifiers look an issuer up by its name. */
+const authorityOf = async (title: string, keys: webcrypto.CryptoKeyPair): Promise<x509.X509Certificate> => {
+  const name = `${title.slice(0, 55)} ${randomBytes(4).toString('hex')}`;
+  return x509.X509CertificateGenerator.createSelfSigned({
+    name: nameOf(name),
+    ...validity(validDays.other),
     keys,
     signingAlgorithm: algorithm,
     extensions: [
@@ -46,16 +47,35 @@ export const newAuthority = async (cluster: string): Promise<Issued> => {
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  return inPem(certificate, keys.privateKey);
+};
+
+/** A certificate authority for one cluster. */
+export const newAuthority = async (cluster: string): Promise<Issued> => {
+  const keys = await newKeys();
+  return inPem(await authorityOf(`Ironkeel CA of ${cluster}`, keys), keys.privateKey);
+};
+
+const signingKeyOf = (authority: Issued): Promise<webcrypto.CryptoKey> => {
+  const secret = createPrivateKey(authority.key);
+  if (!new NodeCertificate(authority.cert).checkPrivateKey(secret)) throw new Error('the key does not match');
+  return webcrypto.subtle.importKey('pkcs8', secret.export({ type: 'pkcs8', format: 'der' }), algorithm, false, [
+    'sign',
+  ]);
+};
+
+/** The certificate, in PEM, of an authority with the same key and another name. Throws if `authority` cannot sign. */
+export const readOnlyAuthority = async (authority: Issued, cluster: string): Promise<string> => {
+  const der = new NodeCertificate(authority.cert).publicKey.export({ type: 'spki', format: 'der' });
+  const publicKey = await webcrypto.subtle.importKey('spki', der, algorithm, true, ['verify']);
+  const keys = { publicKey, privateKey: await signingKeyOf(authority) };
+  return (await authorityOf(`Ironkeel read-only CA of ${cluster}`, keys)).toString('pem');
 };
 
 /** A server's certificate for `hosts`, or a client's if there are none. Throws if `authority` cannot sign. */
 export const issue = async (authority: Issued, name: string, hosts: readonly string[] = []): Promise<Issued> => {
-  const secret = createPrivateKey(authority.key);
-  if (!new NodeCertificate(authority.cert).checkPrivateKey(secret)) throw new Error('the key does not match');
-  const der = secret.export({ type: 'pkcs8', format: 'der' });
-  const signingKey = await webcrypto.subtle.importKey('pkcs8', der, algorithm, false, ['sign']);
-  const issuer = new x509.X509Certificate(authority.cert);
+  const signingKey = await signingKeyOf(authority);
+  // The file has a second authority while it is being changed, and the first one signs.
+  const issuer = new x509.X509Certificate(new NodeCertificate(authority.cert).toString());
   const { publicKey, privateKey } = await newKeys();
   const names = [...new Set(hosts)].map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
   // A node's certificate must not also admit its holder as a client.
@@ -63,7 +83,7 @@ export const issue = async (authority: Issued, name: string, hosts: readonly str
   const certificate = await x509.X509CertificateGenerator.create({
     subject: nameOf(name),
     issuer: issuer.subjectName,
-    ...validity(),
+    ...validity(names.length === 0 ? validDays.other : validDays.server),
     publicKey,
     signingKey,
     signingAlgorithm: algorithm,

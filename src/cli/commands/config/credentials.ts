@@ -1,7 +1,9 @@
 /** Generates the keys and certificates of a deployment. */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { keyPairOf, loadNoise } from '../../../network/encryption/noise.js';
+import { passwordHash } from '../../../redis/users.js';
 import { addressOf } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { UsageError } from '../../../system/define/tools/outcome.js';
@@ -26,18 +28,45 @@ export const pemPathsOf = (deployment: Deployment, id: string): Issued => {
 /** The path of the secret key of a node, of `admin` or of `backup`. */
 export const keyPathOf = (deployment: Deployment, owner: string): string => pathOf(deployment, owner, `${owner}.key`);
 
-/** Adds a new secret key at `path`, and returns its public key. */
-export const addKey = (files: FileChanges, path: string): string => {
+/** A new secret, as the text of its file, and what the configuration lists for it. */
+export interface NewSecret {
+  readonly text: string;
+  readonly listed: string;
+}
+
+/** Hexadecimal, because a URL or a command line would misread other characters. */
+export const newPassword = (): NewSecret => {
+  const text = randomBytes(24).toString('hex');
+  return { text, listed: passwordHash(Buffer.from(text)) };
+};
+
+/** The public key of a secret key in base64; `undefined` for any other text. */
+export const publicKeyOf = (line: string): string | undefined => {
   const noise = loadNoise();
   if (E.isLeft(noise)) throw new UsageError(`${noise.left}.`);
-  const secret = randomBytes(32);
-  files.add(path, `${secret.toString('base64')}\n`, 'secret');
-  return keyPairOf(secret).publicKey.toString('base64');
+  const secret = Buffer.from(line, 'base64');
+  return secret.length === 32 ? keyPairOf(secret).publicKey.toString('base64') : undefined;
+};
+
+export const newKey = (): NewSecret => {
+  const line = randomBytes(32).toString('base64');
+  return { text: `${line}\n`, listed: publicKeyOf(line) as string };
+};
+
+/** Adds a new secret key at `path`, and returns its public key. */
+export const addKey = (files: FileChanges, path: string): string => {
+  const { text, listed } = newKey();
+  files.add(path, text, 'secret');
+  return listed;
 };
 
 /** Adds the key of the scheduled backup, and returns the configuration `text` with an entry for it. */
 export const backupKeyEntry = (files: FileChanges, deployment: Deployment, text: string): string =>
-  withItem(text, ['keys', 'administrators'], `backup: "${addKey(files, keyPathOf(deployment, 'backup'))}"`);
+  withItem(
+    text,
+    ['keys', 'administrators'],
+    `backup: { key: "${addKey(files, keyPathOf(deployment, 'backup'))}", only: backup }`,
+  );
 
 /** Adds a certificate and its key. */
 export const addCertificate = (files: FileChanges, paths: Issued, { cert, key }: Issued): void => {
@@ -59,19 +88,26 @@ export const certifiedNamesOf = (deployment: Deployment, node: PlannedNode, gate
   );
 };
 
-/** Signs a certificate with the deployment's authority: a server's for `hosts`, or else a client's. */
-export const issueWith = async (files: FileChanges, name: string, hosts: readonly string[] = []): Promise<Issued> => {
+/** Runs `sign` with the deployment's authority. Throws a `UsageError` if that cannot sign. */
+export const withAuthority = async <A>(
+  files: FileChanges,
+  sign: (authority: Issued, certificates: typeof import('./certificates.js')) => Promise<A>,
+): Promise<A> => {
   const { cert, key } = pemFilesOf('ca');
   const authority = { cert: files.textOf(cert), key: files.textOf(key) };
-  const { issue } = await import('./certificates.js');
+  const certificates = await import('./certificates.js');
   try {
-    return await issue(authority, name, hosts);
+    return await sign(authority, certificates);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const both = [cert, key].map((file) => join(files.directory, file)).join(' and ');
     throw new UsageError(`${both} cannot sign a certificate (${why}). Restore the files of config new.`);
   }
 };
+
+/** Signs a certificate with the deployment's authority: a server's for `hosts`, or else a client's. */
+export const issueWith = (files: FileChanges, name: string, hosts: readonly string[] = []): Promise<Issued> =>
+  withAuthority(files, (authority, { issue }) => issue(authority, name, hosts));
 
 /** Adds a new certificate for `node`. */
 export const certifyNode = async (

@@ -70,7 +70,12 @@ export class FileChanges {
   /** Gives an existing file a name that must not exist yet. */
   move(from: string, to: string, secrecy: Secrecy): void {
     this.add(to, this.textOf(from), secrecy);
-    this.#changes.set(from, { text: undefined, secrecy, before: this.#bytesOf(from) });
+    this.remove(from);
+  }
+
+  /** Deletes an existing file. */
+  remove(name: string): void {
+    this.#changes.set(name, { text: undefined, secrecy: 'secret', before: this.#bytesOf(name) });
   }
 
   /** Applies the changes. If one fails, it takes back the others and throws a `UsageError`. */

@@ -1,7 +1,5 @@
 /** `ironkeel config new`: writes the configuration of a secured cluster, with all its credentials. */
-import { randomBytes } from 'node:crypto';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { passwordHash } from '../../../redis/users.js';
 import { clusterFrom } from '../../../registry/cluster-config.js';
 import { loadSystem, systemNames } from '../../../registry/systems.js';
 import { isSpecPath } from '../../../system/config/cluster-file.js';
@@ -15,6 +13,7 @@ import {
   certifyNode,
   issueWith,
   keyPathOf,
+  newPassword,
   pemFilesOf,
 } from './credentials.js';
 import {
@@ -129,10 +128,9 @@ export const newConfig = async (cluster: string, words: readonly string[], flags
     gateway ?? 'resp',
   );
   if (gateway === 'resp') {
-    // Hexadecimal, because a URL or a command line would misread other characters.
-    const password = randomBytes(24).toString('hex');
-    files.add('redis.password', password, 'secret');
-    files.add(deployment.config, text(`users: { default: "${passwordHash(Buffer.from(password))}" }\n`), 'public');
+    const password = newPassword();
+    files.add('redis.password', password.text, 'secret');
+    files.add(deployment.config, text(`users: { default: "${password.listed}" }\n`), 'public');
   } else files.add(deployment.config, text(), 'public');
   if (gateway !== undefined) await addCertificates(files, deployment, cluster, nodes, gateway);
   files.add(recordName, recordText(deployment), 'public');

@@ -56,7 +56,8 @@ export const adminCommand = (deployment: Deployment, words: string): string => {
   return `ironkeel ${words} --config ${deployment.config} --key admin.key`;
 };
 
-const kubectlApply = 'kubectl apply -f kubernetes-secrets.yaml -f kubernetes.yaml';
+/** Delivers the generated files to Kubernetes. */
+export const kubectlApply = 'kubectl apply -f kubernetes-secrets.yaml -f kubernetes.yaml';
 
 /** The command that starts new containers. It also restarts those whose settings have changed. */
 export const startCommand = ({ platform }: Deployment): string =>

@@ -1,7 +1,10 @@
-/** SIGHUP makes a node reload its TLS files, and the keys and administrators in its cluster configuration. */
+/** SIGHUP makes a node reload its TLS files, and the credentials and administrators in its cluster configuration. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { loadCluster, nodeIn } from '../../../registry/cluster-config.js';
+import { asNode } from '../../../registry/secret-key.js';
 import { reloadCertificates } from '../../../server/certificates.js';
+import { announceReloaded } from '../../../server/reloaded-config.js';
 import { E } from '../../../spec/prelude.js';
 import type { ClusterConfig } from '../../../system/config/cluster-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
@@ -11,15 +14,19 @@ import { onHangUp } from './node-process.js';
 interface ReloadFlags {
   readonly config: string;
   readonly node: string;
+  readonly key?: string;
 }
 
 /** Names the reloadable settings that differ. An operator who has edited another copy of the file must notice that. */
 const changesBetween = (before: ClusterConfig, after: ClusterConfig): string => {
   const changed = Object.entries<(config: ClusterConfig) => unknown>({
     nodes: ({ nodes }) => nodes.map(({ address }) => address),
-    "the nodes' keys": ({ keys }) => keys?.members,
+    "the nodes' keys": ({ keys }) => [keys?.members, keys?.spareKeys],
     'keys.clients': ({ keys }) => keys?.clients,
     'keys.administrators': ({ keys }) => keys?.administrators.keys,
+    'the limited keys': ({ keys }) => keys?.limits,
+    users: ({ users }) => users,
+    certificates: ({ certificates }) => certificates,
     administrators: ({ administrators }) => administrators,
   }).flatMap(([name, of]) => (isDeepStrictEqual(of(before), of(after)) ? [] : [name]));
   return changed.length === 0 ? 'None of them has changed.' : `Changed: ${changed.join(', ')}.`;
@@ -29,8 +36,6 @@ const changesBetween = (before: ClusterConfig, after: ClusterConfig): string => 
 export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: ReloadFlags, log: Log): void => {
   const { address } = nodeIn(started, flags.config, flags.node);
   const readOnce = Object.entries<(config: ClusterConfig) => unknown>({
-    'its own key': ({ keys }) => keys?.members.get(address),
-    users: ({ users }) => users,
     parameters: ({ parameters }) => parameters,
     network: ({ network }) => network,
   });
@@ -38,12 +43,20 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
   let inEffect = started;
   const reload = async (): Promise<void> => {
     await reloadCertificates();
-    const { config } = await loadCluster(flags.config);
+    const loaded = await loadCluster(flags.config);
+    // The key file may be gone, or be a pipe, so it is read only if the node's own keys have changed.
+    const ownKeysIn = ({ keys }: ClusterConfig) => [keys?.members.get(address), keys?.spareKeys?.get(address)];
+    const isOwnChanged =
+      inEffect.keys !== undefined &&
+      loaded.config.keys?.members.has(address) === true &&
+      !isDeepStrictEqual(ownKeysIn(inEffect), ownKeysIn(loaded.config));
+    const { config } = isOwnChanged ? asNode(loaded, flags, undefined) : loaded;
     const applied = node.reload?.(config) ?? E.left('this system cannot reload, so restart the node');
     if (E.isLeft(applied)) return refuse(`${applied.left}.`);
+    announceReloaded(config);
     const pending = readOnce.flatMap(([name, of]) => (isDeepStrictEqual(of(started), of(config)) ? [] : [name]));
     const advice = pending.length === 0 ? '' : ` Restart the node to change ${pending.join(', ')}.`;
-    const message = `The keys and administrators in ${flags.config} are in effect. ${changesBetween(inEffect, config)}${advice}`;
+    const message = `The credentials and administrators in ${flags.config} are in effect. ${changesBetween(inEffect, config)}${advice}`;
     inEffect = config;
     log(pending.length === 0 ? 'info' : 'warn', 'reloaded', { message });
   };

@@ -1,6 +1,7 @@
 /** Access control for a running node: its keys and administrators, which a reload changes (docs/adr/0016-keys.md). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { realTime } from '../../../host/real-time.js';
+import type { KeyLimit } from '../../../network/encryption/key-ring.js';
 import { MemberKeys } from '../../../network/encryption/member-keys.js';
 import type { Transport } from '../../../network/transport.js';
 import type { Node } from '../../../node/node.js';
@@ -32,6 +33,8 @@ const sameAddresses = (a: readonly EndPoint[] = [], b: readonly EndPoint[] = [])
 export class NodeAccess<T extends HostTypes> {
   /** Absent if the cluster has no keys. */
   readonly memberKeys: MemberKeys | undefined;
+  /** Whether a limited key may send a message. Until the system has set it, such a key may send nothing. */
+  permits: (message: T['message'], limit: KeyLimit) => boolean = () => false;
   readonly #me: EndPoint;
   readonly #shape: SystemShape;
   readonly #removals: RemovalWatch | undefined;
@@ -81,6 +84,8 @@ export class NodeAccess<T extends HostTypes> {
   /** The source under which the protocol sees a message; null if it must not see it. */
   readonly sourceFor = (source: EndPoint, message: T['message']): EndPoint | null => {
     if (!this.#hasValidKey(source)) return null;
+    if (this.#config.keys?.limits !== undefined && !this.allows(source, (limit) => this.permits(message, limit)))
+      return null;
     const alias = this.#aliases?.sources.get(source);
     if (alias === undefined) return source;
     if (alias === null || this.#shape.groups !== true) return alias;
@@ -88,6 +93,18 @@ export class NodeAccess<T extends HostTypes> {
     const allKnowAliases = (this.#node?.versions?.agreed ?? baseVersion) > baseVersion;
     return allKnowAliases || groupCommands.has((message as { readonly tag?: unknown }).tag) ? alias : source;
   };
+
+  /** Whether the key of `source` is valid, and either has no limit or passes `test`. Reports a key that does not. */
+  allows(source: EndPoint, test: (limit: KeyLimit) => boolean): boolean {
+    if (this.memberKeys === undefined) return true;
+    const key = this.#transport?.keyHeardFrom(source);
+    if (key === undefined) return false;
+    const limit = this.memberKeys.limitOf(key);
+    if (limit === undefined || test(limit)) return true;
+    const warning = `a request of ${source} was dropped, because the key ${key} is limited to "only: ${limit}"`;
+    this.#transport?.reportForbidden(source, warning);
+    return false;
+  }
 
   /** The address to which the protocol's packet for `target` goes; null if there is none. */
   readonly targetFor = (target: EndPoint): EndPoint | null => {

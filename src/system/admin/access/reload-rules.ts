@@ -20,6 +20,8 @@ export const objectionToReload = (
   if (changed.length > 0) return `${changed.join(', ')} cannot change, so restore the previous value`;
   if ((now.keys === undefined) !== (next.keys === undefined))
     return 'all nodes must turn keys on or off together, so stop them all and start them again';
+  if ((now.users === undefined) !== (next.users === undefined))
+    return '"users" was added or deleted, which turns passwords on or off, so restart the node if you mean that';
   const isEmptied = (count: (config: ClusterConfig) => number | undefined): boolean =>
     (count(now) ?? 0) > 0 && (count(next) ?? 0) === 0;
   if (

@@ -27,6 +27,8 @@ export interface ClientOperation {
   readonly hint?: string;
   /** The application that the cluster must replicate. */
   readonly application?: string | undefined;
+  /** Whether a read-only key may use it. */
+  readonly isRead?: boolean;
   /** The timeout if `--timeout` is not given; by default 5000. */
   readonly timeoutMs?: number;
   run(context: OperationContext): Promise<ToolResult>;

@@ -65,6 +65,7 @@ export const storeOperations = (tool: StoreTool): ClientOperations => {
   const listKeys = tool.listKeys?.bind(tool);
   const keys: ClientOperation | undefined = listKeys && {
     args: ['[PREFIX]'],
+    isRead: true,
     application: tool.application,
     run: async (context) => {
       const found = await listKeys(context, context.bytes(0), context.timeoutMs);
@@ -72,7 +73,7 @@ export const storeOperations = (tool: StoreTool): ClientOperations => {
     },
   };
   return {
-    get: operation(['KEY'], (store, [key]) => store.get(key), showBytes),
+    get: { ...operation(['KEY'], (store, [key]) => store.get(key), showBytes), isRead: true },
     set: operation(
       ['KEY', 'VALUE'],
       (store, [key, value]) => store.set(key, value),

@@ -2,6 +2,7 @@
  * A node's side of watches. Every replica keeps the subscriptions, in memory, so that a new leader already has them.
  * Only the leader evaluates the reads, between its steps.
  */
+import type { KeyLimit } from '../../../network/encryption/key-ring.js';
 import type { Timers } from '../../../node/environment.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Holds } from './dependencies.js';
@@ -19,6 +20,8 @@ export interface Watched {
   /** Compared by identity. */
   readonly state: unknown;
   readonly read: (request: Uint8Array) => Uint8Array;
+  /** Whether a key with this limit may send `request`. */
+  readonly permits?: (request: Uint8Array, limit: KeyLimit) => boolean;
   /** A test for the states in which `request` still has this reply, if there is a cheap one. */
   readonly dependenciesOf?: (request: Uint8Array, reply: Uint8Array) => Holds | undefined;
 }
@@ -29,6 +32,8 @@ export interface WatchServerParts {
   /** `undefined` unless this node leads. */
   readonly watched: () => Watched | undefined;
   readonly send: (target: EndPoint, bytes: Uint8Array) => void;
+  /** Whether the key of `client` may watch a request now. By default it may. */
+  readonly admits?: (client: EndPoint, request: () => Uint8Array) => boolean;
 }
 
 /** A watch counts once for each part of its request, so this also bounds the memory. */
@@ -136,6 +141,10 @@ export class WatchServer {
     if (part < watch.parts.length) watch.parts[part] = Buffer.from(bytes).toString('latin1');
     if (!watch.parts.includes(undefined)) {
       const key = watch.parts.join('');
+      if (!this.#isAdmitted(client, key)) {
+        this.#remove(name);
+        return;
+      }
       watch.query = this.#queries.get(key) ?? { key, watches: new Set(), digest: undefined };
       watch.query.watches.add(watch);
       this.#queries.set(key, watch.query);
@@ -213,11 +222,20 @@ export class WatchServer {
     const byClient = new Map<EndPoint, { readonly id: number; readonly digest: number }[]>();
     for (const { client, id, query } of this.#owed) {
       if (query?.digest === undefined) continue;
+      // A reload may have revoked or limited the key since it subscribed.
+      if (!this.#isAdmitted(client, query.key)) {
+        this.#remove(keyOf(client, id));
+        continue;
+      }
       if (!byClient.has(client)) byClient.set(client, []);
       byClient.get(client)?.push({ id, digest: query.digest });
     }
     for (const [client, all] of byClient)
       for (const results of batchesOf(all)) this.#send(client, { tag: 'results', results });
+  }
+
+  #isAdmitted(client: EndPoint, key: string): boolean {
+    return this.#parts.admits?.(client, () => Buffer.from(key, 'latin1')) !== false;
   }
 
   #send(client: EndPoint, message: WatchMessage): void {

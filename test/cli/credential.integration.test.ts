@@ -1,0 +1,160 @@
+/** `ironkeel credential` on a deployment's files. */
+import { X509Certificate } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { withEntry, withoutEntry } from '../../src/cli/commands/config/yaml-edits.js';
+import { Bench, lastJson } from './command-line.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const at = (name: string): string => join(bench.folder, name);
+const read = (name: string): string => fs.readFileSync(at(name), 'utf8');
+const generate = (...words: readonly string[]) => bench.run('config', 'new', 'shop', '--dir', bench.folder, ...words);
+const run = (words: string) => {
+  const config = fs.existsSync(at('config')) ? 'config/cluster.yaml' : 'cluster.yaml';
+  return bench.run('credential', ...words.split(' '), '--config', at(config));
+};
+const must = async (words: string): Promise<string> => {
+  const { code, stdout, stderr } = await run(words);
+  expect({ words, code, stderr }).toEqual({ words, code: 0, stderr: '' });
+  return stdout;
+};
+const allFiles = (): Record<string, string> =>
+  Object.fromEntries(
+    fs
+      .readdirSync(bench.folder, { recursive: true, encoding: 'utf8' })
+      .flatMap((name) => (fs.statSync(at(name)).isFile() ? [[name, read(name)]] : [])),
+  );
+const listed = async () =>
+  lastJson(await must('list --json')).credentials as readonly Record<'kind' | 'name' | 'rights' | 'next', string>[];
+
+it.each([
+  ['machines', ['a=db1', 'b=db2'], 'a'],
+  ['compose', ['--compose', '--application', 'etcd'], 'a'],
+  ['kubernetes', ['--kubernetes', '--application', 'etcd'], 'ironkeel-0'],
+  ['kubernetes', ['--kubernetes'], 'ironkeel-0'],
+])('every secret of a deployment on %s can be changed: %j', async (_, flags, node) => {
+  await generate(...flags);
+  const isEtcd = flags.includes('etcd');
+  await must(isEtcd ? 'add certificate reports --only read' : 'add password reports --only read');
+  const before = { files: allFiles(), listed: await listed() };
+  const nodes = before.listed.filter(({ kind, rights }) => kind === 'key' && rights === 'node').map(({ name }) => name);
+  const twoSteps = ['key admin backup client', isEtcd ? 'certificate client reports' : 'password default reports'];
+  for (const subject of twoSteps) for (const verb of ['renew', 'retire']) await must(`${verb} ${subject}`);
+  await must(`renew certificate ${node}`);
+  for (const subject of [`key ${nodes.join(' ')}`, 'authority']) {
+    expect(await must(`renew ${subject}`)).toContain(`ironkeel credential switch ${subject} --config`);
+    expect((await listed()).map(({ next }) => next)).toContain('switch');
+    for (const verb of ['switch', 'retire']) await must(`${verb} ${subject}`);
+  }
+  expect(await listed()).toMatchObject(
+    before.listed.map(({ kind, name, rights }) => ({ kind, name, rights, next: null })),
+  );
+  const current = Object.entries(allFiles()).filter(([name]) => !name.startsWith('previous'));
+  for (const [name, text] of Object.entries(before.files).filter(([file]) => /\.(key|pem|password)$/.test(file))) {
+    const telltale = text.split('\n').findLast((line) => line.length >= 44) as string;
+    expect(current.flatMap(([other, now]) => (now.includes(telltale) ? [`${name} in ${other}`] : []))).toEqual([]);
+  }
+  expect(read('previous/.gitignore')).toBe('*\n');
+  for (const name of Object.keys(allFiles()).filter((file) => /(\.key|-key\.pem|\.password)$/.test(file)))
+    expect([name, fs.statSync(at(name)).mode & 0o077]).toEqual([name, 0]);
+});
+
+it("a node's certificate lasts at most 825 days, and a renewal keeps its names", async () => {
+  await generate('a=db1');
+  await bench.run('config', 'add', 'd=db4', '--tls-name', 'extra.example', '--config', at('cluster.yaml'));
+  await must('renew certificate d');
+  const [old, fresh] = ['previous/d-cert.pem', 'd-cert.pem'].map((name) => new X509Certificate(read(name)));
+  expect(fresh?.subjectAltName).toBe(old?.subjectAltName);
+  expect(fresh?.subjectAltName).toContain('extra.example');
+  expect(Math.ceil((Number(fresh?.validToDate) - Number(fresh?.validFromDate)) / 86_400_000)).toBe(825);
+});
+
+it('a mistake changes no file, and says what to do', async () => {
+  await generate('a=db1', 'b=db2');
+  for (const words of ['renew key client a', 'renew authority']) await must(words);
+  bench.file('mine.key', 'my secret');
+  const before = allFiles();
+  for (const [words, why] of [
+    ['add key client', 'exists'],
+    ['add key a', 'exists'],
+    ['add key fine mine', 'mine.key exists'],
+    ['add key ../out', 'must have 1 to 64'],
+    ['add key till --requests pay', 'needs a service'],
+    ['add password default', 'exists'],
+    ['add password web --only backup', 'only the limit'],
+    ['add certificate web --only read', 'only the etcd port'],
+    ['add certificate ca', 'is taken'],
+    ['add authority', 'one authority'],
+    ['renew password', 'Name the password'],
+    ['renew password default nobody', 'no user nobody'],
+    ['renew key client', 'credential retire key client'],
+    ['renew key a', 'credential switch key a'],
+    ['renew authority', 'credential switch authority'],
+    ['switch key b', 'not being changed'],
+    ['switch key client', "only a node's key"],
+    ['retire key a', 'credential switch key a'],
+    ['retire authority', 'credential switch authority'],
+    ['retire password default', 'not being changed'],
+    ['retire certificate a', 'renew authority'],
+    ['revoke key a', 'member remove'],
+    ['revoke key admin', 'no key may send admin commands'],
+  ] as const)
+    expect({ words, ...(await run(words)) }).toMatchObject({ words, code: 2, stderr: expect.stringContaining(why) });
+  expect(allFiles()).toEqual(before);
+});
+
+it('retire keeps the secret that is in the file, whatever the order of the list', async () => {
+  await generate('a=db1');
+  await must('renew password default');
+  const [fresh, old] = parse(read('cluster.yaml')).users.default;
+  bench.file('cluster.yaml', withEntry(read('cluster.yaml'), ['users', 'default'], `["${old}", "${fresh}"]`));
+  await must('retire password default');
+  expect(parse(read('cluster.yaml')).users).toEqual({ default: fresh });
+});
+
+it.each([
+  [/clients: \{ client: ("[^"]*")/, 'clients: { client: $1, again: { key: $1, only: read }', 'listed twice'],
+  [/client: ("[^"]*")/, 'client: { key: $1, only: reed }', 'must be read, or a list'],
+  [/client: ("[^"]*")/, 'client: { key: $1, onyl: read }', 'did you mean "only"'],
+  [/client: ("[^"]*")/, 'client: { key: $1, only: [] }', 'one or more requests'],
+  [/default: ("[^"]*")/, 'default: []', 'must list 1 to 16'],
+  [/$/, 'certificates: { revoked: [xyz] }', 'serial number'],
+  [/$/, 'certificates: { readOnlyAuthorities: [AAAA] }', "an authority's certificate"],
+])('a configuration is refused with %s as %s', async (pattern, replacement, why) => {
+  await generate('a=db1');
+  const path = bench.file('cluster.yaml', read('cluster.yaml').replace(pattern, replacement));
+  expect(await bench.run('config', 'check', path)).toMatchObject({ code: 2, stderr: expect.stringContaining(why) });
+});
+
+it('an entry can be set and deleted in any layout, and nothing else changes', async () => {
+  const name = fc.constantFrom('web', 'a-b', '007', 'x.y');
+  const text = fc.constantFrom('one', 'two words');
+  const value = fc.oneof(text, fc.array(text, { minLength: 1, maxLength: 2 }), fc.record({ key: text, only: text }));
+  const layout = fc.record({
+    collectionStyle: fc.constantFrom('block' as const, 'flow' as const),
+    indentSeq: fc.boolean(),
+    lineWidth: fc.constantFrom(0, 20),
+  });
+  const users = fc.option(fc.dictionary(name, value), { nil: undefined });
+  await fc.assert(
+    fc.property(users, name, layout, (before, key, options) => {
+      const source = `# mine\n${stringify({ first: 1, users: before, last: [2] }, options)}`;
+      const set = withEntry(source, ['users', key], '["new"]');
+      expect(parse(set)).toEqual({ first: 1, users: { ...before, [key]: ['new'] }, last: [2] });
+      const { [key]: _, ...others } = before ?? {};
+      for (const from of key in (before ?? {}) ? [source, set] : [set]) {
+        const { users: left, ...rest } = parse(withoutEntry(from, ['users', key]));
+        expect([left ?? {}, rest]).toEqual([others, { first: 1, last: [2] }]);
+      }
+    }),
+    { seed: 1, numRuns: 300 },
+  );
+});
