@@ -3,7 +3,7 @@ import { UsageError } from '../system/define/tools/outcome.js';
 import type { Queue } from './nats/queue.js';
 import { type ServerFlags, serverSettingsOf } from './server-settings.js';
 
-const packages = ['transport-node', 'jetstream', 'kv', 'obj'].map((name) => `@nats-io/${name}@3`).join(' ');
+const packages = ['transport-node', 'jetstream', 'kv', 'obj'].map((name) => `@nats-io/${name}@3.4`).join(' ');
 
 const loadQueue = async (): Promise<typeof Queue> => {
   try {

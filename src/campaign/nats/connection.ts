@@ -17,7 +17,7 @@ import {
 } from '@nats-io/transport-node';
 import { UsageError } from '../../system/define/tools/outcome.js';
 import type { ServerSettings } from '../server-settings.js';
-import { causesOf, isA, isJetStreamOff, isOverLimit, isStreamFull, isTransient } from './errors.js';
+import { causesOf, isJetStreamOff, isOverLimit, isStreamFull, isTransient } from './errors.js';
 
 const retryPauseMs = 250;
 
@@ -162,7 +162,7 @@ export class Connection {
     const mayBeElecting = this.isClustered && this.nats.info?.jetstream === true && waitedMs < electionMsMax;
     if (isTransient(error) && (attempt < this.#attemptsMax || mayBeElecting)) return sleep(retryPauseMs);
     if (isJetStreamOff(error)) throw fail('has no JetStream for this user, so start it with -js');
-    if (isA(error, JetStreamApiError)) throw fail(`refused a request (${error.message})`);
+    if (error instanceof JetStreamApiError) throw fail(`refused a request (${error.message})`);
     throw isTransient(error) ? fail('stopped answering, so repeat the command when it is back') : error;
   }
 

@@ -5,17 +5,10 @@ import { errors } from '@nats-io/transport-node';
 /** JetStream's codes during an election: temporarily unavailable, not the leader, stream or consumer offline. */
 const electionCodes = [10008, 10009, 10118, 10119];
 
-/** `instanceof` by the class's name. Each NATS package pins its own version of the others, so classes come in copies. */
-export const isA = <E extends Error>(
-  error: unknown,
-  kind: { readonly name: string; readonly prototype: E },
-): error is E =>
-  error instanceof Error && (error.constructor.name === kind.name || isA(Object.getPrototypeOf(error), kind));
-
 const hasCode =
   (...codes: readonly number[]) =>
   (error: unknown): boolean =>
-    isA(error, JetStreamApiError) && codes.includes(error.code);
+    error instanceof JetStreamApiError && codes.includes(error.code);
 
 /** A conditional write lost against another write. */
 export const isConflict = hasCode(
@@ -40,11 +33,11 @@ export const lacksResources = hasCode(10002, 10005, 10023, 10047, 10074, 10120, 
 
 /** A stream has reached its `max_bytes`. */
 export const isStreamFull = (error: unknown): boolean =>
-  isA(error, JetStreamApiError) && error.message.includes('maximum bytes exceeded');
+  error instanceof JetStreamApiError && error.message.includes('maximum bytes exceeded');
 
 /** A pull exceeds a limit such as `max_request_batch`, so repeating it is useless. */
 export const isOverLimit = (error: unknown): error is Error =>
-  isA(error, JetStreamError) && /exceeded maxrequest/i.test(error.message);
+  error instanceof JetStreamError && /exceeded maxrequest/i.test(error.message);
 
 /** Nothing answers JetStream's requests. The client does not export this error's class. */
 export const isJetStreamOff = (error: unknown): boolean =>
@@ -53,9 +46,9 @@ export const isJetStreamOff = (error: unknown): boolean =>
 
 /** The same request may succeed later, for example once the server has restarted. */
 export const isTransient = (error: unknown): boolean => {
-  if (isA(error, JetStreamApiError)) return electionCodes.includes(error.code);
+  if (error instanceof JetStreamApiError) return electionCodes.includes(error.code);
   const kinds = [errors.TimeoutError, errors.RequestError, errors.ConnectionError, JetStreamError];
-  return isJetStreamOff(error) || kinds.some((kind) => isA(error, kind));
+  return isJetStreamOff(error) || kinds.some((kind) => error instanceof kind);
 };
 
 /** The error and everything that caused it. */

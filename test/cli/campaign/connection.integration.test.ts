@@ -82,7 +82,7 @@ describe('without a server', () => {
     expect(await bench.startWith({ execArgv: ['--import', loader] }, words).ended).toMatchObject({
       code: 2,
       stderr:
-        'ironkeel: Campaigns need the NATS client, so install it beside ironkeel: npm install @nats-io/transport-node@3 @nats-io/jetstream@3 @nats-io/kv@3 @nats-io/obj@3\n',
+        'ironkeel: Campaigns need the NATS client, so install it beside ironkeel: npm install @nats-io/transport-node@3.4 @nats-io/jetstream@3.4 @nats-io/kv@3.4 @nats-io/obj@3.4\n',
     });
   });
 });
