@@ -45,18 +45,23 @@ const systemParts = [
   ['admin', ['config'], nodeRuntime],
   ['service', ['modules'], ['src/checks', ...nodeRuntime]],
   ['builds', ['modules', 'admin', 'service'], nodeRuntime],
-  ['backup', ['config', 'admin', 'builds'], nodeRuntime],
+  ['limiter', ['config', 'builds'], []],
+  ['backup', ['config', 'admin', 'builds', 'limiter'], nodeRuntime],
   [
     'real-node',
-    ['modules', 'config', 'admin', 'service', 'builds', 'backup'],
+    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup'],
     ['src/key-value', 'src/redis', ...nodeRuntime],
   ],
   [
     'define',
-    ['modules', 'config', 'admin', 'service', 'builds', 'backup', 'real-node'],
+    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup', 'real-node'],
     ['src/checks', ...nodeRuntime],
   ],
-  ['monitoring', ['modules', 'config', 'admin', 'service', 'builds', 'backup', 'real-node', 'define'], nodeRuntime],
+  [
+    'monitoring',
+    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup', 'real-node', 'define'],
+    nodeRuntime,
+  ],
 ];
 
 const exactly = (path) => `^${path.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`;

@@ -34,8 +34,12 @@ export class Rehearsals implements Rehearser {
     const known = this.#verdicts.get(key);
     if (known !== undefined) return this.#nowMs() < known.untilMs ? known.cause : undefined;
     const cause = this.#limiter.crashOf(key) ?? logged;
-    if (cause !== undefined) this.#convict(key, cause);
+    if (cause !== undefined) this.convict(key, cause);
     return cause;
+  }
+
+  awaitsRepetition(key: string): boolean {
+    return this.#limiter.awaitsRepetition(key);
   }
 
   run<A>(call: UserCall, work: () => A): A {
@@ -49,11 +53,11 @@ export class Rehearsals implements Rehearser {
   attempt<A>(work: () => A): E.Either<AbortCause, A> {
     const outcome = this.#limiter.attempt(work);
     if (E.isRight(outcome)) return outcome;
-    this.#convict(outcome.left.call.key, outcome.left.cause);
+    this.convict(outcome.left.call.key, outcome.left.cause);
     return E.left(outcome.left.cause);
   }
 
-  #convict(key: string, cause: AbortCause): void {
+  convict(key: string, cause: AbortCause): void {
     const before = this.#verdicts.get(key);
     const lastsMs = before === undefined ? firstVerdictMs : Math.min(2 * before.lastsMs, verdictMsMax);
     this.#verdicts.delete(key);

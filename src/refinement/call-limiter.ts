@@ -18,6 +18,8 @@ export interface UserCall {
   readonly kind: 'request' | 'timer' | 'migration';
   /** The log position at which the call executes; absent for a rehearsal. */
   readonly position?: number | undefined;
+  /** For a call in the log, the key of its rehearsal. A verdict on the call also spares that rehearsal. */
+  readonly rehearsalKey?: string | undefined;
   /** Multiplies the limit on CPU time. Default: 1. */
   readonly scale?: number;
 }
@@ -52,17 +54,23 @@ export interface CallLimiter {
    * `attempt`, the process ends, and `crashOf` gives the cause to the next one.
    */
   run<A>(call: UserCall, work: () => A): A;
+  /** Gives the running call its limits again. The checks repeat a user's code, and a tick fires many timers. */
+  renew(): void;
   /** `Left` if a `run` within `work` was aborted. No `catch` or `finally` may have run, so `work` must be pure. */
   attempt<A>(work: () => A): E.Either<AbortedCall, A>;
   /** Why the call with this key ended an earlier process. A `run` of it that returns clears that. */
   crashOf(key: string): AbortCause | undefined;
+  /** Whether the log is about to repeat a call with this `rehearsalKey`, during which the last process crashed. */
+  awaitsRepetition(rehearsalKey: string): boolean;
 }
 
 /** A `CallLimiter` that remembers the calls that it has aborted, for a while. */
-export interface Rehearser extends Pick<CallLimiter, 'run'> {
+export interface Rehearser extends Pick<CallLimiter, 'run' | 'awaitsRepetition'> {
   attempt<A>(work: () => A): E.Either<AbortCause, A>;
   /** Why the call must not run now. A cause that another node has `logged` counts from when this node first sees it. */
   verdictOn(key: string, logged?: AbortCause): AbortCause | undefined;
+  /** Remembers that the call with this key was aborted. */
+  convict(key: string, cause: AbortCause): void;
 }
 
 /** Runs one call that changes nothing, unless there is a verdict on it. */

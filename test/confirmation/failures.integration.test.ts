@@ -64,6 +64,7 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
         child.kill('SIGCONT');
         expect(await replies).toEqual(['ok', expect.stringMatching(/fire took too much .* nothing was changed/)]);
       });
+    for (const { stderr } of Object.values(cluster.nodes)) expect(stderr).not.toContain('requestFailed');
     // The watchdog names a slow call in the middle of its regular expression, which no second one may interrupt.
     expect([await call('scan', 301), await call('sell')]).toEqual(['ok', 3]);
     await cluster.stop('abc');

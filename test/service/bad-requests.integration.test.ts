@@ -49,4 +49,5 @@ if (process.env.HANGS) { console.error('hanging'); for (;;); }`;
   const timer = setInterval(() => node.child.kill('SIGTERM'), 200);
   onTestFinished(() => clearInterval(timer));
   expect(await node.ended).toMatchObject({ code: 0, stderr: expect.stringContaining('"why":"SIGTERM"') });
+  expect(node.stderr).not.toContain('debugger');
 });

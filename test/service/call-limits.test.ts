@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CallMeter } from '../../src/system/real-node/limiter/call-meter.js';
-import { CrashNote } from '../../src/system/real-node/limiter/crash-note.js';
+import { CallMeter } from '../../src/system/limiter/call-meter.js';
+import { CrashNote } from '../../src/system/limiter/crash-note.js';
 
 describe('the meter of a call', () => {
   const metered = (live: number) => {
@@ -80,6 +80,21 @@ describe('the crash note', () => {
       note.clear('k');
       note.write(call);
     }
+  });
+
+  it('spares the retries of a call in the log their rehearsal, and then passes its verdict on to them', () => {
+    const { start } = processes();
+    const logged = { ...call, rehearsalKey: 'r' };
+    start().write(logged);
+    const second = start();
+    expect([second.awaitsRepetition('r'), second.awaitsRepetition('other'), second.causeOf('r')]).toEqual([
+      true,
+      false,
+      undefined,
+    ]);
+    second.write(logged);
+    const third = start();
+    expect([third.awaitsRepetition('r'), third.causeOf('r')]).toEqual([false, 'crash']);
   });
 
   it('convicts at once a call for which the process chose to end', () => {

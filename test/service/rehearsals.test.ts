@@ -8,6 +8,7 @@ import { joinPiece, pieceOf } from '../../src/protocol/values/pieces.js';
 import { abortCauses } from '../../src/refinement/call-limiter.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
+import { historyCommand } from '../../src/replication/service/history.js';
 import { joined, protocolVersion } from '../../src/replication/shared/requests.js';
 import { E } from '../../src/spec/prelude.js';
 import { service } from '../../src/system/service/service.js';
@@ -32,6 +33,13 @@ const requests = {
     timed: true,
     apply: (s, { n, ms }, { schedule }) => [s, schedule('t', ms, { tag: 'add', n }) ?? 'ok'],
   },
+  many: {
+    timed: true,
+    apply: (s, _, { schedule }) => {
+      for (let n = 0; n < 50; n++) schedule(`m${n}`, 1000, { tag: 'add', n });
+      return [s, 'ok'];
+    },
+  },
   never: { timed: true, apply: (s, _, { cancel }) => [s, cancel('t') ?? 'ok'] },
 };
 const v1 = service({ name: 'sum', init, requests });
@@ -39,8 +47,11 @@ const upgradeBy = (migrate) => service({ name: 'sum', init, requests, upgrade: {
 
 const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) => {
   const app = serviceApplication(api);
+  const runsAtRenewals: number[] = [];
   const limiter = {
     crashOf: () => undefined,
+    awaitsRepetition: () => self.hasCrashedInLog,
+    renew: () => void runsAtRenewals.push(runs),
     run: (call, work) => {
       isHung = false;
       const result = work();
@@ -49,7 +60,15 @@ const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) =>
     },
     attempt: (work) => E.tryCatch(work, (aborted) => aborted),
   };
-  const self = { nowMs: 0, value: app.upgraded(app.initial, version), leads: true, delaysRequests: false };
+  const self = {
+    nowMs: 0,
+    value: app.upgraded(app.initial, version),
+    leads: true,
+    delaysRequests: false,
+    hasCrashedInLog: false,
+  };
+  const { deployment } = app.serviceCode();
+  deployment.limiter = limiter;
   const rehearser = new Rehearsals(limiter, () => self.nowMs);
   const control = () => controlOf(app, self.value, self.nowMs);
   const log = (input) => {
@@ -73,7 +92,7 @@ const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) =>
     expect(self.value.usedBytes).toBe(bytesOfValue(self.value.state) + bytesOfValue(self.value.timers));
     return true;
   };
-  return Object.assign(self, { app, control, log, admits, apply, tick });
+  return Object.assign(self, { app, deployment, runsAtRenewals, control, log, admits, apply, tick });
 };
 
 const runsOf = (work: () => void): number => {
@@ -193,4 +212,72 @@ it('a migration that is aborted blocks the switch, and is not repeated at each c
   for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
   const check = () => expect(node.control().switchMistake()).toContain('migrate used more CPU time');
   expect([runsOf(check), runsOf(check)]).toEqual([1, 0]);
+});
+
+describe('in the log', () => {
+  const call = (subject) => ({ position: 1, place: 0, subject, scale: 4 });
+  const completes = (node, subject, work): boolean => {
+    const limits = node.app.containment.limits(node.value);
+    return limits.completes(() => limits.run(call(subject), work));
+  };
+
+  it('each timer of a tick, and each run of the checks, has the whole limit', () => {
+    const node = nodeOf();
+    node.apply('many');
+    node.runsAtRenewals.length = 0;
+    const total = runsOf(() => {
+      node.value = node.app.expiry.sweep(node.value, 1001);
+      node.apply('add 1');
+    });
+    expect([total > 100, new Set(node.runsAtRenewals).size]).toEqual([true, total]);
+  });
+
+  it('an aborted request is not rehearsed when its client retries it', () => {
+    const node = nodeOf();
+    expect(completes(node, Buffer.from('add 7301'), () => node.apply('add 7301'))).toBe(false);
+    expect(runsOf(() => expect([node.admits('add 7301'), node.admits('add 7301')]).toEqual([false, true]))).toBe(0);
+  });
+
+  it('nor is a request that is about to be repeated after a crash', () => {
+    const node = nodeOf();
+    node.hasCrashedInLog = true;
+    expect(runsOf(() => expect(node.admits('add 7301')).toBe(true))).toBe(0);
+  });
+
+  it('a migration has more time for a larger state, as in its rehearsal', () => {
+    const node = nodeOf();
+    node.value = { ...node.value, usedBytes: 80 * 2 ** 20 };
+    node.deployment.limiter.run = ({ scale }) => scale;
+    expect(node.app.containment.limits(node.value).run(call('migration'), undefined)).toBe(44);
+  });
+
+  it('an aborted migration counts as an attempt, and blocks the next', () => {
+    const node = nodeOf({ api: upgradeBy((s) => ({ ...s, sum: divided(s.sum, s.divisor) })) });
+    expect(node.control().switchMistake()).toBeUndefined();
+    const input = node.control().switchInput();
+    for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
+    expect(completes(node, 'migration', () => node.app.command(node.value, input, 0))).toBe(false);
+    node.value = node.app.containment.skippedCommand(node.value, input);
+    const duplicate = () => {
+      node.log(input);
+      expect(node.control().switchMistake()).toContain('migrate used more CPU time');
+    };
+    expect([runsOf(duplicate), node.control().failedSwitches, node.control().active]).toEqual([0, 1, 1]);
+  });
+
+  it('a replay has no limits', () => {
+    const node = nodeOf();
+    node.deployment.screening = undefined;
+    expect(node.app.containment.limits(node.value)).toBeUndefined();
+  });
+
+  it('a tool gets the result of a replica that skips the request, and aborts it only once', () => {
+    const { app, deployment, ...node } = nodeOf();
+    const state = app.command(node.value, historyCommand(true), 0);
+    deployment.abortedInTool = new Set();
+    const operation = Buffer.from('add 7301');
+    const skipped = app.containment.skipped(state, operation);
+    expect(app.apply(state, operation, 0)).toEqual(skipped);
+    expect(runsOf(() => expect(app.apply(state, operation, 0)).toEqual(skipped))).toBe(0);
+  });
 });

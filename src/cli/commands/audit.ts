@@ -16,6 +16,7 @@ import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotAudited } from '../../system/define/earlier-files.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { toolAborts } from '../../system/limiter/tool-limits.js';
 import { violationWords } from '../../system/monitoring/violation-words.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { ProgressLine } from '../output/progress.js';
@@ -156,6 +157,13 @@ const withCaveat = (report: AuditReport, { cluster, nodes }: ClusterJournals): A
   return { ...report, notes: [...report.notes, `${earlier.files[0]}: ${mayHaveChanged(cluster.system)}.`] };
 };
 
+/** Replicas with a higher limit or a larger heap may have completed a call that the audit has aborted. */
+const withDoubt = (report: AuditReport, hasAborted: boolean): AuditReport => {
+  if (!hasAborted || report.found === undefined) return report;
+  const doubt = `The audit aborted a call of the service, which the replicas may have completed, and then found ${report.found.code}.`;
+  return { ...report, found: undefined, open: [doubt] };
+};
+
 const exitCodeOf = (report: AuditReport, history: HistoryAnswer): ExitCode => {
   if (report.found !== undefined || history.violation !== undefined) return exitCodes.violation;
   return report.open.length + history.open.length > 0 ? exitCodes.inconclusive : exitCodes.ok;
@@ -175,8 +183,9 @@ const audit = async (paths: readonly string[], flags: AuditFlags): Promise<void>
   onInterrupt(() => {
     interrupted = true;
   });
+  const abortsBefore = toolAborts();
   const progress = await run(running, flags, () => interrupted);
-  const report = withCaveat(running.conclude(), journals.right);
+  const report = withCaveat(withDoubt(running.conclude(), toolAborts() > abortsBefore), journals.right);
   const { seconds, cpuSeconds } = progress;
   const history = auditHistory(
     flags.history === undefined ? journals.right.histories : [flags.history],

@@ -2,6 +2,8 @@
  * Looks into calls that block the main thread, and terminates them on request. The timeout of `node:vm` could do less,
  * and starts a thread for each call, which costs 170 µs. Here a fast call costs two writes to shared memory.
  */
+import { closeSync, openSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { runInThisContext } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
 import type { Decision, WatchdogHooks, WatchdogSettings } from './settings.js';
@@ -16,9 +18,21 @@ export interface Watched {
 
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
-/** Blocks until the termination that `inspect` has requested arrives. */
-export const awaitTermination = (): never => {
-  for (;;) Atomics.wait(sleeper, 0, 0, 10);
+const sleepMs = 10;
+
+/** Blocks until a termination arrives. It returns only after `msMax`. */
+export const awaitTermination = (msMax = Infinity): void => {
+  for (let ms = 0; ms < msMax; ms += sleepMs) Atomics.wait(sleeper, 0, 0, sleepMs);
+};
+
+/** An exit during an interrupt makes Node print "Waiting for the debugger to disconnect...", which is no log event. */
+const endQuietly = (end: () => void): void => {
+  process.once('exit', () => {
+    closeSync(2);
+    // This takes the same descriptor. If it stayed closed, koffi would deadlock while the process exits.
+    openSync(devNull, 'w');
+  });
+  end();
 };
 
 /** The inspector reaches only the main thread, and the permission model forbids it. */
@@ -40,8 +54,8 @@ export class Watchdog {
     const hooksName = `ironkeelWatchdog${Math.random().toString(36).slice(2)}`;
     const hooks: WatchdogHooks & { work(): void } = {
       inspect: () => this.#watched?.inspect() ?? 'continue',
-      end: () => this.#watched?.end(),
-      endAfterSigterm: () => onSigtermIgnored?.(),
+      end: () => endQuietly(() => this.#watched?.end()),
+      endAfterSigterm: () => endQuietly(() => onSigtermIgnored?.()),
       work: () => this.#work?.(),
     };
     Object.assign(runInThisContext(`const ${hooksName} = {}; ${hooksName}`), hooks);

@@ -1,8 +1,8 @@
 /** Finds the calls of a user's code in one batch that this replica cannot compute (README.md, "Failed positions"). */
-import type { CallLimits, Containment } from '../shared/application.js';
+import type { CallLimits } from '../shared/application.js';
 import { nothingSkipped } from '../shared/verdicts.js';
 
-/** A request that has just passed its rehearsal runs twice here, and must not fail on only some of the replicas. */
+/** A request that has just passed its rehearsal must not fail on only the slower replicas. */
 const limitScale = 4;
 
 export class LimitedCalls {
@@ -12,10 +12,10 @@ export class LimitedCalls {
   #position = 0;
   #running = 0;
 
-  /** Starts the batch that leads to `position`. Without `containment`, every call runs without a limit. */
-  begin(position: number, containment: Containment | undefined): void {
+  /** Starts the batch that leads to `position`. */
+  begin(position: number, limits: CallLimits | undefined): void {
     this.skipped = nothingSkipped;
-    this.#limits = containment?.limits();
+    this.#limits = limits;
     this.#position = position;
   }
 

@@ -60,8 +60,8 @@ export const informed = ({ executor }: ServiceReplica, source: EndPoint, m: Admi
 type Skipped = readonly number[] | undefined;
 
 /** The places of the next batch that have ended an earlier process. A replica without host code skips them. */
-const fatalPlaces = ({ constants, executor: { decided, opsComplete } }: ServiceReplica): Skipped => {
-  const limits = constants.configuration.app.containment?.limits();
+const fatalPlaces = ({ constants, executor: { decided, opsComplete, machine } }: ServiceReplica): Skipped => {
+  const limits = constants.configuration.app.containment?.limits(machine.app);
   if (limits === undefined || decided === null) return undefined;
   const places = batchIn(decided.batch)
     .requests.flatMap((r, item) => (r.tag === 'execute' ? parted(r.value) : [r]).map((_, i) => placeOf(item, i)))

@@ -17,8 +17,8 @@ import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../share
 import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';
 import { applyingAlone, checkedTick } from './checked-calls.js';
-import { executeCommand } from './commands.js';
-import { containmentOf } from './containment.js';
+import { executeCommand, withCommandFailed } from './commands.js';
+import { containmentOf, unlessToolAborts } from './containment.js';
 import { editMistake } from './edits.js';
 import { applyOperation, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
@@ -41,8 +41,10 @@ const timersOf = (code: ServiceCode): Expiry<unknown> => {
     hasBacklog: (app, nowMs) => nextDueMs(app) <= nowMs,
     nextDueMs,
     admitsTick: (app, nowMs) => nextDueMs(app) > nowMs || admitsTick(code, app as ManagedState, nowMs),
-    sweep: (app, nowMs) =>
-      isManaged(app) && nextDueMs(app) <= nowMs ? code.repairing(app, () => fire(app, nowMs)) : app,
+    sweep: (app, nowMs) => {
+      if (!isManaged(app) || nextDueMs(app) > nowMs) return app;
+      return unlessToolAborts(code, app, 'timer', () => code.repairing(app, () => fire(app, nowMs))) ?? app;
+    },
   };
 };
 
@@ -128,6 +130,7 @@ export const serviceApplication = (
     },
   });
   const apply = applyingAlone(code, checked.apply);
+  const containment = containmentOf(code);
   return {
     ...checked,
     // A node learns both from its data directory, after it has loaded the application.
@@ -137,7 +140,10 @@ export const serviceApplication = (
     get initial() {
       return code.initial;
     },
-    apply: (app, operation, nowMs) => asOneRequest(() => code.repairing(app, () => apply(app, operation, nowMs))),
+    apply: (app, operation, nowMs) =>
+      unlessToolAborts(code, app, operation, () =>
+        asOneRequest(() => code.repairing(app, () => apply(app, operation, nowMs))),
+      ) ?? containment.skipped(app, operation),
     api,
     serviceCode: () => code,
     ...watchedReads(code),
@@ -148,7 +154,7 @@ export const serviceApplication = (
     expiry: timersOf(code),
     quota,
     comparedReply,
-    containment: containmentOf(code),
+    containment,
     storedCopies: storedCopiesOf(code),
     restoredService: (app) => restored(code, isManaged(app) ? withHistory(app, false) : app),
     upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),
@@ -158,7 +164,8 @@ export const serviceApplication = (
       const before = managed(app, code.firstVersion);
       const isOn = settingIn(command);
       if (isOn !== undefined) return withHistory(before, isOn);
-      return recorded(before, executeCommand(code, before, command, nowMs), `the command ${command.command}`);
+      const after = unlessToolAborts(code, before, 'migration', () => executeCommand(code, before, command, nowMs));
+      return recorded(before, after ?? withCommandFailed(before, command), `the command ${command.command}`);
     },
     healthFigures: (app) => ({
       service_version: [activeVersion(app), 'The active version of the service'],

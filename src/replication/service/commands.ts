@@ -27,22 +27,35 @@ export const switchCommand = (code: ServiceCode, app: ManagedState): ServiceComm
   return { command: 'switch', values };
 };
 
+/** Whether `command` is the next attempt to switch, and no duplicate of an earlier one. */
+const isNextSwitch = (
+  app: ManagedState,
+  { command, values: [version = 0, attempts, build] }: ServiceCommand,
+): boolean =>
+  command === 'switch' &&
+  (version > app.version || (version === app.version && build !== undefined)) &&
+  attempts === attemptsIn(app);
+
+/** The state after a command that has failed. A switch counts as an attempt, so the members repeat their dry runs. */
+export const withCommandFailed = (app: ManagedState, command: ServiceCommand): ManagedState =>
+  isNextSwitch(app, command) ? { ...app, failedSwitches: app.failedSwitches + 1 } : app;
+
 /** Executes a command from the log. Throws a `StopNode` at a switch to code that this node lacks. */
 export const executeCommand = (
   code: ServiceCode,
   app: ManagedState,
-  { command, values }: ServiceCommand,
+  given: ServiceCommand,
   nowMs: number,
 ): ManagedState => {
+  const { command, values } = given;
   if (command !== 'switch') {
     const others = app.overflows.filter((digest) => !values.includes(digest));
     return { ...app, overflows: command === 'allow' ? others : [...others, ...values].slice(-commandValuesMax) };
   }
-  const [version = 0, attempts, build, ...editions] = values;
-  const isNew = version > app.version || (version === app.version && build !== undefined);
-  if (!isNew || attempts !== attemptsIn(app)) return app;
+  if (!isNextSwitch(app, given)) return app;
+  const [version = 0, , build, ...editions] = values;
   const next = switched(code, app, { version, build }, nowMs);
-  if (E.isLeft(next)) return { ...app, failedSwitches: app.failedSwitches + 1 };
+  if (E.isLeft(next)) return withCommandFailed(app, given);
   const retrying = withTimers(next.right, withFailedDue(next.right.timers, nowMs));
   return editions.length === 0 ? retrying : { ...retrying, editions: editionsAfter(app, version, editions) };
 };

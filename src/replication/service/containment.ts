@@ -1,13 +1,17 @@
 /** What a service does with the requests that fail outside its own code (README.md, "Failed positions"). */
-import type { CallLimiter, UserCall } from '../../refinement/call-limiter.js';
+import type { CallLimiter, Rehearser, UserCall } from '../../refinement/call-limiter.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
 import { failure, jsonOf } from '../../system/service/language.js';
 import { bytesOf } from '../../system/service/machine.js';
 import type { CallLimits, Containment, LoggedCall } from '../shared/application.js';
+import { requestDigest } from '../shared/requests.js';
+import { callKey } from './aborts.js';
+import { withCommandFailed } from './commands.js';
 import { activeDefinition, requestOf, timersPerTickMax, withTimerFailed } from './execution.js';
 import { recorded, withReply } from './history.js';
-import type { ManagedState } from './state.js';
+import { migrationScale, switchKey } from './rehearsal.js';
+import { isManaged, type ManagedState, seenStateOf } from './state.js';
 import { firstTimer } from './timers.js';
 
 const tagOf = (code: ServiceCode, app: unknown, operation: Uint8Array): string | undefined => {
@@ -23,21 +27,28 @@ const keyOf = (position: number, place: number): string => `log.${position}.${pl
 /** More than the name of a request needs. */
 const nameBytesMax = 256;
 
+type CallFacts = Pick<LoggedCall, 'subject' | 'scale'> & Pick<UserCall, 'position'>;
+
 /** Most calls are never named, and parsing each operation once more would slow them. */
 class NamedCall implements UserCall {
   readonly key: string;
   readonly kind: UserCall['kind'];
-  readonly position: number;
+  readonly position: number | undefined;
   readonly scale: number;
   readonly #code: ServiceCode;
+  readonly #app: ManagedState;
+  /** Computed in advance, because the watchdog may interrupt another digest, whose scratch space is shared. */
+  readonly #digest: number;
   readonly #subject: LoggedCall['subject'];
 
-  constructor(code: ServiceCode, { position, place, subject, scale }: LoggedCall) {
-    this.key = keyOf(position, place);
+  constructor(code: ServiceCode, app: ManagedState, key: string, { position, subject, scale }: CallFacts) {
+    this.key = key;
     this.kind = typeof subject === 'string' ? subject : 'request';
     this.position = position;
-    this.scale = scale;
+    this.scale = subject === 'migration' ? scale * migrationScale(app) : scale;
     this.#code = code;
+    this.#app = app;
+    this.#digest = typeof subject === 'string' ? 0 : requestDigest(subject);
     this.#subject = subject;
   }
 
@@ -54,19 +65,68 @@ class NamedCall implements UserCall {
     return this.#code.configured.latest.requests.has(word) ? word : 'a request';
   }
 
+  get rehearsalKey(): string | undefined {
+    const subject = this.#subject;
+    if (subject === 'timer') return undefined;
+    return subject === 'migration' ? switchKey(this.#code, this.#app) : callKey(this.#app, this.#digest);
+  }
+
   toJSON(): UserCall {
-    return { key: this.key, name: this.name, kind: this.kind, position: this.position };
+    const { key, name, kind, position, rehearsalKey } = this;
+    return { key, name, kind, position, rehearsalKey };
   }
 }
 
-const limitsOf = (code: ServiceCode, limiter: CallLimiter): CallLimits => ({
-  run: (call, work) => limiter.run(new NamedCall(code, call), work),
-  completes: (work) => E.isRight(limiter.attempt(work)),
+const limitsOf = (code: ServiceCode, app: ManagedState, limiter: CallLimiter, rehearser: Rehearser): CallLimits => ({
+  run: (call, work) => limiter.run(new NamedCall(code, app, keyOf(call.position, call.place), call), work),
+  completes: (work) => {
+    const outcome = limiter.attempt(work);
+    if (E.isRight(outcome)) return true;
+    const { call, cause } = outcome.left;
+    // The client has retried meanwhile, and a rehearsal of its retry would stall this node once more.
+    if (call.rehearsalKey !== undefined) rehearser.convict(call.rehearsalKey, cause);
+    return false;
+  },
   hasEndedProcess: (position, place) => limiter.crashOf(keyOf(position, place)) !== undefined,
 });
 
-export const containmentOf = (code: ServiceCode): Containment => ({
-  limits: () => code.deployment.limiter && limitsOf(code, code.deployment.limiter),
+/** The same margin as on a replica. */
+const toolScale = 4;
+
+/**
+ * The result of `work`, or `undefined` if a tool has aborted it. A restore and an audit's spec execute batches without
+ * knowing which calls the replicas have skipped.
+ */
+export const unlessToolAborts = <A>(
+  code: ServiceCode,
+  app: unknown,
+  subject: LoggedCall['subject'],
+  work: () => A,
+): A | undefined => {
+  const { limiter, abortedInTool: aborted } = code.deployment;
+  if (limiter === undefined || aborted === undefined || !isManaged(app)) return work();
+  const key = `${app.history?.digest}.${typeof subject === 'string' ? subject : requestDigest(subject)}`;
+  if (aborted.has(key)) return undefined;
+  seenStateOf(app);
+  const call = new NamedCall(code, app, key, { subject, scale: toolScale });
+  const outcome = limiter.attempt(() => limiter.run(call, work));
+  if (E.isRight(outcome)) return outcome.right;
+  // An audit executes a request several times. Only a history identifies the state that it has met.
+  if (typeof subject !== 'string' && app.history !== undefined) aborted.add(key);
+  return undefined;
+};
+
+export const containmentOf = (code: ServiceCode): Required<Containment> => ({
+  limits: (app) => {
+    const { limiter, screening } = code.deployment;
+    // A replay repeats calls that have returned. If a lowered limit ended it, the node could never start.
+    if (limiter === undefined || screening === undefined || !isManaged(app)) return undefined;
+    // This can copy the whole state, which must not count against a request.
+    seenStateOf(app);
+    return limitsOf(code, app, limiter, screening.rehearser);
+  },
+  skippedCommand: (app, command) =>
+    isManaged(app) ? recorded(app, withCommandFailed(app, command), `the command ${command.command}`) : app,
   skipped: (app, operation) => {
     const tag = tagOf(code, app, operation);
     const isWrite = tag !== undefined && activeDefinition(code, app).requests.get(tag)?.isRead !== true;

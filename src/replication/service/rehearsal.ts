@@ -11,7 +11,7 @@ import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax } from '../shared/requests.js';
 import { abortValue, callKey, loggedAbort, timerDigest } from './aborts.js';
 import { activeDefinition, checksIn, dueTimersFired } from './execution.js';
-import { codeIn, type ManagedState, recordsAborts, seenStateOf } from './state.js';
+import { type ManagedState, recordsAborts, seenStateOf } from './state.js';
 import { switchMistake } from './switch.js';
 
 /**
@@ -48,7 +48,8 @@ export class Rehearsal {
     const logged = app.overflows.length === 0 ? undefined : loggedAbort(app, digest);
     const verdict = this.#rehearser.verdictOn(key, logged);
     if (verdict === undefined) {
-      if (this.#failing.size > 0) return undefined;
+      // The log is about to decide on this call. Its client's retry would otherwise crash the process twice more.
+      if (this.#failing.size > 0 || (kind === 'request' && this.#rehearser.awaitsRepetition(key))) return undefined;
       const executed = this.#rehearser.run({ key, name, kind }, work);
       if (logged !== undefined) this.#allowed.add(abortValue(digest, logged));
       return executed;
@@ -130,6 +131,12 @@ export const admitsTick = (code: ServiceCode, app: ManagedState, nowMs: number):
 /** A migration visits the whole state, so it gets a request's time once more for each so many bytes. */
 const bytesPerLimit = 8 * 2 ** 20;
 
+export const migrationScale = ({ usedBytes }: ManagedState): number => 1 + usedBytes / bytesPerLimit;
+
+/** The `UserCall.key` of a switch to the configured code. */
+export const switchKey = (code: ServiceCode, app: ManagedState): string =>
+  `switch.${app.version}.${app.switches ?? 0}.${code.configured.id}`;
+
 /** The checks of the migrated state run outside `migrate`, and visit the state several times. */
 const checksScale = 4;
 
@@ -141,8 +148,8 @@ export const rehearsedSwitchMistake = (
   rehearser: Rehearser,
 ): string | undefined => {
   seenStateOf(app);
-  const key = `switch.${app.version}.${code.fingerprint(codeIn(app))}`;
-  const scale = 1 + app.usedBytes / bytesPerLimit;
+  const key = switchKey(code, app);
+  const scale = migrationScale(app);
   const name = code.configured.latest.version > app.version ? 'migrate' : 'an invariant';
   const migration: UserCall = { key, name, kind: 'migration', scale };
   const whole = { ...migration, scale: checksScale * scale };

@@ -157,10 +157,12 @@ export interface CallLimits {
 
 /** What a service does with the requests that fail outside its own code (README.md, "Failed positions"). */
 export interface Containment {
-  /** `undefined` where nothing limits the code, as in a tool. */
-  limits(): CallLimits | undefined;
+  /** The limits of a batch that begins in `state`. Only a running node has them. */
+  limits(state: unknown): CallLimits | undefined;
   /** The result of an operation that this replica cannot compute. It is a failure, which the history covers. */
   skipped(state: unknown, operation: Uint8Array): Applied<unknown>;
+  /** The state after a command that this replica cannot compute; by default the same. */
+  skippedCommand?(state: unknown, command: ServiceCommand): unknown;
   /** The reply to an operation at a failed position. */
   disputed(state: unknown, operation: Uint8Array): Uint8Array;
   /** The state after a tick at a failed position. Without this, the next tick would cause the same dispute. */

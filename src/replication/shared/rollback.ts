@@ -13,7 +13,7 @@ import {
   wireMax,
 } from './requests.js';
 import { entriesOf, type Trail, type TrailEntry } from './trail.js';
-import { placeOf, type Rollback } from './verdicts.js';
+import { afterSkippedCommand, placeOf, type Rollback } from './verdicts.js';
 
 /** A request whose record in its session must change. */
 export interface UndoneRequest {
@@ -73,7 +73,8 @@ const executedAgain = (application: AnyApplication, before: unknown, entry: Trai
   const highs = highsIn(entry);
   return requestsOf(entry).reduce((app, r, item) => {
     if (r.tag === 'execute') return highs.has(item) ? withRequest(application, app, entry, item, r.value) : app;
-    if (entry.skipped.includes(placeOf(item))) return app;
+    if (entry.skipped.includes(placeOf(item)))
+      return r.tag === 'upgrade' && isCommand(r) ? afterSkippedCommand(application, app, r) : app;
     if (r.tag === 'tick') return application.expiry?.sweep(app, entry.timeMs, entry.pausedMs) ?? app;
     if (r.tag === 'upgrade' && isCommand(r)) return application.command?.(app, r, entry.timeMs) ?? app;
     return withSetting(application, app, r, version);

@@ -1,6 +1,6 @@
 /** The inputs and the log entry that end a dispute, and the places of a batch (README.md, "Failed positions"). */
 import { verdictVersion } from '../../spec/result-history.js';
-import type { AnyApplication } from './application.js';
+import type { AnyApplication, ServiceCommand } from './application.js';
 import type { Request, UpgradeRequest } from './requests.js';
 
 /** An input that changes only the trail of the node's own replica. */
@@ -46,3 +46,7 @@ const operationsMax = 2 ** 24;
 export const placeOf = (item: number, operation = 0): number => item * operationsMax + operation;
 
 export const nothingSkipped: readonly number[] = [];
+
+/** The state after a command that the replica cannot compute. */
+export const afterSkippedCommand = ({ containment }: AnyApplication, app: unknown, command: ServiceCommand): unknown =>
+  containment?.skippedCommand?.(app, command) ?? app;

@@ -8,6 +8,7 @@ import { readIdentity } from '../../storage/identity.js';
 import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
+import { withToolLimits } from '../limiter/tool-limits.js';
 import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
 import { trustedAmong } from './diverged-snapshots.js';
 import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
@@ -40,7 +41,8 @@ export interface Snapshots {
 const forRestore = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   { snapshots }: Pick<NewNode, 'snapshots'>,
-): SystemDefinition<T> => withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true });
+): SystemDefinition<T> =>
+  withToolLimits(withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true }));
 
 /** Runs `restore` on the snapshots that can be trusted, and adds to its outcome which were left out. */
 const fromTrusted = async (
@@ -86,7 +88,7 @@ export const snapshotsOf = <T extends HostTypes>(
         saveNode(withBuilds(definition, { directory, isCopy: true }), parts, directory, path, {
           copied: { ...copied, application },
         }),
-      tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
+      tryRestore: (snapshots) => tryRestore(withToolLimits(definition), parts, config, { snapshots, lost }),
     });
   },
   ...(parts.portable && { source: sourceOf((node) => forRestore(definition, node), parts.portable, parts.replicas) }),

@@ -71,9 +71,11 @@ export class Deployment {
   needsLeader = false;
   /** Absent in the simulator, which replays a host's steps from its inputs alone. */
   onNeedsLeader: ServiceBuilds['onNeedsLeader'];
-  /** Absent unless the process runs a node. */
+  /** Absent unless the process runs a node, a restore or an audit. */
   limiter: CallLimiter | undefined;
-  /** Set once such a node has recovered. `offer` submits a command for the log. */
+  /** Present in a restore or an audit: the keys of the requests that it has aborted. */
+  abortedInTool: Set<string> | undefined;
+  /** Set once a real node has recovered. `offer` submits a command for the log. */
   screening:
     | { readonly rehearser: Rehearser; offer(command: Readonly<{ command: string; values: readonly number[] }>): void }
     | undefined;

@@ -2,7 +2,7 @@
 import type { ParameterTable } from '../../spec/constants.js';
 
 export const runtimeParameterTable = {
-  requestCpuMsMax: [5000, 10, 86_400_000, "CPU time after which a service's request, read or timer fails", 'own'],
+  requestCpuMsMax: [4000, 10, 86_400_000, "CPU time after which a service's request, read or timer fails", 'own'],
 } as const satisfies ParameterTable;
 
 interface Shape {

@@ -1,6 +1,6 @@
 /** Logs the calls of a user's code that did not return. It shows their names, and never their arguments. */
 import { abortClause, type UserCall } from '../../refinement/call-limiter.js';
-import type { LimiterEvents } from '../real-node/limiter/process-limiter.js';
+import type { LimiterEvents } from '../limiter/process-limiter.js';
 import type { Log } from './events.js';
 
 const subjectOf = ({ kind, name, position }: UserCall): string => {

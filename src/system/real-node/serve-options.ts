@@ -11,7 +11,7 @@ import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ReportSource } from '../admin/reports/report-server.js';
 import type { GuardOptions } from '../builds/guard/guard-options.js';
-import type { LimiterEvents } from './limiter/process-limiter.js';
+import type { LimiterEvents } from '../limiter/process-limiter.js';
 
 /** The operator's consent to found a new cluster. */
 export interface FoundingConsent {

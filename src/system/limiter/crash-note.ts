@@ -5,9 +5,9 @@
 import { closeSync, constants, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import * as t from 'io-ts';
-import { privateFileMode } from '../../../host/directories.js';
-import type { AbortCause, LastCrash, UserCall } from '../../../refinement/call-limiter.js';
-import { E } from '../../../spec/prelude.js';
+import { privateFileMode } from '../../host/directories.js';
+import type { AbortCause, LastCrash, UserCall } from '../../refinement/call-limiter.js';
+import { E } from '../../spec/prelude.js';
 
 const fileName = 'crash-note';
 
@@ -18,7 +18,7 @@ const causeCodec = t.union([t.literal('time'), t.literal('memory'), t.literal('e
 
 const callCodec = t.intersection([
   t.type({ key: t.string, name: t.string, kind: t.keyof({ request: null, timer: null, migration: null }) }),
-  t.partial({ position: t.number }),
+  t.partial({ position: t.number, rehearsalKey: t.string }),
 ]);
 
 const noteCodec = t.type({
@@ -53,6 +53,7 @@ export class CrashNote {
     const cause = note.running.cause ?? (this.#crashes.has(call.key) ? 'crash' : null);
     this.#crashes.delete(call.key);
     this.#crashes.set(call.key, cause);
+    if (cause !== null && call.rehearsalKey !== undefined) this.#crashes.set(call.rehearsalKey, cause);
     this.lastCrash = { call, cause: cause ?? undefined };
     this.write(undefined);
   }
@@ -63,6 +64,12 @@ export class CrashNote {
 
   isSuspect(key: string): boolean {
     return this.#crashes.size > 0 && this.#crashes.has(key);
+  }
+
+  /** Whether the last crash, which proved nothing, was in a call of the log that has not returned since. */
+  awaitsRepetition(rehearsalKey: string): boolean {
+    const call = this.lastCrash?.call;
+    return call?.rehearsalKey === rehearsalKey && this.#crashes.get(call.key) === null;
   }
 
   /** Call it when a call has returned, and then `write`. */

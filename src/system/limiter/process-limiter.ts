@@ -1,13 +1,13 @@
 /** The `CallLimiter` of a node in this process. */
 import Module from 'node:module';
-import type { Decision } from '../../../platform/watchdog/settings.js';
-import { awaitTermination, canWatch, useWatchdog, type Watchdog } from '../../../platform/watchdog/watchdog.js';
-import { savePurityState } from '../../../protocol/purity/interruption.js';
-import type { AbortCause, AbortedCall, CallLimiter, LastCrash, UserCall } from '../../../refinement/call-limiter.js';
-import { endsWithin } from '../../../refinement/ends-within.js';
-import { isBundled } from '../../../spec/bundled.js';
-import { E } from '../../../spec/prelude.js';
-import { leaveEnclosure } from '../../builds/copy/enclosure.js';
+import type { Decision } from '../../platform/watchdog/settings.js';
+import { awaitTermination, canWatch, useWatchdog, type Watchdog } from '../../platform/watchdog/watchdog.js';
+import { savePurityState } from '../../protocol/purity/interruption.js';
+import type { AbortCause, AbortedCall, CallLimiter, LastCrash, UserCall } from '../../refinement/call-limiter.js';
+import { endsWithin } from '../../refinement/ends-within.js';
+import { isBundled } from '../../spec/bundled.js';
+import { E } from '../../spec/prelude.js';
+import { leaveEnclosure } from '../builds/copy/enclosure.js';
 import { CallMeter, cpuMs, processGauges } from './call-meter.js';
 import { CrashNote } from './crash-note.js';
 import { trapExits } from './exit-trap.js';
@@ -36,6 +36,9 @@ const notesAllMs = 60_000;
 /** The exit code of an internal error, after which a supervisor restarts the node. */
 const restartExitCode = 3;
 
+/** The watchdog needs about 40 ms to terminate a call, unless its thread has failed. */
+const terminationMsMax = 2000;
+
 /** Saves all that a call changes in the process, and that a termination would leave changed. */
 const saveProcessState = (): (() => void) => {
   const restorePurity = savePurityState();
@@ -57,6 +60,8 @@ export class ProcessLimiter implements CallLimiter {
   readonly #watched = { inspect: () => this.#inspect(), end: () => this.#endProcess() };
   #call: UserCall | undefined;
   #meter: CallMeter | undefined;
+  /** Without a watchdog, the CPU time at which the running call got its limit. */
+  #startMs = 0;
   #attempts = 0;
   #aborted: AbortedCall | undefined;
   #isInterruptDue = false;
@@ -95,6 +100,16 @@ export class ProcessLimiter implements CallLimiter {
 
   crashOf(key: string): AbortCause | undefined {
     return this.#note.causeOf(key);
+  }
+
+  awaitsRepetition(rehearsalKey: string): boolean {
+    // A state transfer may have replaced the repetition.
+    return this.#notesAll && this.#note.awaitsRepetition(rehearsalKey);
+  }
+
+  renew(): void {
+    this.#meter = undefined;
+    if (this.#watchdog === undefined && this.#call !== undefined) this.#startMs = cpuMs();
   }
 
   run<A>(call: UserCall, work: () => A): A {
@@ -140,7 +155,7 @@ export class ProcessLimiter implements CallLimiter {
 
   #enter(call: UserCall | undefined): void {
     this.#call = call;
-    this.#meter = undefined;
+    this.renew();
     this.#watchdog?.watch(call && this.#watched);
     const needsNote = call !== undefined && (this.#notesAll || this.#note.isSuspect(call.key));
     if (needsNote || this.#isNoted) this.#note.write(needsNote ? call : undefined);
@@ -179,6 +194,8 @@ export class ProcessLimiter implements CallLimiter {
     if (call === undefined) return;
     this.#aborted ??= { call, cause: 'exit' };
     if (this.#attempts === 0) this.#endProcess();
+    // An exception would reach the `catch` blocks of the call, and be logged as a second, unrelated failure.
+    if (this.#watchdog !== undefined) awaitTermination(terminationMsMax);
     throw new Error('a service must not end the process');
   }
 
@@ -194,12 +211,11 @@ export class ProcessLimiter implements CallLimiter {
   /** Without a watchdog, only elapsed time can end a call. One that had too little of the CPU is repeated. */
   #withTimeout(work: () => void, restore: () => void): void {
     for (let ms = this.#settings.cpuMsMax * 1.25; ; ms *= 2) {
-      const startMs = cpuMs();
       if (endsWithin(ms, work) || this.#aborted !== undefined) return;
       restore();
       const call = this.#call;
       this.#call = undefined;
-      if (call === undefined || cpuMs() - startMs <= this.#cpuMsMaxOf(call)) continue;
+      if (call === undefined || cpuMs() - this.#startMs <= this.#cpuMsMaxOf(call)) continue;
       this.#aborted = { call, cause: 'time' };
       return;
     }

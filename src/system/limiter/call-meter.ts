@@ -1,5 +1,5 @@
 /** Measures a slow call of users' code while it runs. */
-import { collectGarbage, oldSpaceBytes, usedHeapBytes } from '../../../platform/heap.js';
+import { collectGarbage, oldSpaceBytes, usedHeapBytes } from '../../platform/heap.js';
 
 /** Bound now, because a stored build runs with other functions on `process`. */
 const cpuUsage = process.threadCpuUsage.bind(process);
