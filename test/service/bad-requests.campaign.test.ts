@@ -1,12 +1,17 @@
 /** Each way not to return, in each kind of call, with default settings. It prints how long another client waited. */
-import { expect, it } from 'vitest';
-import { causes, expectCleanLog, expectFailure, supervised, trigger } from './bad-requests.js';
+import { spawn } from 'node:child_process';
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  causes,
+  expectCleanLog,
+  expectFailure,
+  campaignSettings as settings,
+  supervised,
+  trigger,
+} from './bad-requests.js';
 import { eventually } from './releases.js';
 
 const kinds = ['loop', 'heap', 'exit', 'crash'] as const;
-const { IRONKEEL_TEST_CPU_MS: cpuMs } = process.env;
-/** A lower limit shortens a run on a busy machine. */
-const settings = cpuMs === undefined ? '' : `parameters: { requestCpuMsMax: ${cpuMs} }\n`;
 const timeoutMs = 600_000;
 
 it.each([
@@ -63,6 +68,34 @@ it.each(
     const read = await cluster.pauseDuring(() => expectFailure(() => cluster.client.plus({ n: trigger })));
     console.log(form, bug, 'longest pauses in ms:', { write, read }, 'restarts:', cluster.restarts());
     expectCleanLog(cluster);
+  },
+  timeoutMs,
+);
+
+it(
+  'with a load of 30, a request of 200 ms succeeds, although it takes longer than the limit',
+  async () => {
+    const cluster = await supervised('application on ironrsm', 3, 'slow', 'parameters: { requestCpuMsMax: 400 }\n');
+    const busy = Array.from({ length: 30 }, () => spawn('timeout', ['60', 'sh', '-c', 'while :; do :; done']));
+    const endLoad = (): void => {
+      for (const child of busy) child.kill();
+    };
+    onTestFinished(endLoad);
+    const startMs = performance.now();
+    expect(await cluster.client.add({ n: trigger })).toBe(1 + trigger);
+    expect(await cluster.client.plus({ n: trigger })).toBe(1 + 2 * trigger);
+    endLoad();
+    console.log('a write and a read under load took, in ms:', Math.round(performance.now() - startMs));
+    expect([cluster.aborts(), cluster.restarts()]).toEqual([[], 0]);
+  },
+  timeoutMs,
+);
+
+it(
+  'with the default limit, a request of two seconds succeeds',
+  async () => {
+    const cluster = await supervised('application on raft', 1, 'slower');
+    expect([await cluster.client.add({ n: trigger }), cluster.aborts()]).toEqual([1 + trigger, []]);
   },
   timeoutMs,
 );

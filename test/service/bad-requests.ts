@@ -1,10 +1,15 @@
 /** A service with a bug that one input triggers, on real nodes whose supervisor only restarts them. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
 import { logLines } from '../cli/command-line.js';
 import { clusterOf, type Form, moduleOf } from './forms.js';
 import { eventually } from './releases.js';
+
+const burn = (ms: number): string =>
+  `const used = () => { const { user, system } = process.threadCpuUsage(); return (user + system) / 1000; };
+  for (const end = used() + ${ms}; used() < end; );`;
 
 export const bugs = {
   loop: 'for (;;) try { while (n > 0); } catch {}',
@@ -12,12 +17,21 @@ export const bugs = {
   exit: 'process.exit(1);',
   // Node's private function ends the process at once, as a crash of V8 or of an addon does.
   crash: 'process._kill(process.pid, 9);',
+  // V8 ends the process for an array of this length.
+  abort: "'x'.repeat(2 ** 28).split('');",
+  slow: burn(200),
+  slower: burn(2000),
   none: '',
 };
 
 export type Bug = keyof typeof bugs;
 
-export const causes = { loop: 'time', heap: 'memory', exit: 'exit', crash: 'crash' };
+export const causes = { loop: 'time', heap: 'memory', exit: 'exit', crash: 'crash', abort: 'crash' };
+
+const { IRONKEEL_TEST_CPU_MS: cpuMs } = process.env;
+
+/** The default limit, unless the variable sets a lower one, which shortens a campaign on a busy machine. */
+export const campaignSettings = cpuMs === undefined ? '' : `parameters: { requestCpuMsMax: ${cpuMs} }\n`;
 
 /** No generated request has this argument, so the service passes its self-test. The log must not show it. */
 export const trigger = 730_173;
@@ -29,6 +43,7 @@ const requests = {
   add: { args, returns: S.nat, apply: (s, { n }) => [{ ...s, sum: s.sum + checked(n) }, s.sum + n] },
   mark: { args, apply: (s, { n }) => [{ ...s, mark: n }, 'ok'] },
   plus: { args, returns: S.nat, read: ({ sum }, { n }) => sum + checked(n) },
+  fire: { args, apply: (s) => [{ ...s, sum: s.sum + 0 * checked(s.mark) }, 'ok'] },
   marked: { returns: S.nat, read: ({ mark }) => checked(mark) },
   ${isOnEngine ? "later: { args: { ...args, ms: S.int(0, 5000) }, timed: true, apply: (s, { n, ms }, { schedule }) => (schedule('k' + n + ms, ms, { tag: 'add', n }), [s, 'ok']) }," : ''}
 };
@@ -37,7 +52,7 @@ const first = service({ name: 'sums', init, requests });
 const migrate = (s) => { const n = s.mark; if (n === ${trigger}) { ${bugs[migrate ?? 'none']} } return s; };
 export const api = ${migrate === undefined ? 'first' : "service({ name: 'sums', init, requests, upgrade: { from: first, migrate } })"};`;
 
-export const supervised = async (form: Form, size: number, bug: Bug, settings = '') => {
+export const supervised = async (form: Form, size: number, bug: Bug, settings = '', flags: readonly string[] = []) => {
   const isOnEngine = form.startsWith('application');
   const cluster = await clusterOf(form, size, settings, sourceOf(bug, isOnEngine));
   const { bench, config, ids, nodes } = cluster;
@@ -47,7 +62,7 @@ export const supervised = async (form: Form, size: number, bug: Bug, settings = 
   const log = (): string => earlierLogs + [...nodes.values()].map(({ stderr }) => stderr).join('');
   onTestFailed(() => console.error(log().slice(-12_000)));
   const supervise = (id: string): void => {
-    cluster.serve(id, [], { execArgv: ['--max-old-space-size=128'] }).catch(() => undefined);
+    cluster.serve(id, flags, { execArgv: ['--max-old-space-size=128'] }).catch(() => undefined);
     void nodes.get(id)?.ended.then(({ stderr }) => {
       if (isOver) return;
       earlierLogs += stderr;
@@ -60,14 +75,27 @@ export const supervised = async (form: Form, size: number, bug: Bug, settings = 
   await Promise.all([...ids].map(ready));
   const client = await connect(config, { timeoutMs: 200_000 });
   const other = await connect(config, { timeoutMs: 200_000 });
+  const marker = await connect(config, { timeoutMs: 200_000 });
   onTestFinished(async () => {
     isOver = true;
-    await Promise.all([client.close(), other.close()]);
+    await Promise.all([client.close(), other.close(), marker.close()]);
   });
   let sum = 0;
   const write = async (): Promise<void> => void expect(await other.add({ n: 1 })).toBe(++sum);
   await write();
+  const signal = (name: NodeJS.Signals): void => {
+    for (const { child } of nodes.values()) child.kill(name);
+  };
   return {
+    bench,
+    module: cluster.module,
+    dataOf: cluster.dataOf,
+    /** The slow calls that the nodes are in. */
+    runningCalls: () =>
+      [...ids]
+        .map((id) => `${cluster.dataOf(id)}/crash-note`)
+        .filter(existsSync)
+        .map((path) => JSON.parse(readFileSync(path, 'utf8').split('\n')[0]).running?.call),
     client,
     config,
     nodes,
@@ -75,7 +103,8 @@ export const supervised = async (form: Form, size: number, bug: Bug, settings = 
     write,
     restarts: () => restarts,
     sum: () => sum,
-    aborts: () => logLines(log()).filter(({ event }) => event === 'requestAborted'),
+    /** V8's report of a crash is no log event. */
+    aborts: () => logLines(log().replaceAll(/^(?!\{).*\n/gm, '')).filter(({ event }) => event === 'requestAborted'),
     status: async () => (await bench.run('status', '--config', config)).stdout,
     /** Another client writes until `work` has ended. Returns the longest time that one of its writes took. */
     pauseDuring: async (work: () => Promise<unknown>): Promise<number> => {
@@ -96,6 +125,27 @@ export const supervised = async (form: Form, size: number, bug: Bug, settings = 
         }),
       ]);
       return Math.round(longestMs);
+    },
+    /** Ends the nodes for good. */
+    stop: async (name: NodeJS.Signals): Promise<void> => {
+      isOver = true;
+      signal(name);
+      await Promise.all([...nodes.values()].map(({ ended }) => ended));
+    },
+    /**
+     * Sends `mark` and `fire` to paused nodes, which then usually rehearse both before they execute either. Each
+     * `attempt` is another request. Its `outcome` is the reply or the error's text.
+     */
+    fireInLog: async (attempt: number): Promise<{ readonly outcome: Promise<string> }> => {
+      await marker.mark({ n: 0 });
+      await client.fire({ n: 0 });
+      signal('SIGSTOP');
+      marker.mark({ n: trigger }).catch(() => undefined);
+      await sleep(10);
+      const outcome = client.fire({ n: attempt }).catch((error: Error) => error.message);
+      await sleep(20);
+      signal('SIGCONT');
+      return { outcome };
     },
     /** Restarts the nodes in turn. With `migrate`, the new code is a second version. */
     deploy: async (next: Bug, migrate?: Bug): Promise<void> => {
