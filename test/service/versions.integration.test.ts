@@ -32,9 +32,10 @@ const clientOf = async (config: string) => {
   return client;
 };
 
+/** The crash note describes a process, and holds no data. One that ends in order removes it. */
 const filesIn = (directory: string) =>
   readdirSync(directory, { withFileTypes: true })
-    .filter((entry) => entry.isFile())
+    .filter((entry) => entry.isFile() && entry.name !== 'crash-note')
     .map(({ name }) => [name, readFileSync(`${directory}/${name}`, 'base64')]);
 
 it('a rollout survives a migration that throws and a rollback, and then locks out the old code', async () => {
