@@ -19,6 +19,7 @@ import {
   execute,
   executeTogether,
   isOfOne,
+  maySplit,
   refusalOf,
   replyOfOne,
   tooLargeReply,
@@ -423,7 +424,7 @@ export class RespConnection {
           course.writes ? bytes + course.extraBytes : 0,
         );
         if (isOfOne(course.plan)) this.#executeOne(slot, course.plan, course.at);
-        else execute(course.plan, this.#ioOf(slot, course.at), this.#finishing(slot));
+        else this.#executeMany(slot, course.plan, course.at);
         break;
       case 'snapshot':
       case 'held':
@@ -451,21 +452,22 @@ export class RespConnection {
       this.#finish(slot, refused);
       return;
     }
-    const { session } = at;
-    const origin = { slot, room: this.#room };
-    const inAnyOrder = <A>(request: () => A): A => {
-      if (session instanceof ShardedSession) session.origin = origin;
-      const result = request();
-      if (session instanceof ShardedSession) session.origin = undefined;
-      return result;
-    };
-    void readSnapshot(plan, at, { replyBytesMax: io.replyBytesMax, inAnyOrder }).then(this.#finishing(slot));
+    void readSnapshot(plan, at, io).then(this.#finishing(slot));
   }
 
   async #writeAfterReads(slot: Slot, plan: Plan, at: StoreAt): Promise<void> {
     await at.holds.enter(plan.commands.map(({ key }) => key));
     at.holds.leave();
-    if (!this.#released) execute(plan, this.#ioOf(slot, at), this.#finishing(slot));
+    if (!this.#released) this.#executeMany(slot, plan, at);
+  }
+
+  #executeMany(slot: Slot, plan: Plan, at: StoreAt): void {
+    const io = this.#ioOf(slot, at);
+    if (maySplit(plan, io)) {
+      this.#waitsFor.add(slot);
+      this.#waitsForScripts = false;
+    }
+    execute(plan, io, this.#finishing(slot));
   }
 
   /** The fast path for plans with a single store command. */
@@ -485,7 +487,15 @@ export class RespConnection {
       this.#slots.gather(slot, bytes);
       this.#turnSoon();
     };
-    return { session, store, gathered, splits: relaxations.splits, replyBytesMax: this.#parts.limits.replyBytesMax };
+    const origin = { slot, room: this.#room };
+    const inAnyOrder = <A>(request: () => A): A => {
+      if (session instanceof ShardedSession) session.origin = origin;
+      const result = request();
+      if (session instanceof ShardedSession) session.origin = undefined;
+      return result;
+    };
+    const { replyBytesMax } = this.#parts.limits;
+    return { session, store, gathered, inAnyOrder, splits: relaxations.splits, replyBytesMax };
   }
 
   /** Estimates the size of the values in the reply. A value without an estimate counts as the largest possible. */

@@ -6,6 +6,7 @@ import { ShardedSession } from './sharded/session.js';
 import { replyBytes } from './slots.js';
 import {
   type Condition,
+  metLimit,
   partlyFailed,
   type RespStore,
   type StoreFailure,
@@ -19,8 +20,10 @@ import {
 export interface ExecutionIo {
   readonly session: StoreSession;
   readonly store: RespStore;
-  /** Whether a sharded store executes `loose` plans key by key. */
+  /** Whether a sharded store executes a `loose` plan key by key if it cannot do so atomically. */
   readonly splits?: boolean | undefined;
+  /** Calls `request`, whose requests may execute in any order, and wait for room in the connection. */
+  readonly inAnyOrder: <A>(request: () => A) => A;
   /** Reports the bytes that are buffered for an incomplete reply. */
   readonly gathered: (bytes: number) => void;
   /** Bytes of the largest reply. */
@@ -42,7 +45,7 @@ export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /
 
 /** The advice for keys that cannot be used atomically. */
 export const splitAdvice =
-  'With --resp-split, the gateway executes MGET, MSET, DEL and EXISTS key by key, which is not atomic';
+  'With --resp-split, the gateway executes such an MGET, MSET, DEL or EXISTS key by key, which is not atomic';
 
 /** The error for a request that the store refused or did not answer. */
 export const storeError = ({ error, isNotAtomic }: StoreFailure): Reply => {
@@ -79,9 +82,13 @@ const errorOfPart = ({ commands }: Plan, failure: StoreFailure): Reply =>
     ? storeError(failure)
     : errorReply(`ERR ${partlyFailed(failure.error)}`);
 
+/** The failure for a plan if the owner of any key is known to be down. */
+export const outageOf = ({ commands }: Plan, session: StoreSession): StoreFailure | undefined =>
+  session instanceof ShardedSession ? session.outageOf(commands) : undefined;
+
 /** Sends the commands as separate requests. The first failure becomes the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {
-  const outage = session instanceof ShardedSession ? session.outageOf(plan.commands) : undefined;
+  const outage = outageOf(plan, session);
   if (outage !== undefined) return done(storeError(outage));
   const outcomes = new Array<Outcome>(plan.commands.length);
   let missing = plan.commands.length;
@@ -124,15 +131,31 @@ export const isOfOne = ({ commands, expected }: Plan): boolean => commands.lengt
 export const replyOfOne = ({ reply }: Plan, ended: StoreSettlement): Reply =>
   ended.tag === 'failed' ? storeError(ended) : reply([ended.outcome]);
 
-/** Executes one command's plan; calls `done` once, now or later. All requests are made during the call. */
+/** Whether `execute` may make further requests for a plan later. The connection's later commands must wait then. */
+export const maySplit = (plan: Plan, { store, splits }: ExecutionIo): boolean =>
+  plan.loose === true && plan.commands.length > 1 && store.apart === true && splits === true;
+
+/** The gateway's map of the owners may be stale, so only the store's refusal shows that a plan must be split. */
+const executeOrSplit = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => void): void => {
+  const settled = (ended: StoreSettlements): void => {
+    if (ended.tag !== 'failed') done(plan.reply(ended.outcomes ?? []));
+    else if (metLimit(ended)) io.inAnyOrder(() => executeApart(plan, io, done));
+    else done(storeError(ended));
+  };
+  const outage = outageOf(plan, io.session);
+  if (outage === undefined) io.session.all(plan.commands, [], settled, { isCounted: true, maySplit: true });
+  else done(storeError(outage));
+};
+
+/** Executes one command's plan; calls `done` once, now or later. Unless `maySplit`, it makes all requests at once. */
 export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => void): void => {
   const { commands, expected } = plan;
   const refused = refusalOf([...commands, ...(expected ?? [])], io.store);
   if (refused !== undefined) done(refused);
   else if (asksTooMuch(commands, io)) done(tooLargeReply);
   else if (commands.length === 0) done(plan.reply([]));
-  else if (isOfOne(plan) || (plan.loose === true && io.store.apart === true && io.splits === true))
-    executeApart(plan, io, done);
+  else if (isOfOne(plan)) executeApart(plan, io, done);
+  else if (maySplit(plan, io)) executeOrSplit(plan, io, done);
   else {
     const settled = (ended: StoreSettlements): void => {
       if (ended.tag === 'failed') done(storeError(ended));
@@ -170,7 +193,7 @@ export const repliesOf = (plans: readonly Plan[], outcomes: readonly Outcome[], 
 export const executeTogether = (
   plans: readonly Plan[],
   watched: readonly Condition[],
-  { session, store, replyBytesMax }: Omit<ExecutionIo, 'gathered'>,
+  { session, store, replyBytesMax }: Pick<ExecutionIo, 'session' | 'store' | 'replyBytesMax'>,
   done: (reply: Reply) => void,
 ): void => {
   const commands = plans.flatMap((plan) => plan.commands);

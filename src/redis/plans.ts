@@ -9,7 +9,7 @@ export interface Plan {
   readonly commands: readonly Command[];
   /** Builds the reply from one outcome per command. */
   readonly reply: (outcomes: readonly Outcome[]) => Reply;
-  /** The commands are independent, so with `--resp-split` a sharded store executes them one by one. */
+  /** The commands are independent, so `--resp-split` executes them one by one if no owner can take them all. */
   readonly loose?: boolean;
   /** Unless the keys have these values, nothing is executed and the reply is `otherwise`. */
   readonly expected?: readonly Expected[];

@@ -75,6 +75,8 @@ export interface KeysFound {
 export interface AllOptions {
   /** The caller can also execute the commands one by one, so the store must not wait for keys that are being moved. */
   readonly isOptional?: boolean;
+  /** The caller splits commands on several owners, so the store must wait for keys that only a move has separated. */
+  readonly maySplit?: boolean;
   /** Only the number of commands that were done matters, so their outcomes may come in any order. */
   readonly isCounted?: boolean;
 }

@@ -32,7 +32,7 @@ it('a tag is joined, waited for and restored whole, and a dead group is explaine
   const config = configOf('tags', ['a', 'b']);
   const serve = (id: string, ...flags: string[]) =>
     bench.start('serve', '--config', config, '--node', id, '--data-dir', at(id), '--key', at(`${id}.key`), ...flags);
-  const nodes = [serve('a', '--resp', `${resp}`, '--resp-timeout', '1500'), serve('b')];
+  const nodes = [serve('a', '--resp', `${resp}`, '--resp-timeout', '1500', '--resp-split'), serve('b')];
   await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
   const as = (who: string, words: string) =>
     bench.run(...words.split(' '), '--config', config, '--key', at(`${who}.key`));
@@ -65,6 +65,8 @@ it('a tag is joined, waited for and restored whole, and a dead group is explaine
 
   expect((await as('ops', 'client shard {t} {t}11 g1')).code).toBe(0);
   expect(await transaction()).toContain('ERR KEYS_APART');
+  await expect.poll(() => redis.mset('a', 1, '{t}0', 1).catch(String), patiently).toBe('OK');
+  await expect.poll(() => redis.del('a', '{t}0').catch(String), patiently).toBeTypeOf('number');
   expect(lastJson((await as('ops', 'status --json')).stdout).splitTags).toEqual(['{t}']);
   const watcher = bench.start('rebalance', '--watch', '--config', config, '--key', at('ops.key'));
   await watcher.printed('the tag "{t}" has several owners');

@@ -2,6 +2,7 @@
 import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bulkVersion, wireMax } from '../../systems/ironkv/shared/commands.js';
+import { protocolVersion } from '../../systems/ironkv/shared/messages.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { clientForTest, listen, openStore } from './kv-gateway.js';
 
@@ -10,7 +11,7 @@ const pairs = (keys: readonly string[], value: string | number) => keys.flatMap(
 const notAtomic = /nothing was executed.*--resp-split/;
 
 /** Host 0 has the keys below "m", and host 1 the others. Each has a gateway. */
-const start = async (version: number) => {
+const start = async (version: number, splits = false) => {
   const cluster = await LoopbackCluster.start(2, {}, version);
   const administrator = await cluster.administrator();
   const move = async (lo: string, hi: string | null, host: number) => {
@@ -18,7 +19,9 @@ const start = async (version: number) => {
     expect(await administrator.shard(order, 60_000)).toHaveProperty('right');
   };
   await move('m', null, 1);
-  const gateways = [await listen(await openStore(cluster, 0)), await listen(await openStore(cluster, 1))];
+  const gateways = await Promise.all(
+    [0, 1].map(async (host) => listen(await openStore(cluster, host), undefined, { relaxations: { splits } })),
+  );
   clientForTest(cluster, gateways[0]);
   onTestFinished(() => gateways[1].close());
   const connect = (host = 0) => {
@@ -35,10 +38,10 @@ const during = async (work: () => Promise<void>, ...writes: ((n: number) => Prom
   const writers = writes.map(async (write) => {
     for (let n = 1; !isOver; n++) await write(n);
   });
-  await work().finally(() => {
+  const ended = work().finally(() => {
     isOver = true;
   });
-  await Promise.all(writers);
+  await Promise.all([ended, ...writers]);
 };
 
 describe.each([bulkVersion, bulkVersion - 1])('at protocol version %i', (version) => {
@@ -127,6 +130,42 @@ describe.each([bulkVersion, bulkVersion - 1])('at protocol version %i', (version
     const value = 'v'.repeat(wireMax.readAllBytes / 2);
     await redis.mset('x', value, 'y', value, 'z', value);
     expect((await redis.mget('x', 'y', 'z')).map((found) => found === value)).toEqual([true, true, true]);
+  });
+});
+
+describe('with --resp-split', () => {
+  it('no command sees a part of an MSET or a DEL of keys with one owner, also while their range moves', async () => {
+    const { connect, move, redis } = await start(protocolVersion, true);
+    // The range takes many pieces, and the keys are in different ones.
+    const filling = range(400).map((i) => `b${i}`);
+    await redis.mset(pairs(filling, 1));
+    const keys = range(10).map((i) => `b${i}:`);
+    const [writer, reader] = [connect(1), connect()];
+    const replace = async (n: number) => {
+      await writer.mset(pairs(keys, n));
+      expect([0, keys.length]).toContain(await writer.del(keys));
+    };
+    const read = async () => {
+      expect(new Set(await reader.mget(keys)).size).toBe(1);
+      expect([0, keys.length]).toContain(await reader.exists(keys));
+    };
+    const moves = async () => {
+      for (const host of [1, 0, 1]) await move('b', 'c', host);
+    };
+    await during(moves, replace, read, (n) => redis.mset(pairs(keys, -n)));
+  });
+
+  it('commands across owners are split, and keep their place in a pipeline', async () => {
+    const { redis } = await start(protocolVersion, true);
+    const pipeline = redis.pipeline().mset('a', 1, 'z', 1).incr('z').mget('z', 'a').del('z', 'a', 'b').set('a', 3);
+    const replies = await pipeline.exists('a', 'z').exec();
+    expect(replies.map(([error, reply]) => error ?? reply)).toEqual(['OK', 2, ['2', '1'], 2, 'OK', 1]);
+  });
+
+  it('a write of more keys than one request takes is split', async () => {
+    const { redis } = await start(bulkVersion - 1, true);
+    const keys = range(wireMax.together + 1).map((i) => `a${i}`);
+    expect([await redis.mset(pairs(keys, 1)), await redis.del(keys)]).toEqual(['OK', keys.length]);
   });
 });
 

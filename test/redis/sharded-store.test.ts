@@ -29,9 +29,15 @@ const settled = (outcome: Outcome): StoreSettlement => ({ tag: 'outcome', outcom
 
 test('a split MSET that wrote one of its keys does not claim that it was not executed', async () => {
   const at = storeOf(settled({ tag: 'done', done: true }), { tag: 'failed', error: { message: 'not executed' } });
+  at.session.all = (_commands, _conditions, ended) =>
+    ended({ tag: 'failed', error: { message: '' }, isNotAtomic: true });
   const plan = planMset(['a', '1', 'b', '2'].map((word) => Buffer.from(word))) as Plan;
   const reply = await new Promise((done) =>
-    execute(plan, { ...at, splits: true, gathered: () => 0, replyBytesMax: 99 }, done),
+    execute(
+      plan,
+      { ...at, splits: true, gathered: () => 0, inAnyOrder: (request) => request(), replyBytesMax: 99 },
+      done,
+    ),
   );
   expect(reply).toEqual({ tag: 'error', message: expect.stringMatching(/other keys were changed is unknown$/) });
 });

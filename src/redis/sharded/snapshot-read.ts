@@ -6,18 +6,14 @@
 import { type Command, type Outcome, textOfKey } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
 import type { StoreAt } from '../backing.js';
-import { splitAdvice, storeError, tooLargeReply } from '../execution.js';
+import { type ExecutionIo, outageOf, splitAdvice, storeError, tooLargeReply } from '../execution.js';
 import type { Plan } from '../plans.js';
 import { errorReply, type Reply } from '../resp-reply.js';
 import type { StoreFailure, StoreSettlement, StoreSettlements, StoreVersions } from '../store.js';
 import { ShardedSession } from './session.js';
 
 /** The connection's part in a read. */
-export interface ReadIo {
-  readonly replyBytesMax: number;
-  /** Calls `request`, whose requests may execute in any order, and wait for room in the connection. */
-  readonly inAnyOrder: <A>(request: () => A) => A;
-}
+export type ReadIo = Pick<ExecutionIo, 'replyBytesMax' | 'inAnyOrder'>;
 
 /** After this many conflicts, the gateway's plain writes to the keys wait for the read. */
 const conflictsBeforeHold = 2;
@@ -201,7 +197,7 @@ class SnapshotRead {
 
 /** Executes a plan of reads, each key in one way. The connection's later commands must wait for the reply. */
 export const readSnapshot = async (plan: Plan, at: StoreAt, io: ReadIo): Promise<Reply> => {
-  const outage = at.session instanceof ShardedSession ? at.session.outageOf(plan.commands) : undefined;
+  const outage = outageOf(plan, at.session);
   if (outage !== undefined) return storeError(outage);
   const read = new SnapshotRead(plan, at, io);
   return read.run().finally(read.release);

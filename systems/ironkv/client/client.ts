@@ -269,7 +269,9 @@ export class KvStoreClient {
     const prefix = sharedTagOf([...request.expected, ...request.commands].map(({ key }) => textOfKey(key)));
     const mayRepeat = (): boolean => optionsOf(this.#port).ordered !== true || place === this.#submitted;
     const result =
-      prefix === undefined ? 'split' : await repeatWhileMoving(this.#probe, { prefix, deadlineMs, attempt, mayRepeat });
+      prefix === undefined
+        ? 'split'
+        : await repeatWhileMoving({ probe: () => this.#probe(prefix), deadlineMs, attempt, mayRepeat });
     if (typeof result !== 'string') return result;
     return E.left(result === 'split' ? commandFailure('KEYS_APART') : tagIsMoving);
   }

@@ -14,6 +14,7 @@ import { defaultParameters } from '../shared/configuration.js';
 import { groupSessionsOn } from './gateway.js';
 import { countKeys, type RangeCounter } from './key-count.js';
 import { sampleKey } from './key-sample.js';
+import { keysProbeOf } from './moving-keys.js';
 import { tagProbeOf } from './moving-tags.js';
 import { withFills } from './owner-fills.js';
 import { openClientTransport } from './port.js';
@@ -43,7 +44,7 @@ export const groupRespStore = async ({
   const counted = (countIn: RangeCounter): Promise<number | undefined> =>
     countKeys(cluster, countKeysTimeoutMs, countIn);
   const sampled = (): Promise<Uint8Array | undefined> => sampleKey(cluster, countKeysTimeoutMs);
-  const tags = { probe: tagProbeOf(cluster), timeoutMs };
+  const tags = { probe: tagProbeOf(cluster), keysProbe: keysProbeOf(cluster), timeoutMs };
   const hasBulk = (): boolean => (activeVersion?.() ?? 1) >= bulkVersion;
   const store = groupStoreOn(gateway, {
     keyBytesMax,

@@ -34,10 +34,10 @@ export const staysSplit = (statuses: readonly HostStatus[], prefix: string): boo
 export type TagProbe = (prefix: string) => Promise<boolean>;
 
 /** A group needs time to elect a leader. */
-const statusTimeoutMs = { hosts: 1000, groups: 3000 };
+export const statusTimeoutMsOf = ({ groups }: ClientOptions): number => (groups === undefined ? 1000 : 3000);
 
-/** How long the transactions on one tag share the answer of a probe. */
-const sharedMs = 100;
+/** How long transactions share the answer of a probe. */
+export const sharedMs = 100;
 
 const statusesIn = (pages: Pages): readonly HostStatus[] =>
   [...pages].map(([address, answer]) => ({ address, answer, standing: undefined }));
@@ -48,7 +48,7 @@ const isSplitOver = async (
   cluster: ClientOptions,
   prefix: string,
 ): Promise<boolean> => {
-  const timeoutMs = statusTimeoutMs[cluster.groups === undefined ? 'hosts' : 'groups'];
+  const timeoutMs = statusTimeoutMsOf(cluster);
   const isKnown = (pages: Pages): boolean => stateOf(statusesIn(pages), prefix) !== 'unknown';
   const pages = await pagesUntil(transport, cluster.hosts, { from: bytesOfKey(prefix), timeoutMs }, isKnown);
   const needsMorePages =
@@ -75,9 +75,10 @@ export const tagProbeOf = (cluster: ClientOptions): TagProbe => {
 /** The pauses between two attempts double between these bounds. */
 const pauseMs = { first: 10, last: 160 };
 
-/** A transaction on one tag whose first attempt has failed with `KEYS_APART`. */
+/** A transaction whose first attempt has failed with `KEYS_APART`. */
 export interface ApartTransaction<A> {
-  readonly prefix: string;
+  /** Resolves to whether the keys may come together. */
+  readonly probe: () => Promise<boolean>;
   /** On the clock of `eventLoop`. */
   readonly deadlineMs: number;
   /** Returns `undefined` if the keys are apart again. */
@@ -86,21 +87,23 @@ export interface ApartTransaction<A> {
   readonly mayRepeat: () => boolean;
 }
 
-const probeBy = (probe: TagProbe, prefix: string, deadlineMs: number): Promise<boolean> =>
+const probeBy = (probe: () => Promise<boolean>, deadlineMs: number): Promise<boolean> =>
   new Promise((resolve, reject) => {
     const timer = setTimeout(() => resolve(true), Math.min(deadlineMs - eventLoop.nowMs(), 2 ** 31 - 1));
-    probe(prefix)
+    probe()
       .then(resolve, reject)
       .finally(() => clearTimeout(timer));
   });
 
-/** Repeats the transaction while its tag moves. If the result is `split` or `moving`, nothing was executed. */
-export const repeatWhileMoving = async <A extends object>(
-  probe: TagProbe,
-  { prefix, deadlineMs, attempt, mayRepeat }: ApartTransaction<A>,
-): Promise<A | 'split' | 'moving'> => {
+/** Repeats the transaction while its keys move. If the result is `split` or `moving`, nothing was executed. */
+export const repeatWhileMoving = async <A extends object>({
+  probe,
+  deadlineMs,
+  attempt,
+  mayRepeat,
+}: ApartTransaction<A>): Promise<A | 'split' | 'moving'> => {
   for (let ms = pauseMs.first; ; ms = Math.min(2 * ms, pauseMs.last)) {
-    if (!(await probeBy(probe, prefix, deadlineMs))) return 'split';
+    if (!(await probeBy(probe, deadlineMs))) return 'split';
     // An attempt without time for its reply would turn a certain failure into an unknown outcome.
     if (eventLoop.nowMs() + ms + pauseMs.last > deadlineMs) return 'moving';
     await new Promise<void>((resolve) => setTimeout(resolve, ms));

@@ -62,9 +62,14 @@ const casesOf = (prefixes: readonly string[], order: RespOrder, readsAtOnce: boo
 /** Reports each case that fails or takes too many rounds. `counter` must see the store's requests and replies. */
 export const boundRounds = async (parts: ScriptParts, order: RespOrder, counter: RoundCounter): Promise<void> => {
   const { prefixes } = parts;
-  const splitCases = multiKeyCommands.map((name) => onAll(name, keysOf(prefixes), 'several owners, key by key,', 1));
+  const readsAtOnce = parts.store.readsAtOnce?.() === true;
+  const splitCases = multiKeyCommands.flatMap((name) => [
+    // Only the refusal of the atomic request shows that the keys are apart now.
+    onAll(name, keysOf(prefixes), 'several owners, key by key,', readsAtOnce ? 2 : 4),
+    onAll(name, keysOf(prefixes.slice(-1)), 'one owner, with --resp-split,', readsAtOnce ? 1 : 3),
+  ]);
   await boundCases(parts, order, counter, true, splitCases);
-  await boundCases(parts, order, counter, false, casesOf(prefixes, order, parts.store.readsAtOnce?.() === true));
+  await boundCases(parts, order, counter, false, casesOf(prefixes, order, readsAtOnce));
 };
 
 const boundCases = async (
