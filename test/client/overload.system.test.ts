@@ -4,6 +4,8 @@ import type { RetryOptions } from '../../src/client/retry-clock.js';
 import type { ClientMachine } from '../../src/client/session-port.js';
 import { ClientCore as RsmCore } from '../../src/replication/client/core.js';
 import { ClientCore as KvCore } from '../../systems/ironkv/client/client.js';
+import { noCounts } from '../../systems/ironkv/host/counters.js';
+import type { KvMessage } from '../../systems/ironkv/shared/messages.js';
 import { get, hostAt } from '../ironkv/host-cluster.js';
 
 /** What the service can do: 200 requests a second. */
@@ -157,4 +159,100 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, with more requests than 
   it('sends no request that would be answered too late, if every reply takes seconds', () => {
     expect(Object.keys(burst(client, 60_000, () => 5000)).sort()).toEqual(['answered', 'refused']);
   });
+});
+
+/** The answers of the last five seconds, after three times the hosts' capacity was asked of them for five seconds. */
+const answersAfterOverload = (hostCount: number, clients: number): number => {
+  const hosts = Array.from({ length: hostCount }, (_, i) => hostAt(i));
+  const queues = new Map(hosts.map((address) => [address, [] as (() => void)[]]));
+  const roster = hosts.map((address) => ({ address, key: '', standing: 'member' }) as const);
+  const outcome = { tag: 'value', value: null } as const;
+  let [nowMs, asked, owed, answered] = [0, 0, 0, 0];
+  const answerTo = (m: KvMessage, number: number): KvMessage => {
+    if (m.tag === 'open') return { tag: 'opened', session: { number, nonce: m.nonce }, time: nowMs };
+    if (m.tag === 'request') return { tag: 'reply', session: m.session, seqno: m.seqno, time: nowMs, outcome };
+    const nonce = m.tag === 'statusRequest' ? m.nonce : 0;
+    const sizes = { keys: 0, sessions: 0, counters: noCounts() };
+    return { tag: 'status', nonce, ranges: [], next: null, hosts: roster, moves: [], ...sizes };
+  };
+  const cores = Array.from({ length: clients }, (_, i) => {
+    const retries = { retryMs: 100, retryMsMax: 1000, paced: true, random: () => i / clients };
+    const core: KvCore = new KvCore(
+      { hosts, ordered: false, window: 64, renewMs: Infinity, nonce: () => i, ...retries },
+      {
+        send: (targets, m) => {
+          for (const target of targets) queues.get(target)?.push(() => core.onPacket(target, answerTo(m, i), nowMs));
+          return true;
+        },
+        settled: (_, end) => {
+          if (end.tag === 'outcome' && nowMs >= 85_000) answered++;
+        },
+      },
+    );
+    return core;
+  });
+  for (; nowMs < 90_000; nowMs += requestMs) {
+    owed += hostCount * (nowMs < 5000 ? 3 : 0.5);
+    for (; owed >= 1; owed--) cores[asked++ % clients]?.request(nowMs, get('k'), timeoutMs);
+    for (const queue of queues.values()) queue.shift()?.();
+    for (const core of cores) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
+  }
+  return answered;
+};
+
+describe('ironkv, after an overload by many clients', () => {
+  it.each([
+    [1, 200],
+    [1, 600],
+    [2, 400],
+    [3, 600],
+  ])('answers the requests again, with %i hosts and %i clients', (hosts, clients) => {
+    expect(answersAfterOverload(hosts, clients)).toBeGreaterThan(hosts * 450);
+  });
+});
+
+/** The answers in each second. `loadAt` is a multiple of the capacity. An outage begins after one second. */
+const answersOf = (
+  client: Client,
+  { clients, seconds, waitMs = timeoutMs }: { clients: number; seconds: number; waitMs?: number },
+  loadAt: (nowMs: number) => number,
+  outage?: { readonly untilMs: number; readonly keepsMessages: boolean },
+): readonly number[] => {
+  const answers = new Array<number>(seconds).fill(0);
+  const queue: ((nowMs: number) => void)[] = [];
+  let nowMs = 0;
+  const isOut = (): boolean => outage !== undefined && nowMs >= 1000 && nowMs < outage.untilMs;
+  const enqueue = (serve: (nowMs: number) => void): boolean =>
+    (isOut() && outage?.keepsMessages === false) || queue.push(serve) > 0;
+  const all = Array.from({ length: clients }, (_, i) =>
+    client(i, { retryMs: 100, retryMsMax: 1000, paced: true, random: () => i / clients }, enqueue, (error) => {
+      if (error === undefined) (answers[Math.floor(nowMs / 1000)] as number)++;
+    }),
+  );
+  for (let asked = 0, owed = 0; nowMs < seconds * 1000; nowMs += requestMs) {
+    for (owed += loadAt(nowMs); owed >= 1; owed--) all[asked++ % clients]?.ask(nowMs, waitMs);
+    if (!isOut()) for (const serve of queue.splice(0, nowMs === outage?.untilMs ? Infinity : 1)) serve(nowMs);
+    for (const { core } of all) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
+  }
+  return answers;
+};
+
+describe.each(Object.entries({ ironkv, ironrsm }))('%s, with many clients', (_, client) => {
+  it.each([
+    { clients: 300, waitMs: 1000, seconds: 30 },
+    { clients: 400, waitMs: 200, seconds: 50 },
+    { clients: 400, waitMs: 5000, seconds: 60 },
+  ])('answers again after an overload by $clients clients with a timeout of $waitMs ms', (size) => {
+    const answers = answersOf(client, size, (nowMs) => (nowMs < 5000 ? 3 : 0.5));
+    expect(Math.min(...answers.slice(-3))).toBeGreaterThan(90);
+  });
+
+  it.each([true, false])(
+    'does not rest after an outage, whether or not its messages are answered: %s',
+    (keepsMessages) => {
+      const answers = answersOf(client, { clients: 10, seconds: 25 }, () => 0.25, { untilMs: 20_000, keepsMessages });
+      expect(answers[19]).toBe(0);
+      expect(Math.min(...answers.slice(21))).toBeGreaterThan(45);
+    },
+  );
 });

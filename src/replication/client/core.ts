@@ -3,8 +3,9 @@
  * clients add"). It opens a session when it needs one. The simulator drives it under virtual time, a port on a socket.
  */
 
-import { closedError, sessionExpired, timedOut } from '../../client/failure.js';
+import { closedError, overloaded, sessionExpired, timedOut } from '../../client/failure.js';
 import type { ReportedMember } from '../../client/member-list.js';
+import { Overloads } from '../../client/overloads.js';
 import { type Ended, RequestCore } from '../../client/request-core.js';
 import { SessionOpener } from '../../client/session-opener.js';
 import { SessionWindow } from '../../client/session-window.js';
@@ -49,6 +50,9 @@ const sharedBytesMax = 65_536;
  */
 const [libraryKeptBytesMax, gatewayKeptBytesMax] = [2 * 2 ** 20, 128 * 1024];
 
+/** All requests go through one log, so the replicas count as one server in `Overloads`. */
+const service = 0;
+
 /** Gives every open operation of `requests` the same outcome. */
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
   requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
@@ -61,6 +65,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #reads: Reads;
   readonly #large: LargeRequests;
   readonly #members: MembersWatch;
+  readonly #overloads: Overloads;
   #window: Window | undefined;
   /** The token of the session being opened. It outlives timeouts, so that a session that did open is not orphaned. */
   #token: number | undefined;
@@ -70,6 +75,8 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** The limits for packing operations into one request. `bytesMax` shrinks if a request is refused as too large. */
   #sharing: Sharing;
   #deferred = false;
+  /** Whether a rest holds back the queued operations. */
+  #isResting = false;
   /** The bytes of replies received since the window was last empty. */
   #keptBytes = 0;
   /** When the session became idle. `Infinity` if its last request got no reply, and so may still execute. */
@@ -81,9 +88,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
     this.#options = options;
     this.#leader = new Leader(options.replicas);
-    this.#members = new MembersWatch(this.#leader, effects, options.membersMs ?? Infinity);
+    this.#members = new MembersWatch(this.#leader, effects, options.membersMs ?? Infinity, options.retryMsMax);
     const { requestBytesMax = Infinity, unchunkedBytesMax = Infinity } = options;
     this.#sharing = { bytesMax: Math.min(requestBytesMax, sharedBytesMax), unchunkedBytesMax };
+    this.#overloads = new Overloads(options);
     this.#opener = new SessionOpener(options, this.clock);
     this.#large = new LargeRequests(options, this.clock, effects, this.#leader);
     this.#reads = new Reads(options, this.clock, effects, this.#leader);
@@ -124,7 +132,9 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
         return;
       case 'answer': {
         const [ended, toRequest] = this.#reads.onAnswer(source, message, nowMs);
-        this.#members.isServed(source, nowMs);
+        const isAwaited = ended.length + toRequest.length > 0;
+        this.#onAnswered(isAwaited, nowMs);
+        if (isAwaited) this.#members.isServed(source, nowMs);
         this.waiting.putBack(toRequest);
         this.end(ended);
         this.advance(nowMs);
@@ -170,6 +180,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.clock.gaveUp(sent - (this.#window?.size ?? 0), nowMs);
     const overdue = [...requested, ...this.#reads.takeOverdue(nowMs)];
     if (overdue.length > 0) this.#suspectLeader();
+    for (const { timeoutMs } of overdue) this.#overloads.timedOut(service, timeoutMs);
     return overdue.map(({ id, timeoutMs }) => [id, failed(timedOut(timeoutMs, true))]);
   }
 
@@ -182,7 +193,14 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   protected override unsent(timeoutMs: number): Outcome {
-    return this.#hasNoRoom ? failed(noRoom(timeoutMs)) : super.unsent(timeoutMs);
+    if (this.#hasNoRoom) return failed(noRoom(timeoutMs));
+    this.#overloads.timedOut(service, timeoutMs);
+    return this.#isResting ? failed(overloaded(timeoutMs)) : super.unsent(timeoutMs);
+  }
+
+  #onAnswered(isAwaited: boolean, nowMs: number): void {
+    if (!isAwaited) this.#overloads.answeredLate(service, nowMs);
+    else if (this.#overloads.answered(service, nowMs)) this.clock.wakeBy(nowMs);
   }
 
   protected leaveAll(): readonly Ended<Outcome>[] {
@@ -219,11 +237,17 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
 
   /** Sends as many queued operations as the window allows, or first opens a session. */
   #send(nowMs: number): void {
+    const restsUntilMs = this.#overloads.restsUntilMs(service);
+    this.#isResting = nowMs < restsUntilMs;
+    if (this.#isResting) {
+      this.clock.wakeBy(restsUntilMs);
+      return;
+    }
     const window = this.#window;
     const { ordered, idleMsMax = Infinity } = this.#options;
     // A read that bypasses the log could see later requests and miss earlier ones, which would break the order.
     const mayRead = !ordered || ((window?.size ?? 0) === 0 && this.waiting.every(readsOnly));
-    if (mayRead) this.#reads.ask(this.waiting, this.#sharing, nowMs);
+    if (mayRead && this.#reads.ask(this.waiting, this.#sharing, nowMs)) this.#overloads.sent(service, nowMs);
     if (this.waiting.empty || (ordered && this.#reads.underWay)) return;
     // The replicas may have evicted and forgotten an idle session. Every operation in its next request would then fail.
     const isStale = window !== undefined && nowMs - this.#idleSinceMs >= idleMsMax;
@@ -246,6 +270,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       pending.waitMs = waitMs;
       pending.retryAtMs = this.clock.after(nowMs, waitMs);
       this.#sendToLeader(window, pending);
+      this.#overloads.sent(service, nowMs);
     }
   }
 
@@ -265,11 +290,15 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       this.#token ??= token();
       return { tag: 'open', token: this.#token, ordered, opener };
     });
-    if (message !== undefined) this.effects.send(this.#leader.targets, message);
+    if (message === undefined) return;
+    this.effects.send(this.#leader.targets, message);
+    this.#overloads.sent(service, nowMs);
   }
 
   #onOpened(replica: EndPoint, { token, session: id, time }: Message<'opened'>, nowMs: number): void {
+    if (this.#token !== token || this.#opener.underWay === undefined) this.#overloads.answeredLate(service, nowMs);
     if (this.#token !== token) return;
+    this.#overloads.opened(service);
     this.#log.hear(time, nowMs);
     this.#token = undefined;
     this.#hasNoRoom = false;
@@ -282,6 +311,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
 
   #onReply(replica: EndPoint, { session, seqno, time, value }: Message<'reply'>, nowMs: number): void {
     const pending = session === this.#window?.session.id ? this.#window.get(seqno) : undefined;
+    this.#onAnswered(pending !== undefined, nowMs);
     if (pending === undefined) return;
     this.#log.hear(time, nowMs);
     this.#large.onReply(replica, pending);
@@ -328,6 +358,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   #onRefused({ session, seqno, time, reason }: Message<'refused'>, nowMs: number): void {
     const window = this.#window;
     const pending = session === window?.session.id ? window.get(seqno) : undefined;
+    this.#onAnswered(pending !== undefined, nowMs);
     if (window === undefined || pending === undefined) return;
     this.#log.hear(time, nowMs);
     if (reason === 'SEQNO_REUSED') this.#fail(pending, seqnoReused);
@@ -426,6 +457,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       this.#opener.end();
       return;
     }
+    if (nowMs < this.#overloads.restsUntilMs(service)) return;
     this.waiting.putBack(this.#reads.takeDue(nowMs));
     const window = this.#window;
     const outstanding = window?.all() ?? [];
@@ -433,12 +465,13 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     const opening = this.#opener.due(nowMs);
     if (due.length === 0 && opening === undefined) return;
     this.clock.spreadAnew();
+    this.#overloads.sent(service, nowMs);
     const again = this.#large.probe(this.#options.ordered ? outstanding : due, nowMs);
     const silent = this.#leader.believed;
     if (opening?.target === silent || due.some((p) => p.target === silent)) this.#leader.isSilent();
     // Broadcast: the leader may be dead, and an IronRSM replica suspects it only while holding a request.
     const { replicas } = this.#leader;
-    this.#members.isNotServed();
+    if (!this.#overloads.isOverloaded(service, nowMs)) this.#members.isNotServed(nowMs);
     if (opening !== undefined) {
       // The earlier `noRoom` is stale: there may be room by now.
       this.#hasNoRoom = false;
@@ -458,9 +491,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   protected nextWakeMs(): number {
-    let wakeMs = Math.min(this.#opener.retryAtMs, this.#reads.nextWakeMs());
+    const retriesFromMs = this.#overloads.restsUntilMs(service);
+    let wakeMs = Math.min(Math.max(this.#opener.retryAtMs, retriesFromMs), this.#reads.nextWakeMs(retriesFromMs));
     for (const { deadlineMs, retryAtMs } of this.#window?.all() ?? []) {
-      wakeMs = Math.min(wakeMs, retryAtMs, deadlineMs);
+      wakeMs = Math.min(wakeMs, Math.max(retryAtMs, retriesFromMs), deadlineMs);
     }
     return wakeMs;
   }

@@ -10,11 +10,14 @@ export class MembersWatch {
   readonly #leader: Leader;
   readonly #effects: ClientEffects;
   readonly #periodMs: number;
+  readonly #retryMsMax: number;
   readonly #discovery = new MemberDiscovery();
   #heardAtMs: number | undefined;
+  #pollsAllFromMs = 0;
 
   /** `periodMs` is the polling interval while the client gets replies. */
-  constructor(leader: Leader, effects: ClientEffects, periodMs: number) {
+  constructor(leader: Leader, effects: ClientEffects, periodMs: number, retryMsMax: number) {
+    this.#retryMsMax = retryMsMax;
     this.#leader = leader;
     this.#effects = effects;
     this.#periodMs = periodMs;
@@ -29,8 +32,11 @@ export class MembersWatch {
   }
 
   /** Called on a retry. Polls every replica ever known, since the leader may not be among the last known members. */
-  isNotServed(): void {
-    if (this.#periodMs < Infinity) this.ask(this.#leader.known);
+  isNotServed(nowMs: number): void {
+    // A poll with every retry would double the load on replicas that are only slow.
+    if (this.#periodMs === Infinity || nowMs < this.#pollsAllFromMs) return;
+    this.#pollsAllFromMs = nowMs + this.#retryMsMax / 2;
+    this.ask(this.#leader.known);
   }
 
   /** Polls now, whether or not the client gets replies. */

@@ -45,13 +45,14 @@ export class Reads {
     return this.#asked.size > 0;
   }
 
-  /** Sends the read-only operations at the head of the queue. */
-  ask(waiting: WaitingQueue<Operation>, sharing: Sharing, nowMs: number): void {
+  /** Sends the read-only operations at the head of the queue. Returns whether it sent any. */
+  ask(waiting: WaitingQueue<Operation>, sharing: Sharing, nowMs: number): boolean {
     const { window, ordered } = this.#options;
+    const first = this.#next;
     // Two reads may be answered in either order, so an ordered client has only one in flight.
     while (this.#asked.size < (ordered ? 1 : window) && this.#clock.allows(this.#asked.size, nowMs)) {
       const operations = takeTogether(waiting, sharing, readsOnly);
-      if (operations.length === 0) return;
+      if (operations.length === 0) break;
       const pending = pendingOf(operations);
       pending.seqno = this.#next++;
       pending.target = this.#leader.believed;
@@ -60,6 +61,7 @@ export class Reads {
       this.#asked.put(pending.seqno, pending);
       this.#send(pending);
     }
+    return this.#next > first;
   }
 
   /** Handles an answer. Returns the completed operations, and those that must go through the log instead. */
@@ -111,10 +113,11 @@ export class Reads {
     return all;
   }
 
-  /** The time of the next deadline or retry. */
-  nextWakeMs(): number {
+  /** The time of the next deadline or retry, if no retry is sent before `retriesFromMs`. */
+  nextWakeMs(retriesFromMs: number): number {
     let wakeMs = Infinity;
-    for (const { deadlineMs, retryAtMs } of this.#asked.all()) wakeMs = Math.min(wakeMs, deadlineMs, retryAtMs);
+    for (const { deadlineMs, retryAtMs } of this.#asked.all())
+      wakeMs = Math.min(wakeMs, deadlineMs, Math.max(retryAtMs, retriesFromMs));
     return wakeMs;
   }
 

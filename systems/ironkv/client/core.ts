@@ -6,6 +6,7 @@
 
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import type { ReportedMember } from '../../../src/client/member-list.js';
+import { Overloads } from '../../../src/client/overloads.js';
 import { type Ended, type Request, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress } from '../../../src/spec/groups.js';
@@ -55,6 +56,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #outages: Outages | undefined;
   /** Set if this client probes silent hosts itself. */
   readonly #ownOutages: Outages | undefined;
+  readonly #overloads: Overloads;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
@@ -73,12 +75,23 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       options.firstHost ?? reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
     const { outages } = this.#options;
     const directory = this.#directory;
+    // A gateway's sessions are limited together, by its outages and its retry budget.
+    this.#overloads = new Overloads({ ...options, paced: options.paced === true && outages === undefined });
     if (options.paced === true && !options.ordered)
-      this.#ownOutages = new Outages({ directory, ranges: this.#ranges, suspectMs: options.retryMsMax });
+      this.#ownOutages = new Outages({
+        directory,
+        ranges: this.#ranges,
+        suspectMs: options.retryMsMax,
+        isOverloaded: (host, nowMs) => this.#overloads.isOverloaded(host, nowMs),
+      });
     this.#outages = outages ?? this.#ownOutages;
     if (options.ordered) this.#reads = this.#readRuns();
-    const onAsked = (host: number): void => this.#asked(host);
-    this.#sessions = new Sessions(options, this.clock, { anyHost, directory, onAsked }, effects);
+    const mayAsk = (host: number, nowMs: number): boolean => {
+      if (nowMs < this.#overloads.restsUntilMs(host)) return false;
+      this.#asked(host, nowMs);
+      return true;
+    };
+    this.#sessions = new Sessions(options, this.clock, { anyHost, directory, mayAsk }, effects);
     this.#lane = new OrderedSender({
       targetOf: (pending) => this.#targetOf(pending),
       send: (window, pending, host, nowMs) => this.#send(window, pending, host, nowMs),
@@ -104,6 +117,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const problem = problemOf(command);
     if (problem !== undefined) throw new RangeError(problem);
     if (!fitsMessages(command)) throw new RangeError('the key or the value is too large for a message');
+    this.#ownOutages?.requested();
     this.clock.wakeBy(this.#ownOutages?.wakeAtMs ?? Infinity);
     return super.request(nowMs, command, timeoutMs);
   }
@@ -119,13 +133,24 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (message.tag === 'status') this.#onStatus(host, message, nowMs);
     else if (message.tag === 'opened') {
       this.#large.onOpened(host, message.session.nonce, this.#sessions.outstanding(), nowMs);
-      if (!this.#sessions.onOpened(message.session, nowMs)) return;
+      const { openWaitMs } = this.#sessions;
+      if (!this.#sessions.onOpened(message.session, nowMs)) {
+        this.#overloads.answeredLate(host, nowMs);
+        return;
+      }
+      // Otherwise the first request would be retried as early, and as needlessly, as the `open` was.
+      if (openWaitMs > this.#options.retryMs) this.#backlogs?.of(host).pace.silentFor(openWaitMs, nowMs);
+      this.#overloads.opened(host);
       this.#times.heard(host, message.time, nowMs);
       this.advance(nowMs);
     } else if (message.tag === 'reply' || message.tag === 'refused' || message.tag === 'redirect') {
       const window = this.#sessions.windowOf(message.session);
       const pending = window?.get(message.seqno);
-      if (window === undefined || pending === undefined) return;
+      if (window === undefined || pending === undefined) {
+        this.#overloads.answeredLate(host, nowMs);
+        return;
+      }
+      this.#overloads.answered(host, nowMs);
       this.#times.heard(host, message.time, nowMs);
       if (this.#reads?.isInFlight) this.#onRunAnswer(this.#reads, host, pending, message, nowMs);
       else if (message.tag === 'reply') this.#onReply(window, host, pending, message.outcome, nowMs);
@@ -254,7 +279,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.advance(nowMs);
   }
 
-  #asked(host: number): void {
+  #asked(host: number, nowMs: number): void {
+    // An overloaded host is not down, so its silence must not start probes.
+    this.#overloads.sent(host, nowMs);
+    if (this.#overloads.isOverloaded(host, nowMs)) return;
     if (host !== this.#options.reliableHost) this.#outages?.asked(host);
     this.clock.wakeBy(this.#ownOutages?.wakeAtMs ?? Infinity);
   }
@@ -388,11 +416,19 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const unsent = [...refused, ...hopeless.map((request) => [request.id, failed(this.#whyUnsent(request))] as const)];
     if (due.length === 0) return unsent;
     this.clock.gaveUp(due.length, nowMs);
+    for (const { key, timeoutMs } of due) this.#overloads.timedOut(this.#ownerOf(key), timeoutMs);
     if (this.#options.ordered && current !== undefined)
       return [...refused, ...this.#abandon(current, nowMs, () => orderLost)];
     for (const { backlog } of due) backlog?.pace.gaveUp(1, nowMs);
     for (const pending of due) this.#remove(pending.window, pending);
     return [...due.map(overdue), ...unsent];
+  }
+
+  /** Without a session, the request has waited for whichever host would open one. */
+  protected override unsent(timeoutMs: number): Settlement {
+    if (this.#sessions.current === undefined)
+      for (const host of this.#directory.addresses.keys()) this.#overloads.timedOut(host, timeoutMs);
+    return super.unsent(timeoutMs);
   }
 
   #whyUnsent({ asked, timeoutMs }: Request<Command>): ClientError {
@@ -425,6 +461,12 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       this.#hold(pending, nowMs + outages.periodMs / 4);
       return false;
     }
+    const restsUntilMs = this.#overloads.restsUntilMs(host);
+    if (nowMs < restsUntilMs) {
+      // The reply to an earlier copy may end the rest sooner.
+      this.#hold(pending, Math.min(restsUntilMs, nowMs + pending.waitMs));
+      return false;
+    }
     const unorderedReads = this.#options.unorderedReads === true && !this.#reads?.isInFlight;
     const { session, floor } = window;
     const { seqno, asked: command } = pending;
@@ -436,7 +478,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       return false;
     }
     this.#backlogs?.asked(host, nowMs);
-    this.#asked(host);
+    this.#asked(host, nowMs);
     this.#large.sent(pending, host);
     pending.target = host;
     pending.until = until;

@@ -25,6 +25,9 @@ const unusedPeriodsMax = 5 * suspectPeriods;
 /** How often a gateway probes every host. A sole host can only tell it of new ones. */
 const idlePeriods = { several: 2 * suspectPeriods, sole: 10 * suspectPeriods };
 
+/** A busy client adds little load with a probe in every period, and loses most if it notices a host's return late. */
+const requestsPerExtraProbe = 10;
+
 /** Marks the replies that are pages of a whole map. */
 const mapNonce = 1;
 
@@ -33,8 +36,10 @@ const [firstKey, lateKey] = [new Uint8Array(), Uint8Array.of(0xff)];
 export interface OutageParts {
   readonly directory: HostDirectory;
   readonly ranges: RangeCache;
-  /** The silence after which a host is suspected. It is then probed four times in each such interval. */
+  /** The silence after which a host is suspected. It is then probed up to four times in each such interval. */
   readonly suspectMs: number;
+  /** Whether a host must get no status requests. There are too few gateways for theirs to overload it. */
+  readonly isOverloaded?: (host: number, nowMs: number) => boolean;
   /** A gateway also probes idle hosts, and refuses requests after `downMs`. Other clients' requests time out. */
   readonly gateway?: { readonly downMs: number; readonly localHost: number | undefined };
 }
@@ -54,7 +59,10 @@ export class Outages {
   readonly #silences = new Map<number, number>();
   /** The ranges that each host has reported as its own during the current outage. */
   readonly #claims = new Map<number, Range[]>();
+  /** The last probe or request for a map that each host has not answered, with the value of `#requests` then. */
+  readonly #unanswered = new Map<number, { readonly atMs: number; readonly requests: number }>();
   readonly #left = new Set<EndPoint>();
+  #requests = 0;
   #hostsAsked = 0;
   #period = 0;
   #nextPeriodMs = 0;
@@ -76,12 +84,18 @@ export class Outages {
     return this.isWaiting || this.#parts.gateway !== undefined ? this.#nextPeriodMs : Infinity;
   }
 
+  /** Counts a new request of the client. */
+  requested(): void {
+    this.#requests++;
+  }
+
   asked(host: number): void {
     if (!this.#silences.has(host)) this.#silences.set(host, 0);
   }
 
   heard(host: number): void {
     this.#silences.delete(host);
+    this.#unanswered.delete(host);
   }
 
   /** Whether new requests for `host` should wait in the client, where they are known not to execute. */
@@ -112,10 +126,10 @@ export class Outages {
     for (const [host, periods] of this.#silences) {
       this.#silences.set(host, isUsed ? periods + 1 : Math.min(periods, hintPeriods) + 1);
       // A lost probe must not make an idle host a suspect, so they begin earlier.
-      if (periods >= suspectPeriods / 2) this.#probe(host, sender);
+      if (periods >= suspectPeriods / 2 && this.#admits(host, nowMs)) this.#probe(host, sender);
       needsMaps ||= periods >= suspectPeriods && periods % suspectPeriods === 0;
     }
-    if (needsMaps) this.#askForMaps(0, sender);
+    if (needsMaps) this.#askForMaps(0, sender, (host) => this.#admits(host, nowMs));
     if (this.#parts.gateway !== undefined) this.#probeIdleHosts(sender);
   }
 
@@ -188,14 +202,26 @@ export class Outages {
     }
   }
 
+  /** Whether `host` may get a status request now. The probes of many idle clients could overload it. */
+  #admits(host: number, nowMs: number): boolean {
+    const { gateway, directory, suspectMs, isOverloaded } = this.#parts;
+    if (gateway !== undefined) return true;
+    // A client does not hold back its requests for a sole host, so they do the work of probes.
+    if (directory.addresses.length === 1 || isOverloaded?.(host, nowMs)) return false;
+    const last = this.#unanswered.get(host);
+    if (last && nowMs - last.atMs < suspectMs && this.#requests - last.requests < requestsPerExtraProbe) return false;
+    this.#unanswered.set(host, { atMs: nowMs, requests: this.#requests });
+    return true;
+  }
+
   #probe(host: number, sender: Sender): void {
     sender.send([this.#parts.directory.at(host)], { tag: 'statusRequest', nonce: 0, from: lateKey });
   }
 
-  #askForMaps(firstHost: number, sender: Sender): void {
+  #askForMaps(firstHost: number, sender: Sender, admits = (_host: number): boolean => true): void {
     const { addresses } = this.#parts.directory;
     this.#hostsAsked = addresses.length;
-    const members = addresses.slice(firstHost).filter((address) => !this.#left.has(address));
+    const members = addresses.filter((address, host) => host >= firstHost && !this.#left.has(address) && admits(host));
     if (members.length > 0) sender.send(members, { tag: 'statusRequest', nonce: mapNonce, from: firstKey });
   }
 

@@ -21,7 +21,8 @@ const leftOpenMax = 8;
 export interface Openers {
   readonly anyHost: number;
   readonly directory: HostDirectory;
-  readonly onAsked: (host: number) => void;
+  /** Called before each `open`. Returns false if the host must not get it now. */
+  readonly mayAsk: (host: number, nowMs: number) => boolean;
 }
 
 /**
@@ -39,14 +40,14 @@ export class Sessions {
   /** Retired sessions with requests in flight. */
   readonly #leftOpen = new Set<Window>();
   readonly #directory: HostDirectory;
-  readonly #onAsked: Openers['onAsked'];
+  readonly #mayAsk: Openers['mayAsk'];
   #wasAnswered = false;
   #anyHost: number;
 
   constructor(
     options: ClientCoreOptions,
     clock: RetryClock,
-    { anyHost, directory, onAsked }: Openers,
+    { anyHost, directory, mayAsk }: Openers,
     effects: ClientEffects,
   ) {
     this.#options = options;
@@ -54,7 +55,7 @@ export class Sessions {
     this.#opener = new SessionOpener(options, clock);
     this.#directory = directory;
     this.#anyHost = anyHost;
-    this.#onAsked = onAsked;
+    this.#mayAsk = mayAsk;
   }
 
   /** The session in use. */
@@ -84,6 +85,11 @@ export class Sessions {
   /** The `HostDirectory` number of the host to try when a key's owner is unknown. */
   get anyHost(): number {
     return this.#anyHost;
+  }
+
+  /** How far the retries of the pending `open` have backed off. */
+  get openWaitMs(): number {
+    return this.#opener.underWay?.waitMs ?? 0;
   }
 
   /** When the pending `open` is retried. */
@@ -134,7 +140,7 @@ export class Sessions {
     // Until the first reply, switch on every attempt: the configuration may list hosts that are down or have left.
     const turn = (!this.#wasAnswered || opening.tries % silencesPerHost === 0) && reliableHost === undefined;
     if (turn) this.#anyHost = this.#directory.after(this.#anyHost, 1);
-    this.#ask(opening.message);
+    this.#ask(opening.message, nowMs);
   }
 
   /**
@@ -183,11 +189,10 @@ export class Sessions {
 
   #open(nowMs: number): void {
     const message = this.#opener.begin(nowMs, this.#anyHost, () => ({ tag: 'open', nonce: this.#options.nonce() }));
-    if (message !== undefined) this.#ask(message);
+    if (message !== undefined) this.#ask(message, nowMs);
   }
 
-  #ask(message: Message<'open'>): void {
-    this.#effects.send([this.#directory.at(this.#anyHost)], message);
-    this.#onAsked(this.#anyHost);
+  #ask(message: Message<'open'>, nowMs: number): void {
+    if (this.#mayAsk(this.#anyHost, nowMs)) this.#effects.send([this.#directory.at(this.#anyHost)], message);
   }
 }
