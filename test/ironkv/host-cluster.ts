@@ -106,6 +106,8 @@ export const stateOf = (host: KvHost): Map<string, string> => {
   for (const [key, endsAtMs] of host.ends) put(`ends ${key}`, endsAtMs);
   for (const [key, version] of host.versions.entries) put(`versions ${key}`, version);
   put('versionsIssued', host.versions.issued);
+  put('keySnapshots', host.keySnapshots.entries);
+  put('flippedBytes', host.keySnapshots.flippedBytes);
   put('protocolVersion', host.protocolVersion);
   put('roster', host.roster);
   put('map', host.map.entries());

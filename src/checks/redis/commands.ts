@@ -166,7 +166,10 @@ export class RedisCommands {
       return line(random.pick([flush, flush, 'dbsize', 'dbsize', 'randomkey', 'randomkey', 'script flush', 'scan 0']));
     }
     const pattern = prefix + random.pick(patterns);
-    if (isContended && isSharded) return this.#keyed.next();
+    const listsOneState = this.#scope.listsOneState?.() === true;
+    // Without a literal prefix, KEYS needs all owners, and so a snapshot.
+    if (listsOneState && random.chance(0.7)) return ['keys', pattern.replace(/^[a-c]/, '[$&]')];
+    if (isContended && isSharded && !listsOneState) return this.#keyed.next();
     if (isContended || random.chance(0.5)) return ['keys', pattern];
     const option = random.pick(['count 1', 'COUNT 2', 'count 1000', 'count 0', 'type string', 'type list', 'count']);
     return ['scan', random.chance(0.05) ? 'a' : '0', 'match', pattern, ...line(option)];

@@ -14,6 +14,8 @@ export interface Scope extends Setting {
   readonly isAlone: boolean;
   /** Before protocol version 2, transactions only compare values, so they can miss a rewrite or an expiry. */
   readonly hasVersions: () => boolean;
+  /** Whether KEYS reads one state of a sharded store by now. `hasSnapshots` says whether it did from the start. */
+  readonly listsOneState?: (() => boolean) | undefined;
   /** Whether most commands come in the bursts that a sharded store's gateway sends in few rounds. */
   readonly hasBursts?: boolean;
   /** Whether to send DUMP and RESTORE. Their model needs an exact clock. */

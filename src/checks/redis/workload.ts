@@ -15,6 +15,9 @@ export interface WorkloadParts {
   /** One for each gateway. */
   readonly stores: readonly RespStore[];
   readonly hasVersions: () => boolean;
+  readonly hasSnapshots?: () => boolean;
+  /** Only a group that is alone sends DBSIZE and FLUSHALL. Unless it waits, it usually ends before the switch. */
+  readonly awaitsSnapshots?: boolean;
   readonly hasDumps?: boolean;
   /** Once it is true, each group ends after the store has answered it. */
   readonly isResting: () => boolean;
@@ -112,11 +115,17 @@ export class RedisWorkload {
       hasDumps: this.#parts.hasDumps === true,
       ...{ keyBytesMax, valueBytesMax, hasUsers: this.#hasUsers, slackMs: hasExactClock ? 0 : runMsMax },
       hasBursts,
+      hasSnapshots: this.#parts.hasSnapshots?.() === true,
+      listsOneState: this.#parts.hasSnapshots,
       dateMs: () => loop.date,
     };
     // Without key versions, another connection's change to a TTL can go unnoticed.
     if (isContended && !hasVersions() && !isResting()) {
       loop.setTimeout(() => this.#start(letter, false), 20);
+      return;
+    }
+    if (isAlone && this.#parts.awaitsSnapshots === true && this.#parts.hasSnapshots?.() === false && !isResting()) {
+      loop.setTimeout(() => this.#start(letter, true), 20);
       return;
     }
     const onEnd = (): void => {

@@ -33,6 +33,8 @@ import { Sessions } from './sessions.js';
 const redirectsAtOnce = 4;
 /** How long to wait before resending when the in-process queue to `reliableHost` is full. */
 const fullWaitMs = 5;
+/** The shortest wait before a write is resent to a paused host. */
+const pausedWaitMs = 2;
 /** The shortest run of reads. A group answers a single read without its log, so it pays to send a few in turn. */
 const runLengthMin = { host: 2, group: 3 };
 /** A gateway limits its own bytes in flight, so requests up to this size need no slow start. */
@@ -334,6 +336,9 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
         pending.silences++;
         this.advance(nowMs);
         return;
+      case 'PAUSED':
+        if (pending.target === host) this.#onPaused(window, pending, nowMs);
+        return;
       case 'KEY_TOO_LONG':
         this.#settle(window, pending, failed(keyTooLong(pending.asked.key.length)), nowMs);
         return;
@@ -343,6 +348,18 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       case 'OUT_OF_WINDOW':
         this.#settle(window, pending, failed(outOfWindow), nowMs);
     }
+  }
+
+  /** A pause usually lasts for a round trip, so the wait starts short, and grows with the time that has passed. */
+  #onPaused(window: Window, pending: Pending, nowMs: number): void {
+    const waitMs = Math.min(
+      pausedWaitMs + Math.floor((nowMs - (pending.sentAtMs ?? nowMs)) / 2),
+      this.#options.retryMs,
+    );
+    // The host refuses the requests behind it as out of order, for which they would back off much longer.
+    const behind = this.#options.ordered ? window.all().filter(({ seqno }) => seqno > pending.seqno) : [];
+    for (const later of behind) if (later.target === pending.target) this.#hold(later, 0);
+    this.#hold(pending, nowMs + waitMs);
   }
 
   /** A copy arrived after its `until`, which is 0 if the client did not yet know the host's time. */

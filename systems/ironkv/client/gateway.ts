@@ -17,12 +17,14 @@ import { ClientCore } from './core.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import { HostsWatch } from './hosts-watch.js';
+import { KeySpace } from './key-space.js';
 import type { ClientEffects, ScaleOptions } from './options.js';
 import { Outages } from './outages.js';
 import type { Settlement } from './outcome.js';
 import { type ClientOptions, defaultRetries, naming, openClientTransport } from './port.js';
 import { RangeCache } from './range-cache.js';
 import { Repeats } from './repeats.js';
+import { SnapshotPort } from './snapshot-port.js';
 
 /** A gateway's dependencies. */
 export interface GatewayParts extends GatewayPlace<KvMessage> {
@@ -47,6 +49,8 @@ export interface KvSessions {
   /** Lends an ordered session, until its `close`. */
   session(): Session;
   close(): Promise<void>;
+  /** Use it only once the hosts serve key snapshots. */
+  readonly keySpace: () => KeySpace;
   readonly routing: Omit<Shards, 'unordered'> & { readonly unordered: () => Session };
 }
 
@@ -106,7 +110,17 @@ const sessionsOn = (
   sessions.session((effects) => proberOf(outages, directory, effects));
   const unordered = coreWith({ ...options, outages, ordered: false, paced: false });
   const ownerOf = (key: Uint8Array): number => ranges.hostOf(textOfKey(key)) ?? reliableHost;
+  let keySpace: KeySpace | undefined;
+  const snapshotPortOf = (effects: ClientEffects): SnapshotPort => {
+    const port = new SnapshotPort({ ...options, outages }, effects);
+    keySpace = new KeySpace(port, place.timeoutMs, options.nonce);
+    return port;
+  };
   return {
+    keySpace: () => {
+      if (keySpace === undefined) sessions.session(snapshotPortOf);
+      return keySpace as KeySpace;
+    },
     session: () => sessions.session(),
     close: () => sessions.close(),
     routing: {

@@ -11,6 +11,7 @@ import { groupMembersOf } from '../../../src/system/config/groups.js';
 import type { RespStoreParts } from '../../../src/system/real-node/serve.js';
 import { bulkVersion } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
+import { keySnapshotVersion } from '../shared/key-snapshots.js';
 import { groupSessionsOn } from './gateway.js';
 import { countKeys, type RangeCounter } from './key-count.js';
 import { sampleKey } from './key-sample.js';
@@ -53,6 +54,7 @@ export const groupRespStore = async ({
     sampleKey: sampled,
     tags,
     hasBulk,
+    hasSnapshots: () => (activeVersion?.() ?? 1) >= keySnapshotVersion,
   });
   return E.right(withFills(store, config));
 };

@@ -45,8 +45,12 @@ export const openClientTransport = (
 
 /** Routes messages to the clients that share a socket. */
 export const naming: Naming<KvMessage> = {
-  nameOf: (m) => ('session' in m ? m.session.nonce : m.tag === 'open' ? m.nonce : undefined),
-  newsOf: (m) => (m.tag === 'status' ? m.tag : undefined),
+  nameOf: (m) => {
+    if ('session' in m) return m.session.nonce;
+    if (m.tag === 'open') return m.nonce;
+    return 'snapshot' in m && m.snapshot !== undefined ? m.nonce : undefined;
+  },
+  newsOf: (m) => (m.tag === 'status' && m.snapshot === undefined ? m.tag : undefined),
 };
 
 /** The retry settings of libraries and gateways. */

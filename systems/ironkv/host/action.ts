@@ -30,6 +30,8 @@ export type KvAction = ActionRecord<
   | 'tick'
   | 'wake'
   | 'dropVersions'
+  | 'keySnapshot'
+  | 'endSnapshots'
 >;
 
 /** The record of `expire`, which has no witness. */
@@ -40,6 +42,9 @@ export const tickAction: KvAction = { action: 'tick' };
 
 /** The record of `wake`, which replaces `tick` if at least `tickPeriodMs` has passed since the last tick. */
 export const wakeAction: KvAction = { action: 'wake' };
+
+/** The record of `endSnapshots`, which has no witness. */
+export const endSnapshotsAction: KvAction = { action: 'endSnapshots' };
 
 /** Caches the records of packet actions without a witness, to avoid an allocation per packet. */
 export class TakenPackets {

@@ -11,6 +11,7 @@ import { bytesOfKey, isRead, longestIn, type Outcome, protocolVersionOf, textOfK
 import type { Configuration } from '../shared/configuration.js';
 import type { Delegate } from '../shared/delegate.js';
 import { asksForSample, sampledRank } from '../shared/key-sample.js';
+import { keySnapshotVersion, type SnapshotRequest } from '../shared/key-snapshots.js';
 import {
   type Body,
   type HostEntry,
@@ -34,6 +35,7 @@ import { DelegationMap, type MapEntry } from './delegation-map.js';
 import { Deliveries, type Peer } from './deliveries.js';
 import { Executor } from './executor.js';
 import { Intake } from './intake.js';
+import { KeySnapshots, type PastSnapshots } from './key-snapshots.js';
 import { KeyVersions } from './key-versions.js';
 import { LoadSample } from './load-sample.js';
 import { Members } from './members.js';
@@ -70,6 +72,7 @@ export interface PastState extends KnownSessions {
   readonly pausedMs?: number | undefined;
   readonly quota?: Quota | undefined;
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
+  readonly keySnapshots?: PastSnapshots | undefined;
 }
 
 interface Observer {
@@ -98,7 +101,11 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly held: ReadonlyMap<string, Delegate>;
   readonly moves: readonly Readonly<Move>[];
   readonly shards: ReadonlyMap<EndPoint, ShardOrder>;
+  readonly keySnapshots: Readonly<
+    Pick<KeySnapshots, 'entries' | 'flippedBytes'> & { flipped: ReadonlyMap<string, Uint8Array> }
+  >;
   readonly counters: KvCounters;
+  readonly #snapshots: KeySnapshots;
   readonly #counters = noCounts();
   readonly #cluster: Cluster;
   readonly #scope = new StepScope();
@@ -136,7 +143,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#deliveries = new Deliveries(cluster, scope);
     this.#announcer = new Announcer(cluster, scope, this.#sessions, this.#deliveries);
     const parts = { table: this.#table, ttls: this.#ttls, versions: this.#versions, map: this.#map };
-    const holdings = { ...parts, sessions: this.#sessions, deliveries: this.#deliveries };
+    this.#snapshots = new KeySnapshots(cluster, scope, parts);
+    this.keySnapshots = this.#snapshots;
+    const holdings = { ...parts, sessions: this.#sessions, deliveries: this.#deliveries, snapshots: this.#snapshots };
     this.#mover = new Mover(cluster, scope, holdings);
     this.#custody = new Custody(cluster, scope, holdings, this.#values, this.#mover);
     this.#members = new Members(cluster, scope, holdings, this.#mover, this.#custody);
@@ -178,6 +187,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#protocolVersion = held.protocolVersion ?? 1;
     if (held.quota !== undefined) this.#memory.limitTo(held.quota.limitBytes);
     if (held.watched !== undefined) this.#versions.resume(held.watched.versions, held.watched.issued);
+    if (held.keySnapshots !== undefined) this.#snapshots.resume(held.keySnapshots);
   }
 
   /** The protocol version whose semantics this host uses. */
@@ -252,6 +262,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#ttls.bury();
     if (this.#protocolVersion >= 2) this.#ttls.sweep();
     this.#versions.dropOldest();
+    this.#snapshots.endLapsed();
     while (this.#sessions.expire());
     this.#members.introduce();
     this.#announcer.announce();
@@ -273,6 +284,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       loads: this.#loads,
       ttls: this.#ttls,
       versions: this.#versions,
+      snapshots: this.#snapshots,
       sessions: this.#sessions,
       members: this.#members,
       announcer: this.#announcer,
@@ -286,7 +298,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
 
   /** The earliest time at which a piece, a retransmission or TTL work is due. */
   wakeAtMs(): number {
-    return Math.min(this.#mover.wakeAtMs(), this.#deliveries.wakeAtMs(), this.#ttls.wakeAtMs());
+    return Math.min(
+      this.#mover.wakeAtMs(),
+      this.#deliveries.wakeAtMs(),
+      this.#ttls.wakeAtMs(),
+      this.#snapshots.wakeAtMs,
+    );
   }
 
   /** Consumes one packet. Unexpected messages are ignored. */
@@ -421,6 +438,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
       this.#replyLate(client, request);
     } else if (ordered && !isInTurn(request, entry?.next ?? 0)) {
       this.#refuse(client, request, 'OUT_OF_ORDER');
+    } else if (this.#snapshots.isPaused && !isRead(command) && this.#snapshots.holdsBack(command)) {
+      // A pause is no fault of the request, so it is not counted.
+      this.#scope.send(client, { tag: 'refused', session, seqno, time: this.#scope.now, reason: 'PAUSED' });
     } else {
       const next = ordered ? seqno + 1 : undefined;
       if (isRead(command)) {
@@ -499,7 +519,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#scope.send(source, { tag: 'memberReply', host, change, verdict });
   }
 
-  #onStatusRequest(asker: EndPoint, { nonce, from }: Message<'statusRequest'>, index: number): void {
+  #onStatusRequest(asker: EndPoint, { nonce, from, snapshot }: Message<'statusRequest'>, index: number): void {
+    if (snapshot !== undefined) {
+      this.#scope.record({ action: 'keySnapshot', index });
+      if (this.#protocolVersion >= keySnapshotVersion) this.#onSnapshot(asker, nonce, from, snapshot);
+      return;
+    }
     const first = this.#map.positionOf(textOfKey(from));
     const end = Math.min(this.#map.length, first + this.#cluster.parameters.rangesPerStatusMax);
     const ranges: RangeStatus[] = [];
@@ -518,6 +543,20 @@ export class KvHost implements Host<KvMessage, KvAction> {
     const sizes = { keys: this.#table.size, sessions: this.sessions.size };
     const { hosts } = this.roster;
     this.#scope.send(asker, { tag: 'status', nonce, ranges, next, hosts, moves, ...sizes, counters });
+  }
+
+  #onSnapshot(asker: EndPoint, nonce: number, from: Uint8Array, request: SnapshotRequest): void {
+    this.#scope.send(asker, {
+      tag: 'status',
+      nonce,
+      ranges: [],
+      hosts: this.roster.hosts,
+      moves: [],
+      keys: this.#table.size,
+      sessions: this.sessions.size,
+      counters: noCounts(),
+      ...this.#snapshots.answer(from, request),
+    });
   }
 
   /** The source of a status's loads and counters. */

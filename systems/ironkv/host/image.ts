@@ -33,6 +33,11 @@ const frozenKeysOf = (host: KvHost): FrozenKeys => {
   };
 };
 
+const snapshotsOf = (
+  { keySnapshots: { entries, flipped, flippedBytes } }: KvHost,
+  copy: (keys: Entries<Uint8Array>) => unknown,
+) => entries.length > 0 && { keySnapshots: { entries, flipped: copy(flipped), flippedBytes } };
+
 /** The state without its keys, in the form that the protocol has. The judge notices any field that is missing. */
 const headStateOf = (host: KvHost): unknown => {
   const { index, roster, sessions, horizons, bounds, held, moves, shards, seenMs, quota, versions } = host;
@@ -60,6 +65,7 @@ const headStateOf = (host: KvHost): unknown => {
     ...(host.protocolVersion > 1 && { protocolVersion: host.protocolVersion }),
     ...(host.pausedMs > 0 && { pausedMs: host.pausedMs }),
     ...(versions.issued > 0 && { watched: { versions: versions.entries, issued: versions.issued } }),
+    ...snapshotsOf(host, (flipped) => new Map(flipped)),
   };
 };
 
@@ -83,6 +89,7 @@ export const imageOf = (host: KvHost): CapturedImage => {
     held: sorted(host.held),
     shards: sorted(host.shards),
     watched: { versions: sorted(versions.entries), issued: versions.issued },
+    ...snapshotsOf(host, sorted),
   });
   return { head, app: frozenKeysOf(host), headState: headStateOf(host) };
 };

@@ -26,6 +26,7 @@ const chosen = (name: string, witness: unknown): LoggedAction => ({ name, witnes
 
 const ticking = repeated('tick');
 const expiring = repeated('expire');
+const endingSnapshots = repeated('endSnapshots');
 const informingPeers = repeated('introduce', 'announce', 'settle');
 const finishing = repeated('farewell', 'resend');
 const finishingWithoutResend = repeated('farewell');
@@ -66,6 +67,9 @@ const everything: readonly (WholeComponent | TableComponent)[] = [
   'held',
   'shards',
   'versions',
+  'keySnapshots',
+  'flipped',
+  'flippedBytes',
 ];
 
 /** One member's copy of a host. */
@@ -202,9 +206,15 @@ export class KvMachine implements HostMachine<KvMessage> {
   }
 
   dueMs(): number {
-    const { mover, deliveries } = this.#parts;
+    const { mover, deliveries, snapshots } = this.#parts;
     if (this.#mayOwePeers || this.#excessVersions > 0) return 0;
-    return Math.min(mover.wakeAtMs(), deliveries.wakeAtMs(this.#resendsFromMs), this.#sweep.dueMs, this.#tickDueMs);
+    return Math.min(
+      snapshots.wakeAtMs,
+      mover.wakeAtMs(),
+      deliveries.wakeAtMs(this.#resendsFromMs),
+      this.#sweep.dueMs,
+      this.#tickDueMs,
+    );
   }
 
   capture(): CapturedImage {
@@ -261,6 +271,7 @@ export class KvMachine implements HostMachine<KvMessage> {
    */
   #choices(timeMs: number): LoggedAction[] {
     const choices = this.#sweep.expired(timeMs, this.host.pausedMs).map((key) => chosen('bury', key));
+    if (timeMs >= this.#parts.snapshots.wakeAtMs) choices.push(...endingSnapshots);
     const excess = this.#excessVersions;
     if (excess > 0) {
       const oldest: string[] = [];
@@ -300,6 +311,9 @@ export class KvMachine implements HostMachine<KvMessage> {
         return;
       case 'expire':
         for (let n = 0; n < actionRepeatsMax && sessions.expire(); n++) this.#mayOwePeers = true;
+        return;
+      case 'endSnapshots':
+        this.#parts.snapshots.endLapsed();
         return;
       case 'introduce':
         this.#mayOwePeers = false;

@@ -50,6 +50,7 @@ export interface Holdings {
   readonly map: DelegationMap;
   readonly sessions: SessionTable;
   readonly deliveries: Deliveries;
+  readonly snapshots: { readonly isPaused: boolean };
 }
 
 /** The moves from one host, in the order of acceptance. */
@@ -266,6 +267,7 @@ export class Mover {
    */
   #isReady(recipient: number): boolean {
     const { deliveries } = this.#holdings;
+    if (this.#holdings.snapshots.isPaused) return false;
     if (!deliveries.hasRoomForBytes(recipient)) return false;
     const { introduced, pieces, acked } = deliveries.peer(recipient);
     // Settle acked pieces first, which limits how many pieces a recipient holds.

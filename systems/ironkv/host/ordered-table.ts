@@ -52,6 +52,8 @@ export const floorPosition = (texts: readonly string[], text: string): number =>
 
 /** A mutable ordered map. It does not copy values, so storing a view keeps its whole buffer alive. */
 export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
+  /** Called when a key has been added or removed. */
+  onAddedOrRemoved: ((key: string) => void) | undefined;
   readonly #chunks: Chunk[] = [{ keys: [], values: [], bytes: 0, keyBytes: 0 }];
   /** Each chunk's lower bound, which is above all keys of the previous chunk. The first is the empty string. */
   readonly #los: string[] = [''];
@@ -104,6 +106,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     this.#size++;
     if (chunk.keys.length === this.#sizes.chunkKeysMax) this.#insertIntoFull(c, at, key, value);
     else insertAt(chunk, at, key, value);
+    this.onAddedOrRemoved?.(key);
   }
 
   /** Returns whether `key` was present. */
@@ -111,7 +114,6 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const c = floorPosition(this.#los, key);
     const chunk = this.#chunks[c] as Chunk;
     const at = lowerBound(chunk.keys, key);
-    // Not simulated: the host removes only keys that it has found.
     if (chunk.keys[at] !== key) return false;
     this.#usedBytes -= entryBytes(key, chunk.values[at]);
     chunk.bytes -= key.length + (chunk.values[at] as Uint8Array).length;
@@ -121,6 +123,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     this.#size--;
     this.#joinWithNext(c);
     if (c > 0) this.#joinWithNext(c - 1);
+    this.onAddedOrRemoved?.(key);
     return true;
   }
 

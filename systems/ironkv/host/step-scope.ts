@@ -23,11 +23,14 @@ export type WholeComponent =
   | 'moves'
   | 'protocolVersion'
   | 'quota'
+  | 'keySnapshots'
+  | 'flippedBytes'
   | 'seenMs'
   | 'versionsIssued';
 
 /** The parts of the state that the judge compares entry by entry. */
-export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards' | 'versions';
+export type TableComponent =
+  'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards' | 'versions' | 'flipped';
 
 /** One instance lasts for a host's lifetime and is shared by its components. `begin` points it at the next step. */
 export class StepScope {
@@ -71,6 +74,11 @@ export class StepScope {
   touchAt(component: TableComponent, key: string | number): void {
     this.#current().touch(component, key);
     if (this.hasQuota && component === 'table') this.touch('quota');
+  }
+
+  /** Declares that any entries of a component may have changed. */
+  touchAll(component: TableComponent): void {
+    this.#current().touch(component);
   }
 
   #current(): ScopeIo {

@@ -1,10 +1,12 @@
 /** Transfers ranges piece by piece (README.md, "delegate", "inform", "settle"). */
+
 import { successor } from '../../../src/spec/nat.js';
 import { bytesOfKey } from '../shared/commands.js';
 import { delegateOf } from '../shared/delegate.js';
 import type { Body } from '../shared/messages.js';
 import { given } from './delegation-map.js';
 import { hasRoom, send } from './deliveries.js';
+import { isPaused } from './key-snapshots.js';
 import { firstPairs, ttlsOf, withoutPairs } from './pieces.js';
 import { knowledgeOf, newsFor } from './sessions.js';
 import type { Effect, HostState, Move, Peer } from './state.js';
@@ -24,6 +26,8 @@ interface Sendable {
 const sendable = (s: HostState, position: number): Sendable | undefined => {
   const move = s.moves[position];
   if (move === undefined || move.last !== null || move.next === null) return undefined;
+  // The next owner may not be paused, and would change keys that a snapshot relies on.
+  if (isPaused(s)) return undefined;
   const peer = s.peers.get(move.recipient);
   if (peer === undefined || !hasRoom(s, peer) || !hasRoomForBytes(s, peer)) return undefined;
   // Settle acked pieces first, which limits how many pieces a recipient holds.

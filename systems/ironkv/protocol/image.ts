@@ -13,7 +13,15 @@ import type { Delegate } from '../shared/delegate.js';
 import { headOf, keysIn, pieceOf, type StoredKey, sorted, stateIn } from '../shared/image.js';
 import type { Body } from '../shared/messages.js';
 import type { Contents } from './contents.js';
-import { type HostState, type Peer, type SessionEntry, type ShardEntry, unackedKey, versionOf } from './state.js';
+import {
+  type HostState,
+  type KeySnapshots,
+  type Peer,
+  type SessionEntry,
+  type ShardEntry,
+  unackedKey,
+  versionOf,
+} from './state.js';
 import { ownCopy } from './values.js';
 import { watchedIn } from './versions.js';
 
@@ -29,6 +37,7 @@ interface Head extends Pick<HostState, 'roster' | 'map' | 'horizons' | 'bounds' 
   readonly held: Entries<string, Delegate>;
   readonly shards: Entries<EndPoint, ShardEntry>;
   readonly watched: { readonly versions: Entries<string, number>; readonly issued: number };
+  readonly keySnapshots?: Omit<KeySnapshots, 'flipped'> & { readonly flipped: Entries<string, Uint8Array> };
 }
 
 const capture = (s: HostState): Image => {
@@ -51,6 +60,7 @@ const capture = (s: HostState): Image => {
     held: sorted(s.held),
     shards: sorted(s.shards),
     watched: { versions: sorted(watchedIn(s).versions), issued: watchedIn(s).issued },
+    ...(s.keySnapshots && { keySnapshots: { ...s.keySnapshots, flipped: sorted(s.keySnapshots.flipped) } }),
   };
   return { head: headOf(head), app: { table, ends } };
 };
@@ -87,6 +97,9 @@ const restore = ({ constants }: HostState, bytes: Uint8Array, pieces: readonly U
     ...(seenMs !== undefined && { seenMs }),
     ...(pausedMs !== undefined && { pausedMs }),
     ...(head.quota && { quota: head.quota }),
+    ...(head.keySnapshots && {
+      keySnapshots: { ...head.keySnapshots, flipped: OrderedMap.of(head.keySnapshots.flipped) },
+    }),
     ...(watched.issued > 0 && { watched: { versions: OrderedMap.of(watched.versions), issued: watched.issued } }),
   };
 };

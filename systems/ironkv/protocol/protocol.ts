@@ -19,6 +19,7 @@ import {
   tookLeave,
 } from './deliveries.js';
 import { delegated, informed, toldWhose } from './handover.js';
+import { firstSnapshotEndMs, processSnapshot, snapshotsEnded, withFlips } from './key-snapshots.js';
 import { processRequest } from './requests.js';
 import { processMember } from './roster.js';
 import { expired } from './sessions.js';
@@ -29,6 +30,7 @@ import { processQuota, processUpgrade } from './upgrade.js';
 import { oldVersions, versionsDropped } from './versions.js';
 
 export * from './delegation-map.js';
+export { snapshotsIn } from './key-snapshots.js';
 export { hasLeft } from './roster.js';
 export * from './state.js';
 export { watchedIn } from './versions.js';
@@ -42,27 +44,39 @@ const moves = (s: HostState): readonly number[] => [...s.moves.keys()];
 const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
 
 const actions = uncheckedProtocolOf('ironkv', initHost, {
-  request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),
+  request: onAt('request', (s, packet, now) =>
+    hasLeaped(s, now) ? undefined : withFlips(s, processRequest(s, packet, now)),
+  ),
   open: onAt('open', processOpen),
   shard: on('shard', processShard),
   takeBack: onAt('takeBack', (s, packet, now) =>
-    hasLeaped(s, now) ? undefined : (packet.message.full ? processFullAck : processTakeBack)(s, packet, now),
+    hasLeaped(s, now)
+      ? undefined
+      : withFlips(s, (packet.message.full ? processFullAck : processTakeBack)(s, packet, now)),
   ),
   member: on('member', processMember),
   answerStatus: choosing(nothingObserved).on('statusRequest', processStatusRequest),
-  deliver: onAt('deliver', (s, packet, now) => (hasLeaped(s, now) ? undefined : processDeliver(s, packet, now))),
+  keySnapshot: onAt('statusRequest', processSnapshot),
+  deliver: onAt('deliver', (s, packet, now) =>
+    hasLeaped(s, now) ? undefined : withFlips(s, processDeliver(s, packet, now)),
+  ),
   ack: on('ack', processAck),
   upgrade: on('upgrade', (s, packet) => processQuota(s, packet) ?? processUpgrade(s, packet)),
   expire: when(expired),
-  bury: choosing(perhapsOver).at(anytime, (s, now, key) => (hasLeaped(s, now) ? undefined : buried(s, now, key))),
+  bury: choosing(perhapsOver).at(anytime, (s, now, key) =>
+    hasLeaped(s, now) ? undefined : withFlips(s, buried(s, now, key)),
+  ),
   dropVersions: choosing(oldVersions).when(versionsDropped),
   introduce: choosing(peers).at(anytime, introduced),
   announce: choosing(peers).at(anytime, announced),
   settle: choosing(peers).at(anytime, toldWhose),
   inform: choosing(moves).at(anytime, informed),
-  delegate: choosing(moves).at(anytime, (s, now, move) => (hasLeaped(s, now) ? undefined : delegated(s, now, move))),
+  delegate: choosing(moves).at(anytime, (s, now, move) =>
+    hasLeaped(s, now) ? undefined : withFlips(s, delegated(s, now, move)),
+  ),
   farewell: choosing(peers).at(anytime, tookLeave),
   resend: choosing(peers).at(firstResendMs, resent),
+  endSnapshots: at(firstSnapshotEndMs, snapshotsEnded),
   // Has the same effect as `tick`, but with a due time, so that an idle node without host code wakes up for it.
   wake: at(nextTickMs, ticked),
   // Last, so that `seenMs` is up to date when a step ends.

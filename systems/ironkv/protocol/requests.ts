@@ -21,6 +21,7 @@ import {
 import { isAnnounced } from './announcements.js';
 import { resultOf } from './contents.js';
 import { type KeyRange, type MapEntry, positionOf, rangeAt } from './delegation-map.js';
+import { holdsBack } from './key-snapshots.js';
 import { isExpired, stored } from './sessions.js';
 import { type Effect, type HostState, packetTo, type SessionEntry, versionOf } from './state.js';
 
@@ -133,5 +134,6 @@ export const processRequest = (s: HostState, packet: Request, now: number): Effe
   // The client may have given up, and relies on the request not executing afterwards.
   if (now >= m.until) return refused(s, packet, now, 'TOO_LATE');
   if (m.ordered && !inTurn(entry?.next ?? 0, m)) return refused(s, packet, now, 'OUT_OF_ORDER');
+  if (holdsBack(s, m.command)) return refused(s, packet, now, 'PAUSED');
   return executed(s, packet, now, { range, entry });
 };

@@ -45,6 +45,7 @@ export const stored = (
   if (s.pausedMs !== undefined) state.pausedMs = s.pausedMs;
   if (s.protocolVersion !== undefined) state.protocolVersion = s.protocolVersion;
   if (s.watched !== undefined) state.watched = s.watched;
+  if (s.keySnapshots !== undefined) state.keySnapshots = s.keySnapshots;
   if (quota !== undefined) state.quota = quota;
   return state;
 };

@@ -119,7 +119,8 @@ const shownFrom = (
   return { first, end: Math.min(map.length, first + constants.configuration.parameters.rangesPerStatusMax) };
 };
 
-const noCounts: KvCounters = {
+/** The counters of a report that has none. */
+export const noCounts: KvCounters = {
   ...{ strangers: 0, delegatesRefused: 0, shardsRefused: 0 },
   ...{ requestsRefused: 0, requestsRedirected: 0, requestsUnannounced: 0 },
 };
@@ -141,6 +142,7 @@ export const processStatusRequest = (
   { source, message: m }: Packet<Message<'statusRequest'>>,
   { loads, counters }: Observed,
 ): Effect | undefined => {
+  if (m.snapshot !== undefined) return undefined;
   const { first, end } = shownFrom(s, m.from);
   const ranges: RangeStatus[] = [];
   let own = 0;

@@ -8,6 +8,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { Delegate } from '../shared/delegate.js';
+import type { SnapshotEntry } from '../shared/key-snapshots.js';
 import type { Body, KvMessage, Roster, Session, ShardRefusal, WriteRecord } from '../shared/messages.js';
 import { type DelegationMap, initialMap } from './delegation-map.js';
 
@@ -94,6 +95,16 @@ export interface Watched {
   readonly issued: number;
 }
 
+/** A host's key snapshots (README.md, "Key snapshots"). */
+export interface KeySnapshots {
+  /** The oldest first. Never empty. */
+  readonly entries: readonly SnapshotEntry[];
+  /** The keys that are present now or in a listing, but not in both, each after its listing's `flippedPrefix`. */
+  readonly flipped: OrderedMap<Uint8Array>;
+  /** The sum of `flipBytes` over `flipped`. */
+  readonly flippedBytes: number;
+}
+
 /** A host of IronKV as its protocol sees it. */
 export interface HostState {
   readonly constants: Constants;
@@ -130,6 +141,8 @@ export interface HostState {
   readonly watched?: Watched;
   /** The memory quota and its usage. Absent until the node's runtime sets a quota, which needs protocol version 3. */
   readonly quota?: Quota;
+  /** Absent while the host has no entry. */
+  readonly keySnapshots?: KeySnapshots;
 }
 
 /** The protocol version whose semantics the host uses. */

@@ -10,7 +10,7 @@ import { table } from '../../../src/refinement/host/components.js';
 import type { Component, TableComponent } from '../../../src/refinement/host/host-refinement.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { KvHost } from '../host/host.js';
-import { type HostState, placeOf, unackedKey, versionOf, watchedIn } from '../protocol/protocol.js';
+import { type HostState, placeOf, snapshotsIn, unackedKey, versionOf, watchedIn } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
 import { healthFrom } from './health.js';
 import { ironkvNodes, newcomersIn } from './nodes.js';
@@ -75,6 +75,18 @@ export const components: readonly Component<KvHost, HostState>[] = [
     (s) => watchedIn(s).versions,
   ),
   { kind: 'whole', name: 'versionsIssued', host: (h) => h.versions.issued, protocol: (s) => watchedIn(s).issued },
+  { kind: 'whole', name: 'keySnapshots', host: (h) => h.keySnapshots.entries, protocol: (s) => snapshotsIn(s).entries },
+  {
+    kind: 'whole',
+    name: 'flippedBytes',
+    host: (h) => h.keySnapshots.flippedBytes,
+    protocol: (s) => snapshotsIn(s).flippedBytes,
+  },
+  table(
+    'flipped',
+    (h) => h.keySnapshots.flipped,
+    (s) => snapshotsIn(s).flipped,
+  ),
   { kind: 'whole', name: 'protocolVersion', host: (h) => h.protocolVersion, protocol: versionOf },
   {
     kind: 'whole',

@@ -65,6 +65,11 @@ const isTrue = (s: HostState, asked: Request, m: Message<'refused'>, fresh: Know
       return fresh !== undefined && m.time >= asked.until;
     case 'OUT_OF_ORDER':
       return fresh !== undefined && asked.ordered && !isInTurn(asked, fresh);
+    case 'PAUSED':
+      return (
+        fresh !== undefined &&
+        s.keySnapshots?.entries.some(({ phase }) => phase === 'pause' || phase === 'drain') === true
+      );
   }
 };
 

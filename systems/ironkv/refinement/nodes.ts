@@ -81,7 +81,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   fixed: ['constants'],
   acceptsByteViews: () => true,
   toleratesClockLeap: (s) => versionOf(s) >= 2,
-  varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched', 'quota'],
+  varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched', 'quota', 'keySnapshots'],
   versions: {
     current: protocolVersion,
     // The fields of later versions are absent until the switch, so there is nothing to migrate or revert.

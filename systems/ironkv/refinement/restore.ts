@@ -40,5 +40,6 @@ export const restore = (host: KvHost, s: HostState): void => {
     pausedMs: s.pausedMs,
     quota: s.quota,
     watched: watchedIn(s),
+    keySnapshots: s.keySnapshots,
   });
 };

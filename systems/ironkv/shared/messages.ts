@@ -4,6 +4,13 @@ import { type IronSchemable, type Schema, schema, withOptional } from '../../../
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import * as commands from './commands.js';
+import {
+  keySnapshotVersion,
+  type SnapshotReport,
+  type SnapshotRequest,
+  snapshotReportSchema,
+  snapshotRequestSchema,
+} from './key-snapshots.js';
 
 /**
  * A client's session ID, which is never reused. The host with index `number mod 256` opened it. `nonce` prevents other
@@ -32,7 +39,7 @@ export const hostsMax = 256;
 /** How many sessions a host can open. A session's count, `number div 256`, is below this. */
 export const opensMax = 2 ** 44;
 
-const refusals = [
+const firstRefusals = [
   'KEY_TOO_LONG',
   'VALUE_TOO_LARGE',
   'OUT_OF_WINDOW',
@@ -40,6 +47,8 @@ const refusals = [
   'OUT_OF_ORDER',
   'SESSION_EXPIRED',
 ] as const;
+
+const refusals = [...firstRefusals, 'PAUSED'] as const;
 
 /** Why a host did not execute this copy of a request. With `SESSION_EXPIRED`, an earlier copy may have executed. */
 export type Refusal = (typeof refusals)[number];
@@ -283,7 +292,12 @@ export type KvMessage =
       readonly change: MemberChange;
       readonly verdict: MemberVerdict;
     }
-  | { readonly tag: 'statusRequest'; readonly nonce: number; readonly from: Uint8Array }
+  | {
+      readonly tag: 'statusRequest';
+      readonly nonce: number;
+      readonly from: Uint8Array;
+      readonly snapshot?: SnapshotRequest;
+    }
   | {
       readonly tag: 'status';
       readonly nonce: number;
@@ -294,6 +308,7 @@ export type KvMessage =
       readonly keys: number;
       readonly sessions: number;
       readonly counters: KvCounters;
+      readonly snapshot?: SnapshotReport;
     }
   | { readonly tag: 'deliver'; readonly seqno: number; readonly body: Body }
   | { readonly tag: 'ack'; readonly seqno: number }
@@ -432,6 +447,40 @@ const verdicts = [
   'TOO_MANY_MOVES',
 ] as const;
 
+const refused = <S>(S: IronSchemable<S>, reasons: readonly [Refusal, ...Refusal[]]) =>
+  S.struct({
+    tag: S.literal('refused'),
+    session: sessionWords(S),
+    seqno: S.int(0, countedMax),
+    time: S.nat,
+    reason: S.literal(...reasons),
+  });
+
+const statusRequestFields = <S>(S: IronSchemable<S>) => ({
+  tag: S.literal('statusRequest'),
+  nonce: S.nat,
+  from: S.bytes(wireMax.keyBytes),
+});
+
+const statusFields = <S>(S: IronSchemable<S>) => ({
+  tag: S.literal('status'),
+  nonce: S.nat,
+  ranges: ranges(S),
+  next: S.nullable(S.bytes(wireMax.keyBytes)),
+  hosts: hostEntries(S),
+  moves: moves(S),
+  keys: S.nat,
+  sessions: S.nat,
+  counters: counters(S),
+});
+
+/** Key snapshots extend these kinds. A new kind would renumber the messages of groups, which follow IronKV's. */
+const snapshotMessages = <S>(S: IronSchemable<S>) => ({
+  refused: refused(S, refusals),
+  statusRequest: withOptional(S, statusRequestFields(S), 'snapshot', snapshotRequestSchema(S)),
+  status: withOptional(S, statusFields(S), 'snapshot', snapshotReportSchema(S)),
+});
+
 /** The messages of protocol version 1, by kind. A kind is encoded by its index, so none may move. */
 const firstMessages = <S>(S: IronSchemable<S>, command: Schema<commands.Command>) => {
   const key = S.bytes(wireMax.keyBytes);
@@ -453,7 +502,7 @@ const firstMessages = <S>(S: IronSchemable<S>, command: Schema<commands.Command>
       command: command(S),
     }),
     reply: S.struct({ tag: S.literal('reply'), session, seqno, time: S.nat, outcome: commands.outcomeSchema(S) }),
-    refused: S.struct({ tag: S.literal('refused'), session, seqno, time: S.nat, reason: S.literal(...refusals) }),
+    refused: refused(S, firstRefusals),
     redirect: S.struct({
       tag: S.literal('redirect'),
       session,
@@ -477,18 +526,8 @@ const firstMessages = <S>(S: IronSchemable<S>, command: Schema<commands.Command>
       change,
       verdict: S.literal('changing', 'done', ...memberRefusals),
     }),
-    statusRequest: S.struct({ tag: S.literal('statusRequest'), nonce: S.nat, from: key }),
-    status: S.struct({
-      tag: S.literal('status'),
-      nonce: S.nat,
-      ranges: ranges(S),
-      next: hi,
-      hosts: hostEntries(S),
-      moves: moves(S),
-      keys: S.nat,
-      sessions: S.nat,
-      counters: counters(S),
-    }),
+    statusRequest: S.struct(statusRequestFields(S)),
+    status: S.struct(statusFields(S)),
     deliver: S.struct({ tag: S.literal('deliver'), seqno, body: body(S) }),
     ack: S.struct({ tag: S.literal('ack'), seqno }),
   };
@@ -507,6 +546,7 @@ export const kvSchemaOf = (version: number): Schema<KvMessage> =>
   schema((S) =>
     S.sum('tag')({
       ...firstMessages(S, version < commands.bulkVersion ? commands.secondCommandSchema : commands.commandSchema),
+      ...(version >= keySnapshotVersion && snapshotMessages(S)),
       upgrade: withOptional(S, { tag: S.literal('upgrade'), version: S.int(2, version) }, 'quotaBytes', S.nat),
     }),
   );

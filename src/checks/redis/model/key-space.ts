@@ -29,6 +29,10 @@ const randomkey: Modeled[1] = (c) => {
   return { is: `one of ${JSON.stringify(keys)}`, test: (found) => keys.some((key) => found === `$${key}`) };
 };
 
+/** Without snapshots, a sharded store does not count the keys that are moving. */
+const dbsize: Modeled[1] = ({ setting, liveKeys, state }) =>
+  setting.isSharded && setting.hasSnapshots !== true ? like(/^:\d+$/) : between(liveKeys.length, state.keys.size);
+
 const flush = (name: string): Modeled => [
   -1,
   (c, ...options) => {
@@ -46,8 +50,7 @@ export const keySpaceModels: Commands = {
   keys: [2, matching],
   scan: [-2, scan],
   randomkey: [1, randomkey],
-  // A sharded store does not count the keys that are moving.
-  dbsize: [1, (c) => (c.setting.isSharded ? like(/^:\d+$/) : between(c.liveKeys.length, c.state.keys.size))],
+  dbsize: [1, dbsize],
   flushall: flush('flushall'),
   flushdb: flush('flushdb'),
 };

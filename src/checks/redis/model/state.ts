@@ -7,6 +7,8 @@ export interface Setting {
   /** How far the store's clock may be from the model's. At 0, TTLs are compared exactly. */
   readonly slackMs: number;
   readonly isSharded: boolean;
+  /** Whether KEYS and DBSIZE read one state of a sharded store. */
+  readonly hasSnapshots?: boolean;
   readonly hasUsers: boolean;
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;

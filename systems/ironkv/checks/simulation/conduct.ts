@@ -28,7 +28,7 @@ const isEarly = (s: HostState, { command }: Message<'request'>): boolean => prot
 const counterOfRequest = (s: HostState, { session }: Message<'request'>, answer?: KvMessage): Counter | undefined => {
   if (answer === undefined) return s.sessions.has(textOfSession(session)) ? undefined : 'requestsUnannounced';
   if (answer.tag === 'redirect') return 'requestsRedirected';
-  return answer.tag === 'refused' && answer.reason !== 'TOO_LATE' ? 'requestsRefused' : undefined;
+  return answer.tag === 'refused' && !['TOO_LATE', 'PAUSED'].includes(answer.reason) ? 'requestsRefused' : undefined;
 };
 
 /** The counter that a step raises, if any. */
@@ -54,7 +54,8 @@ const counterOf = ({ before: s, after, step, sends }: Transition<KvTypes>): Coun
 const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, answer?: KvMessage): boolean => {
   const known = s.sessions.get(textOfSession(session));
   if (answer === undefined) return known === undefined;
-  if (answer.tag === 'refused') return ['SESSION_EXPIRED', 'TOO_LATE', 'OUT_OF_ORDER'].includes(answer.reason);
+  if (answer.tag === 'refused')
+    return ['SESSION_EXPIRED', 'TOO_LATE', 'OUT_OF_ORDER', 'PAUSED'].includes(answer.reason);
   return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
 };
 
@@ -140,7 +141,9 @@ class Books {
       this.#asked.set(period, asked);
     }
     if (step.tag === 'delegate' || step.tag === 'inform') this.#restEndMs = nowMs + delegateRestMs;
-    return answer?.tag === 'status' ? this.#isTrue(answer, before, this.#asked.get(period - 1) ?? []) : holds;
+    return answer?.tag === 'status' && answer.snapshot === undefined
+      ? this.#isTrue(answer, before, this.#asked.get(period - 1) ?? [])
+      : holds;
   }
 
   #isTrue({ counters, ranges }: Message<'status'>, s: HostState, asked: readonly string[]): Check {

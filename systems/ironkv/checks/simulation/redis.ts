@@ -8,6 +8,7 @@ import { type HostState, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
 import { bulkVersion, type Command, textOfKey } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
+import { keySnapshotVersion } from '../../shared/key-snapshots.js';
 import { kvCodec, wireMax } from '../../shared/messages.js';
 
 /** Room for the keys, values, pipelines and sessions of Redis clients. */
@@ -23,6 +24,9 @@ const isSwitched = (state: HostState | undefined): boolean => state !== undefine
 
 const hasBulk = (state: HostState | undefined): boolean => state !== undefined && versionOf(state) >= bulkVersion;
 
+const hasSnapshots = (state: HostState | undefined): boolean =>
+  state !== undefined && versionOf(state) >= keySnapshotVersion;
+
 /** A real gateway asks the hosts through a second socket. */
 const keysIn = (states: ReadonlyMap<EndPoint, HostState>): number =>
   [...states.values()].reduce((sum, { table }) => sum + table.size, 0);
@@ -33,6 +37,7 @@ export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters 
   hosts,
   isInProcess: false,
   hasVersions: () => true,
+  hasSnapshots: (states) => hosts.every((host) => hasSnapshots(states.get(host))),
   open: ({ me, transport, timeoutMs, retries, random }, states) => {
     const cluster = { hosts: [...new Set([me, ...all])], window: parameters.sessionWindowMax };
     const chosen = { ...retries, ...cluster, nonce: () => random.int(0, wireMax.nonce) };
@@ -40,6 +45,7 @@ export const groupRedisBackend: typeof redisBackend = ({ hosts: all, parameters 
     return groupStoreOn(sessions, {
       ...parameters,
       hasBulk: () => hasBulk(states.get(me)),
+      hasSnapshots: () => hasSnapshots(states.get(me)),
       countKeys: async () => keysIn(states),
     });
   },
@@ -53,6 +59,7 @@ export const redisBackend = (configuration: Configuration, hosts: readonly EndPo
   hosts,
   isInProcess: true,
   hasVersions: (states) => hosts.every((host) => isSwitched(states.get(host))),
+  hasSnapshots: (states) => hosts.every((host) => hasSnapshots(states.get(host))),
   open: ({ me, transport, openDoor, timeoutMs, retries, random }, states) => {
     const localOnly = new WeakSet<Command>();
     const chosen = { ...retries, localOnly, nonce: () => random.int(0, wireMax.nonce) };
@@ -67,6 +74,7 @@ export const redisBackend = (configuration: Configuration, hosts: readonly EndPo
       sizeOf: (key) => (owns(key) ? (valueAt(textOfKey(key))?.length ?? 0) : undefined),
       hasVersions: () => isSwitched(states.get(me)),
       hasBulk: () => hasBulk(states.get(me)),
+      hasSnapshots: () => hasSnapshots(states.get(me)),
       countKeys: async () => keysIn(states),
     });
   },

@@ -22,6 +22,8 @@ export type KvSteering = {
   readonly tags?: boolean;
   /** Whether clients send transactions that exceed the budget of a request. */
   readonly costly?: boolean;
+  /** Whether a client takes random steps of key snapshots. By default one does in some runs without other options. */
+  readonly snapshots?: boolean;
   /** `valid writes`: only writes, with keys and values within the limits. By default all commands are drawn. */
   readonly workload?: 'gets and sets' | 'valid writes';
   /** Administrators move ranges almost without a pause, and try each command up to 1,000 times. */

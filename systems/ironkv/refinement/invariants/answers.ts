@@ -1,10 +1,12 @@
 /**
  * Invariants on refusals, redirects and request limits (README.md, "request"). They share no code with the protocol.
  */
+
 import type { Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { textOfKey } from '../../shared/commands.js';
 import { type Message, type Refusal, textOfSession } from '../../shared/messages.js';
+import { isWrite } from '../../spec.js';
 import { expiredBy, type HostChange, type Invariant, invariant } from './form.js';
 
 type Request = Message<'request'>;
@@ -29,6 +31,8 @@ const reasons: Readonly<Record<Refusal, (m: Request, s: HostState, time: number)
   TOO_LATE: ({ until }, _, time) => time >= until,
   OUT_OF_ORDER: ({ ordered, session, seqno }, { sessions }) =>
     ordered && seqno !== (sessions.get(textOfSession(session))?.next ?? 0),
+  PAUSED: ({ command }, { keySnapshots }) =>
+    isWrite(command) && keySnapshots?.entries.some(({ phase }) => phase === 'pause' || phase === 'drain') === true,
 };
 
 /** The responses of one kind that a step sends to the request that it consumes. */
