@@ -107,3 +107,21 @@ it('a node warns if its time zone data differ from a peer', async () => {
   expect(await cluster.add(1)).toBe(1);
   await cluster.stop('ab');
 });
+
+it.each([
+  ['waits for a switch if the stored build keeps its results', '1', true],
+  ['is refused if the stored build gives other results', 'Number.parseInt(process.versions.node, 10)', false],
+])('an edit on another major version of Node.js %s', async (_, rate, isAccepted) => {
+  const cluster = await clusterOf('ironrsm', 'ab');
+  const module = bench.file('tally.mjs', text(rate));
+  const other = bench.file('other.cjs', "Object.defineProperty(process.versions, 'node', { value: '99.0.0' });");
+  for (const id of 'ab') cluster.start(id, module, {}, ['--require', other]);
+  await cluster.settled();
+  await cluster.stop('a', 'SIGTERM');
+  const a = cluster.start('a', bench.file('edited.mjs', text('2')), {});
+  if (isAccepted) {
+    await cluster.shows('is pending on a');
+    expect(await cluster.add(1)).toBe(1);
+    await cluster.stop('ab');
+  } else expect(await a.ended).toMatchObject({ code: 2, stderr: expect.stringContaining('ran on Node.js 99.0.0') });
+});

@@ -104,6 +104,16 @@ export class BuildGuard {
     return differenceAmong(subjectsIn(copy.right).map(withoutReads), samples) !== undefined;
   }
 
+  /** Whether `record` is that of another stored build, which reproduces its samples in this process. */
+  async reproduces(record: CodeRecord): Promise<boolean> {
+    const id = record.deployment?.recent.at(-1);
+    if (id === undefined || id === this.#service.configured.id) return false;
+    const build = readBuild(this.#directory, id);
+    const options = { surroundings: this.#origin.surroundings, onOutsideUse: noteOutsideUse };
+    const copy = E.isLeft(build) ? build : await loadCopy(build.right, options);
+    return E.isRight(copy) && differenceAmong(subjectsIn(copy.right), Object.values(record.fingerprints)) === undefined;
+  }
+
   /** `undefined` unless the configured build runs an earlier recording. */
   pendingInputs(active: ActiveCode): (PendingInputs & { readonly changes: readonly string[] }) | undefined {
     const other = this.#others.get(this.#service.deployment.executing(active));

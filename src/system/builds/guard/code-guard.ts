@@ -101,6 +101,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
   #query: CodeQuery<Description> | undefined;
   readonly #survey: PeerSurvey<Description, PeerFinding>;
   readonly #warnings = new Set<string>();
+  /** The records from another major version of Node.js whose build gives the same results on this one. */
+  readonly #reproduced = new Set<CodeRecord>();
   /** Whether the changed inputs give the results that a peer has, and the earlier ones did not. */
   #isCorrection = false;
   /** Unlike `#peer`, it is also set if the node's own record is enough to judge its code. */
@@ -153,6 +155,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     if (this.#service === undefined) return E.right(undefined);
     const loaded = await this.#loadEarlierBuilds(this.#service, hasData);
     if (E.isLeft(loaded)) return loaded;
+    for (const record of [this.#stored, this.#peer?.record])
+      if (record && isOtherMajor(record) && (await this.#builds?.reproduces(record))) this.#reproduced.add(record);
     if (!this.#stored) await this.#awaitSwitch(this.#service);
     else if (this.#parts.options.acceptChangedCode !== true) await this.#keepInputs(this.#service);
     this.#service.deployment.peerSwitches = this.#peer?.active?.switches ?? 0;
@@ -449,8 +453,8 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const executing = record.deployment?.standIns[active?.switches ?? 0] ?? active?.build ?? last;
     const isConfigured = (id: number): boolean => id === configured.id || store?.formerIds.has(id) === true;
     const isKept = isConfigured(executing) || (stored.has(executing) && !store?.open.has(executing));
-    // Another Node.js, like another time zone under the same build, changes the stored build's results too.
-    return isKept && !isConfigured(last) && !isOtherMajor(record);
+    // Another Node.js, like another time zone under the same build, can change the stored build's results too.
+    return isKept && !isConfigured(last) && (!isOtherMajor(record) || this.#reproduced.has(record));
   }
 
   /** Whether a difference from the samples of `record` may come from how they were taken, and not from the code. */
