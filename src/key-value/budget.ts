@@ -29,6 +29,12 @@ interface Run {
  */
 const regrowthShare = 1 / 4;
 
+/**
+ * The first edit of a value copies it for a rollback, where Redis edits in place. The size of the store bounds these
+ * copies, unlike new bytes, so only this share of them counts toward the limit. They still must not block a node.
+ */
+const firstCopyShare = 1 / 4;
+
 const isDigitOrMinus = (byte: number): boolean => byte === 0x2d || (byte >= 0x30 && byte <= 0x39);
 
 /** Parsing stops at the first byte that is no digit, and a short number is free. */
@@ -48,7 +54,12 @@ const replaces = (command: Command, value: Uint8Array): boolean => {
 export class Budget {
   readonly limitBytes: number;
   readonly charges: Charges;
+  /** The work so far, which also ends batches and steps. */
   spentBytes = 0;
+  /** The part of `spentBytes` that does not count toward the limit. */
+  #waivedBytes = 0;
+  /** A lower limit bounds the work of a whole batch, so it waives nothing. */
+  #waives: boolean;
   readonly #undoesCommands: boolean;
   #runs: Map<string, Run> | undefined;
 
@@ -59,17 +70,32 @@ export class Budget {
   constructor(limitBytes = requestBudgetBytes, charges: Charges = 'touched', undoesCommands = false) {
     this.limitBytes = limitBytes;
     this.charges = charges;
+    this.#waives = limitBytes >= requestBudgetBytes;
     this.#undoesCommands = undoesCommands;
   }
 
   get isExceeded(): boolean {
-    return this.spentBytes > this.limitBytes;
+    return this.spentBytes - this.#waivedBytes > this.limitBytes;
   }
 
   /** Returns whether the request may go on. */
   spend(bytes: number): boolean {
     this.spentBytes += bytes;
-    return this.spentBytes <= this.limitBytes;
+    return !this.isExceeded;
+  }
+
+  /** A budget for one transaction, with what is left of this one and none of its runs. Pass it to `include` later. */
+  part(): Budget {
+    const leftBytes = this.limitBytes - this.spentBytes + this.#waivedBytes;
+    const part = new Budget(Math.min(requestBudgetBytes, leftBytes), this.charges);
+    part.#waives = this.#waives;
+    return part;
+  }
+
+  /** Spends what `part` has spent, and returns whether the request may go on. */
+  include(part: Budget): boolean {
+    this.#waivedBytes += part.#waivedBytes;
+    return this.spend(part.spentBytes);
   }
 
   /**
@@ -121,7 +147,10 @@ export class Budget {
   /** Charges an edit at the offset `at`, which takes a value from `length` bytes to `after`. */
   #chargeEdit(key: string, length: number, at: number, after: number): boolean {
     const run = this.#runs?.get(key);
-    if (run === undefined) return this.#chargeCopy(key, after);
+    if (run === undefined) {
+      if (this.#waives) this.#waivedBytes += Math.floor(roomFor(length) * (1 - firstCopyShare));
+      return this.#chargeCopy(key, after);
+    }
     // A short value is copied for each edit, which costs less than the rest of the command.
     const changesBytes = at < length && length > copiedBytesMax;
     // Only a command that lengthens the value can exceed the quota, and it must then leave the old bytes intact.

@@ -17,7 +17,7 @@ import {
   operationCodec,
   operationReplyCodec,
 } from '../../src/replication/shared/applications/kv.js';
-import { requestBudget } from '../../src/replication/shared/budgets.js';
+import { budgetAfter, requestBudget } from '../../src/replication/shared/budgets.js';
 import { versionSource } from '../../src/spec/version-source.js';
 import { KvHost } from '../../systems/ironkv/host/host.js';
 import { resultOf } from '../../systems/ironkv/protocol/contents.js';
@@ -173,6 +173,43 @@ describe.each(['whole', 'touched'] as const)('kv with the charges %s', (charges)
   });
 });
 
+/** Stores `count` values of `bytes` each, and edits each of them once. */
+const storedAndEdited = (count: number, bytes: number): { sets: Write[]; edits: Write[] } => {
+  const keys = Array.from({ length: count }, (_, i) => Buffer.from(`key${i}`));
+  const value = Uint8Array.of(1);
+  return {
+    sets: keys.map((key) => ({ tag: 'set', key, value: new Uint8Array(bytes), when: 'always' })),
+    edits: keys.map((key, i) =>
+      i % 2 === 0 ? { tag: 'append', key, value } : { tag: 'overwrite', key, at: 5, value },
+    ),
+  };
+};
+
+describe('one edit of each of many stored values on kv', () => {
+  const repliesTo = (count: number, bytes: number, budget: Budget, transactions = 1) => {
+    const { sets, edits } = storedAndEdited(count, bytes);
+    let state = kv.upgraded(kv.initial, 9);
+    for (const set of sets) state = kv.apply(state, operationCodec.encode(set)).state;
+    const operation = operationCodec.encode(all(edits));
+    return Array.from({ length: transactions }, () => replyIn(kv.apply(state, operation, 0, budget).reply));
+  };
+
+  it('executes up to four times the budget, and counts in full toward its batch', () => {
+    const budget = budgetAfter(0, 9);
+    expect(repliesTo(1000, 100_000, budget)).toMatchObject([{ replies: { length: 1000 } }]);
+    expect(budget.spentBytes).toBeGreaterThan(1000 * 100_000);
+    expect(repliesTo(114, mebibyte - 1, budgetAfter(0, 9))).toEqual([overBudget]);
+  });
+
+  it('shares that limit between the transactions of a request', () =>
+    expect(repliesTo(50, 1_000_000, budgetAfter(0, 9), 3)).toMatchObject([{ tag: 'all' }, { tag: 'all' }, overBudget]));
+
+  it('is charged in full in a log of protocol version 8, and after the batch has spent its budget', () => {
+    expect(repliesTo(400, 100_000, budgetAfter(0, 8))).toEqual([overBudget]);
+    expect(repliesTo(1, 100_000, budgetAfter(requestBudgetBytes, 9))).toEqual([overBudget]);
+  });
+});
+
 describe('IronKV', () => {
   const configuration = (kvConfiguration([hostAt(0)]) as { right: HostState['constants']['configuration'] }).right;
   const together = (commands: readonly Write[]) =>
@@ -230,6 +267,16 @@ describe('IronKV', () => {
     ];
     expect(pairAt(5)(commands).outcome).toEqual(overBudget);
     expect(pairAt(6)(commands).outcome).toEqual({ tag: 'done', done: true });
+  });
+
+  it('edits 400 stored values of 100 KB in one transaction from protocol version 6 on', () => {
+    const { sets, edits } = storedAndEdited(400, 100_000);
+    const outcomes = [5, 6].map((version) => {
+      const execute = pairAt(version);
+      execute(sets);
+      return execute(edits).outcome;
+    });
+    expect(outcomes).toEqual([overBudget, { tag: 'done', done: true }]);
   });
 
   it('refuses a costly transaction from protocol version 5 on, and executes it as before until then', () => {

@@ -311,10 +311,10 @@ const applyAll = (before: KvState, command: Transaction, timeMs: number, budget:
     if (!isSo) return { state: before, reply: { tag: 'all', replies: null }, timeless };
   }
   // A budget of its own lets the transaction overwrite only values that it has built, so that it can be undone.
-  const own = new Budget(Math.min(requestBudgetBytes, budget.limitBytes - budget.spentBytes), budget.charges);
+  const own = budget.part();
   const part = applyEach(before, command.commands, timeMs, own);
   budget.endRuns();
-  if (!budget.spend(own.spentBytes)) return beyondBudget(before);
+  if (!budget.include(own)) return beyondBudget(before);
   if (own.isExceeded) return applyKeyByKey(before, command, timeMs);
   timeless &&= part.timeless;
   if (part.valuesBytes > allValuesBytesMax) return tooLarge(before, timeless);
