@@ -68,6 +68,12 @@ const set = (length: number): Command => ({
   value: new Uint8Array(length),
   when: 'always',
 });
+const setMany = (count: number, length: number): Command => ({
+  tag: 'togetherCounted',
+  key: bytes('k'),
+  expected: [],
+  commands: Array(count).fill(set(length)),
+});
 
 test('a client without any reply retries eight reads at a time, in turn', () => {
   const d = new Dialogue();
@@ -128,9 +134,11 @@ test('a client retries all short writes at once, and long writes one at a time',
   const short = new Dialogue();
   short.ask(set(1000), 40);
   expect(short.round()).toEqual(to(0, 40));
-  const long = new Dialogue();
-  long.ask(set(2 << 20), 3);
-  expect(long.round()).toEqual([0]);
+  for (const command of [set(2 << 20), setMany(2000, 1000)]) {
+    const long = new Dialogue();
+    long.ask(command, 3);
+    expect(long.round()).toEqual([0]);
+  }
 });
 
 test('ordered clients on one socket share a retry limit, and retry another long read for each reply', () => {
@@ -189,9 +197,13 @@ test('ordered clients on one socket share a retry limit, and retry another long 
   expect(asked).toEqual([]);
 });
 
-test('sends a large value to a group again only after the group has answered a later probe', () => {
+test.each([
+  ['a large value', set(4 << 20)],
+  ['many short values', setMany(100, 1000)],
+  ['many empty values', setMany(10_000, 0)],
+])('sends %s to a group again only after the group has answered a later probe', (_, command) => {
   const d = new Dialogue(groupAddress('g1'));
-  d.ask(set(4 << 20), 1);
+  d.ask(command, 1);
   expect(d.asked()).toEqual([0]);
   while (d.nowMs < 5000) d.core.onTime(++d.nowMs);
   expect(d.asked()).toEqual([]);

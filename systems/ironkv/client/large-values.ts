@@ -6,12 +6,12 @@ import { Probe, probeReorderMs } from '../../../src/client/probe.js';
 import type { RetryClock } from '../../../src/client/retry-clock.js';
 import { largeRequestBytes } from '../../../src/network/links.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
-import { longestIn } from '../shared/commands.js';
 import type { HostDirectory } from './directory.js';
 import type { ClientCoreOptions, ClientEffects } from './options.js';
 import type { Pending } from './pending.js';
+import { messageBytesOf } from './requests.js';
 
-const isLarge = ({ asked }: Pending): boolean => longestIn(asked).valueBytes > largeRequestBytes;
+const isLarge = ({ asked }: Pending): boolean => messageBytesOf(asked) > largeRequestBytes;
 
 /** The probes of one client. */
 export class LargeValues {

@@ -2,10 +2,11 @@
  * Limits the bytes that clients retry at once. A large reply that seems lost is usually still queued at the host, which
  * would build it again for every retry. Postponed retries are released as replies arrive.
  */
-import { longestIn, type Outcome } from '../shared/commands.js';
+import type { Outcome } from '../shared/commands.js';
 import type { Pending } from './pending.js';
+import { messageBytesOf } from './requests.js';
 
-/** The budget of one retry round: each request counts as its longest value, or as the estimated size of a read. */
+/** The budget of one retry round: each request counts as its size, or as the estimated size of a read. */
 const repeatBytesMax = 1 << 20;
 
 /** The initial estimate of a read's size. It allows eight reads per round. */
@@ -81,7 +82,7 @@ class HostRepeats {
 
   #weightOf({ asked: command }: Pending): number {
     if (command.tag === 'readAll') return Math.min(command.reads.length * this.#answerBytes, repeatBytesMax);
-    return command.tag === 'get' ? this.#answerBytes : longestIn(command).valueBytes;
+    return command.tag === 'get' ? this.#answerBytes : messageBytesOf(command);
   }
 }
 

@@ -148,23 +148,33 @@ const bytesOfKeys = (parts: readonly { readonly key: Uint8Array }[]): number =>
 /** With so many parts, their encoding counts too. */
 const partBytes = 32;
 
-const fitsBulk = (parts: number, bytes: number): boolean =>
-  parts <= wireMax.bulk && bytes + parts * partBytes <= 2 * wireMax.valueBytes;
+/** The bytes of all keys and values in `command`. */
+const payloadBytesOf = (command: Command): number => {
+  if (command.tag === 'readAll') return bytesOfKeys(command.reads);
+  if (!isTogether(command)) return command.key.length + valueBytesIn(command);
+  const watched = bytesOfKeys(versionsIn(command));
+  const found = command.expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), watched);
+  return command.commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
+};
+
+const partsIn = (command: Command): number => {
+  if (command.tag === 'readAll') return command.reads.length;
+  return isTogether(command) ? versionsIn(command).length + command.expected.length + command.commands.length : 0;
+};
+
+/** About the size of `command` in a message. Many short values make it as large as a long one does. */
+export const messageBytesOf = (command: Command): number => payloadBytesOf(command) + partsIn(command) * partBytes;
+
+/** A message has room for two values of the maximum size, because `compareAndSet` needs that. */
+const messageBytesMax = 2 * wireMax.valueBytes;
 
 /** Whether `command` fits the wire format. A cluster's own limits are lower. */
 export const fitsMessages = (command: Command): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   if (keyBytes > wireMax.keyBytes || valueBytes > wireMax.valueBytes) return false;
-  if (command.tag === 'readAll') return fitsBulk(command.reads.length, bytesOfKeys(command.reads));
-  if (!isTogether(command)) return true;
-  const { expected, commands } = command;
-  const versions = versionsIn(command);
-  const watched = bytesOfKeys(versions);
-  const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), watched);
-  const bytes = commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
-  if (command.tag === 'togetherCounted') return fitsBulk(expected.length + commands.length, bytes);
-  // A message has room for two values of the maximum size, because `compareAndSet` needs that.
-  return versions.length + expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
+  if (command.tag === 'readAll' || command.tag === 'togetherCounted')
+    return partsIn(command) <= wireMax.bulk && messageBytesOf(command) <= messageBytesMax;
+  return !isTogether(command) || (partsIn(command) <= wireMax.together && payloadBytesOf(command) <= messageBytesMax);
 };
 
 /** Whether two session IDs are equal. */
