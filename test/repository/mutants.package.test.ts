@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { allMutants } from '../../scripts/mutants/changes.mjs';
-import { resolve } from '../../scripts/mutants/hooks.mjs';
+import { mutantHooks } from '../../scripts/mutants/hooks.mjs';
 
 const dist = mkdtempSync(join(tmpdir(), 'ironkeel-mutants-'));
 afterAll(() => rmSync(dist, { recursive: true }));
@@ -32,10 +32,10 @@ describe('mutants', () => {
     expect(mutatedFiles('ring')).toEqual(['systems/ring/host.js']);
   });
 
-  it('load their own copy of the replication library, and share the rest of the package', async () => {
+  it('load their own copy of the replication library, and share the rest of the package', () => {
     const context = { parentURL: 'file:///dist/systems/log/host.js?mutant=3' };
-    const urlOf = async (url: string): Promise<string> => (await resolve(url, context, async () => ({ url }))).url;
-    expect(await urlOf('file:///dist/src/replication/host/sessions.js')).toMatch(/\?mutant=3$/);
-    expect(await urlOf('file:///dist/src/host/host.js')).toBe('file:///dist/src/host/host.js');
+    const urlOf = (url: string): string => mutantHooks([]).resolve(url, context, () => ({ url })).url;
+    expect(urlOf('file:///dist/src/replication/host/sessions.js')).toMatch(/\?mutant=3$/);
+    expect(urlOf('file:///dist/src/host/host.js')).toBe('file:///dist/src/host/host.js');
   });
 });
