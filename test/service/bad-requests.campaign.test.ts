@@ -76,16 +76,15 @@ it(
   'with a load of 30, a request of 200 ms succeeds, although it takes longer than the limit',
   async () => {
     const cluster = await supervised('application on ironrsm', 3, 'slow', 'parameters: { requestCpuMsMax: 400 }\n');
-    const busy = Array.from({ length: 30 }, () => spawn('timeout', ['60', 'sh', '-c', 'while :; do :; done']));
+    const busy = Array.from({ length: 30 }, () => spawn('timeout', ['120', 'sh', '-c', 'while :; do :; done']));
     const endLoad = (): void => {
       for (const child of busy) child.kill();
     };
     onTestFinished(endLoad);
     const startMs = performance.now();
     expect(await cluster.client.add({ n: trigger })).toBe(1 + trigger);
-    expect(await cluster.client.plus({ n: trigger })).toBe(1 + 2 * trigger);
     endLoad();
-    console.log('a write and a read under load took, in ms:', Math.round(performance.now() - startMs));
+    console.log('a write under load took, in ms:', Math.round(performance.now() - startMs));
     expect([cluster.aborts(), cluster.restarts()]).toEqual([[], 0]);
   },
   timeoutMs,

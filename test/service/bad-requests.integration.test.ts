@@ -38,6 +38,15 @@ it('under raft(api), a write that fills the heap fails alone', async () => {
   expectCleanLog(cluster);
 });
 
+it('SIGTERM during a long request ends the node, and blames no request', async () => {
+  const cluster = await supervised('application on ironrsm', 1, 'blocked');
+  cluster.client.add({ n: trigger }).catch(() => undefined);
+  await eventually(() => expect(cluster.runningCalls()).toMatchObject([{ name: 'add' }]));
+  await cluster.stop('SIGTERM');
+  expect(cluster.log()).toContain('SIGTERM, while the node hangs');
+  expect([cluster.aborts(), cluster.runningCalls()]).toEqual([[], [undefined]]);
+});
+
 it('SIGTERM ends a node that hangs', async () => {
   const source = `export const api = service({ name: 'idle', init: 0, requests: { get: { returns: S.nat, read: (n) => n } } });
 if (process.env.HANGS) { console.error('hanging'); for (;;); }`;

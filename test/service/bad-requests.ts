@@ -19,6 +19,8 @@ export const bugs = {
   crash: 'process._kill(process.pid, 9);',
   // V8 ends the process for an array of this length.
   abort: "'x'.repeat(2 ** 28).split('');",
+  // It uses no CPU time, like a request on a busy machine.
+  blocked: 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);',
   slow: burn(200),
   slower: burn(2000),
   none: '',

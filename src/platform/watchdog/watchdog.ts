@@ -14,6 +14,8 @@ export interface Watched {
   inspect(): Decision;
   /** Ends the process. */
   end(): void;
+  /** The process is about to end, and the call is not the reason. */
+  abandon(): void;
 }
 
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
@@ -55,7 +57,10 @@ export class Watchdog {
     const hooks: WatchdogHooks & { work(): void } = {
       inspect: () => this.#watched?.inspect() ?? 'continue',
       end: () => endQuietly(() => this.#watched?.end()),
-      endAfterSigterm: () => endQuietly(() => onSigtermIgnored?.()),
+      endAfterSigterm: () => {
+        this.#watched?.abandon();
+        endQuietly(() => onSigtermIgnored?.());
+      },
       work: () => this.#work?.(),
     };
     Object.assign(runInThisContext(`const ${hooksName} = {}; ${hooksName}`), hooks);

@@ -57,7 +57,7 @@ export class ProcessLimiter implements CallLimiter {
   readonly #restoreProcess = saveProcessState();
   readonly #watchdog: Watchdog | undefined;
   readonly #stops: (() => void)[] = [];
-  readonly #watched = { inspect: () => this.#inspect(), end: () => this.#endProcess() };
+  readonly #watched = { inspect: () => this.#inspect(), end: () => this.#endProcess(), abandon: () => this.#abandon() };
   #call: UserCall | undefined;
   #meter: CallMeter | undefined;
   /** Without a watchdog, the CPU time at which the running call got its limit. */
@@ -197,6 +197,13 @@ export class ProcessLimiter implements CallLimiter {
     // An exception would reach the `catch` blocks of the call, and be logged as a second, unrelated failure.
     if (this.#watchdog !== undefined) awaitTermination(terminationMsMax);
     throw new Error('a service must not end the process');
+  }
+
+  /** Otherwise the node's own exit would count as the call's. The next process would skip it, and be outvoted. */
+  #abandon(): void {
+    this.#call = undefined;
+    this.#note.write(undefined);
+    this.#restoreProcess();
   }
 
   #endProcess(): void {
