@@ -93,6 +93,17 @@ describe('a pause', () => {
     expect([hosts.run(set('c', '1')), hosts.host(1).table.size]).toEqual(['done true', 1]);
   });
 
+  it.each(['pause', 'drain'] as const)('of the kind %s lets a gateway confirm the values that it has read', (step) => {
+    const hosts = new Hosts();
+    hosts.run(set('a', '1'));
+    hosts.take(step);
+    const confirm = (value: string): Command => {
+      const key = bytes('a');
+      return { tag: 'together', key, expected: [{ key, value: bytes(value) }], commands: [] };
+    };
+    expect(['1', '2'].map((value) => hosts.run(confirm(value)))).toEqual(['done true', 'done false']);
+  });
+
   it('ends by itself if its client dies, and a late copy does not renew it', () => {
     const hosts = new Hosts();
     const until = hosts.nowMs + 500;

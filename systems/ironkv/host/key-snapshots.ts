@@ -78,6 +78,8 @@ export class KeySnapshots {
 
   /** Whether a pause holds back this write. */
   holdsBack(write: Write): boolean {
+    // A gateway confirms a pipeline of GETs, or a transaction of reads, by a transaction without commands.
+    if (isTogether(write) && write.commands.length === 0) return false;
     return this.isPaused && (this.entries.some(({ phase }) => phase === 'pause') || !onlyDeletes(write));
   }
 

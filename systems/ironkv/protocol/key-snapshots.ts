@@ -2,7 +2,7 @@
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import { bytesOfKey, type Command, isRead, partsOf, textOfKey, wireMax } from '../shared/commands.js';
+import { bytesOfKey, type Command, isRead, isTogether, partsOf, textOfKey, wireMax } from '../shared/commands.js';
 import {
   flipBytes,
   flippedPrefix,
@@ -38,6 +38,7 @@ export const isPaused = (s: HostState): boolean => snapshotsIn(s).entries.some(i
 /** Whether a pause holds back this command. */
 export const holdsBack = ({ keySnapshots }: HostState, command: Command): boolean => {
   if (keySnapshots === undefined || isRead(command)) return false;
+  if (isTogether(command) && command.commands.length === 0) return false;
   const onlyDeletes = partsOf(command).every(({ tag }) => tag === 'delete');
   return keySnapshots.entries.some(({ phase }) => phase === 'pause' || (phase === 'drain' && !onlyDeletes));
 };
