@@ -1,4 +1,5 @@
 /** The costs of users' commands stay as `table.tsv` records them. `npm run counts:record` updates it. */
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Bench } from '../cli/command-line.js';
 import { explored, protocolStates, runs } from './runs.js';
@@ -15,6 +16,14 @@ const isRecording = process.env.IRONKEEL_RECORD_COUNTS === '1';
 const hasFigures = readTable().some((row) => row.node === node);
 
 const recordedFor = (run: string) => readTable().filter((row) => row.node === node && row.run === run);
+
+// Without rows the tests below are skipped, so raising the required version would silently turn them off.
+it.skipIf(isRecording)('the table has every run for the version of Node that the package requires', () => {
+  const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+  const required = /\d+/.exec(engines.node)?.[0];
+  const recorded = readTable().flatMap((row) => (row.node === required ? [row.run] : []));
+  expect(new Set(recorded), `Run npm run counts:record on Node ${required}.`).toEqual(new Set(Object.keys(runs)));
+});
 
 it.skipIf(!hasFigures && !isRecording).each(Object.keys(runs))('the cost of %s is as recorded', async (run) => {
   const measured = (await runs[run]?.(bench, run)) ?? [];
