@@ -339,9 +339,8 @@ export class Transport<M> {
     return this.#sealing?.isRefusedBy(peer) === true;
   }
 
-  /** Counts a message that the key of `source` may not send, and warns the operator at most once a minute. */
+  /** Warns the operator, at most once a minute, of a message that the key of `source` may not send. */
   reportForbidden(source: EndPoint, warning: string): void {
-    this.counters.droppedKey++;
     this.#sealing?.reportForbidden(source, warning);
   }
 

@@ -6,9 +6,9 @@
  * request, in the same words whether or not it has the new code.
  */
 
+import { wordsOf } from '../../client/request-words.js';
 import { equalValues } from '../../refinement/values/index.js';
 import { E } from '../../spec/prelude.js';
-import { wordsOf } from '../define/clients/ask-words.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, versionsOf } from './definition.js';
 import { fromJson, jsonOf } from './language.js';
