@@ -1,6 +1,16 @@
 /** An earlier build of this package, made from the repository's own history. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../../src/system/modules/package-root.js';
@@ -40,47 +50,77 @@ export const whyNoBuild = (commit: string): string | undefined =>
     ? `git does not have the commit ${commit}: use a clone with the full history (git fetch --unshallow)`
     : undefined;
 
+const extract = (commit: string, paths: readonly string[], directory: string): void => {
+  const archive = execFileSync('git', ['archive', commit, ...paths], { cwd: packageRoot, maxBuffer: 2 ** 30 });
+  execFileSync('tar', ['-x', '-C', directory], { input: archive });
+};
+
 const compile = (commit: string, directory: string): void => {
-  // Test files run in parallel, so each compiles apart, and the first to finish wins.
-  const draft = mkdtempSync(`${directory}-`);
-  try {
-    const sources = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'src', 'systems'];
-    const archive = execFileSync('git', ['archive', commit, ...sources], { cwd: packageRoot, maxBuffer: 2 ** 30 });
-    execFileSync('tar', ['-x', '-C', draft], { input: archive });
-    const compiler = join(packageRoot, 'node_modules', 'typescript-7', 'bin', 'tsc');
-    const flags = [
-      '-p',
-      'tsconfig.build.json',
-      '--noCheck',
-      '--declaration',
-      'false',
-      '--declarationMap',
-      'false',
-      '--sourceMap',
-      'false',
-    ];
-    execFileSync(process.execPath, [compiler, ...flags], { cwd: draft, stdio: 'inherit' });
-    renameSync(draft, directory);
-  } catch (error) {
-    if (!existsSync(directory)) throw error;
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
+  extract(commit, ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'src', 'systems'], directory);
+  const compiler = join(packageRoot, 'node_modules', 'typescript-7', 'bin', 'tsc');
+  const flags = [
+    '-p',
+    'tsconfig.build.json',
+    '--noCheck',
+    '--declaration',
+    'false',
+    '--declarationMap',
+    'false',
+    '--sourceMap',
+    'false',
+  ];
+  execFileSync(process.execPath, [compiler, ...flags], { cwd: directory, stdio: 'inherit' });
+};
+
+/** A build uses this checkout's Lua binary, in which two functions that 0.8.0 and older releases call were renamed. */
+const adaptToLuaBinary = (dist: string): void => {
+  const file = join(dist, 'src', 'redis', 'lua', 'interpreter', 'machine.js');
+  const code = readFileSync(file, 'utf8')
+    .replaceAll('.stackSave(', '.emscripten_stack_get_current(')
+    .replaceAll('.stackRestore(', '._emscripten_stack_restore(');
+  writeFileSync(file, code);
+};
+
+const bundle = (commit: string, directory: string): void => {
+  extract(commit, ['package.json', 'bin', 'scripts'], directory);
+  cpSync(join(earlierBuild(commit).bin, '..', '..', 'dist'), join(directory, 'dist'), { recursive: true });
+  adaptToLuaBinary(join(directory, 'dist'));
+  // The bundler reads libraries from its working directory.
+  const libraries = join(directory, 'node_modules');
+  symlinkSync(join(packageRoot, 'node_modules'), libraries, 'junction');
+  execFileSync(process.execPath, ['scripts/build-bundle.mjs'], { cwd: directory, stdio: 'inherit' });
+  rmSync(libraries);
+};
+
+const cached = (commit: string, suffix: string, make: (commit: string, directory: string) => void): EarlierBuild => {
+  const name = resolved(commit);
+  if (name === undefined) throw new Error(whyNoBuild(commit));
+  const builds = join(packageRoot, '.ironkeel', 'releases');
+  const directory = join(builds, name + suffix);
+  mkdirSync(builds, { recursive: true });
+  if (!existsSync(directory)) {
+    // Test files run in parallel, so each builds apart, and the first to finish wins.
+    const draft = mkdtempSync(`${directory}-`);
+    try {
+      make(name, draft);
+      renameSync(draft, directory);
+    } catch (error) {
+      if (!existsSync(directory)) throw error;
+    } finally {
+      rmSync(draft, { recursive: true, force: true });
+    }
   }
+  return {
+    bin: join(directory, 'bin', 'ironkeel.js'),
+    load: (path) => import(pathToFileURL(join(directory, 'dist', path)).href),
+  };
 };
 
 /**
  * The build of `commit`, which is compiled once and cached under .ironkeel. It uses this checkout's `node_modules`.
  * Throws if git does not have the commit.
  */
-export const earlierBuild = (commit: string): EarlierBuild => {
-  const name = resolved(commit);
-  if (name === undefined) throw new Error(whyNoBuild(commit));
-  const builds = join(packageRoot, '.ironkeel', 'releases');
-  const directory = join(builds, name);
-  mkdirSync(builds, { recursive: true });
-  if (!existsSync(directory)) compile(name, directory);
-  return {
-    bin: join(directory, 'bin', 'ironkeel.js'),
-    load: (path) => import(pathToFileURL(join(directory, 'dist', path)).href),
-  };
-};
+export const earlierBuild = (commit: string): EarlierBuild => cached(commit, '', compile);
+
+/** Like `earlierBuild`, with the bundle from which users' nodes start. Throws if the commit has no bundler. */
+export const bundledBuild = (commit: string): EarlierBuild => cached(commit, '-bundled', bundle);

@@ -108,7 +108,11 @@ export class TestClient {
       'grpc.initial_reconnect_backoff_ms': 100,
       'grpc.max_reconnect_backoff_ms': 200,
     });
-    onTestFinished(() => this.#client.close());
+    onTestFinished(() => this.close());
+  }
+
+  close(): void {
+    this.#client.close();
   }
 
   call(name: string, request: object = {}): Promise<Reply> {
