@@ -59,7 +59,7 @@ export interface Subject<Request> {
   readonly resets?: true;
 }
 
-/** A size from 1 to `limit` + 1, and at most `affordable`. It is often at the limit, and mostly of its larger orders. */
+/** A size from 1 to `limit` + 1, and at most `affordable`. It is often at the limit, and seldom tiny. */
 export const sizeUpTo = (random: Random, limit: number, affordable = Infinity): number => {
   const top = Math.max(1, Math.floor(Math.min(limit, affordable)));
   if (random.chance(0.25)) return Math.max(1, top + random.int(-1, top < affordable - 1 ? 1 : 0));
