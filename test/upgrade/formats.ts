@@ -19,7 +19,6 @@ import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
 import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
 import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
-import { reloadsVersion } from '../../src/replication/shared/requests.js';
 import { streamingVersion } from '../../src/replication/shared/streaming.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { markFormat } from '../../src/storage/mark-file.js';
@@ -178,7 +177,7 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
     {
       ...{
         name: 'journal',
-        version: `${journal.version}, state digests ${codeVersion}, continued from protocol ${streamingVersion}, reloads from protocol ${reloadsVersion}`,
+        version: `${journal.version}, state digests ${codeVersion}, continued from protocol ${streamingVersion}`,
         versionIn: 'version, src/host/journal/format.ts',
       },
       parts: {

@@ -69,7 +69,7 @@ describe('a data directory of another version', () => {
       'stopped',
       /state\.1\.2 has a different structure from this build's state, and versions\.earlier has no migration for it \(executor\.machine\.membership\.limits\): use/,
     ],
-    ['journal', 'killed', /\.journal: it has format version 9, and this build reads versions 1 and 3 to 7/],
+    ['journal', 'killed', /\.journal: it has format version 9, and this build reads versions 1 and 3 to 8/],
   ] as const)('(%s) is refused in one sentence, and stays as it is', async (what, end, sentence) => {
     const folder = folderOf(`ironrsm-${end}`);
     const name = readdirSync(folder).find((file) => file.includes(what)) as string;

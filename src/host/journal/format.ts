@@ -1,5 +1,5 @@
 /**
- * The on-disk journal format, version 7 (docs/formats.md has the tables). The WAL and the audit journal both use it. A
+ * The on-disk journal format, version 8 (docs/formats.md has the tables). The WAL and the audit journal both use it. A
  * journal is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
  *
  * A node starts a new journal whenever it restarts. In this directory, "incarnation" means the number of that journal.
@@ -18,7 +18,10 @@ import { upgradeHeaderV1 } from './header-v1.js';
 export const magic = 'IKJRNL';
 
 /** The current format version. */
-export const version = 7;
+export const version = 8;
+
+/** Version 7 has the same layout. Only a WAL whose header has `needsReloads` must keep its readers out. */
+const versionWithoutReloads = 7;
 
 /** Version 6 lacks `abridgedSend` records. Only a WAL whose header has `abridgesSends` needs them. */
 const versionWithAllSends = 6;
@@ -193,6 +196,8 @@ export interface JournalHeader extends JournalIdentity {
   readonly salt?: string;
   /** Only in a WAL file that keeps checksums in place of sent messages. */
   readonly abridgesSends?: boolean;
+  /** Only in a WAL file whose steps or checkpoint a build that ignores `reloads` could misread. */
+  readonly needsReloads?: boolean;
 }
 
 /** The hexadecimal digest of the cluster configuration in `identity`, including any node-local parameters. */
@@ -240,7 +245,8 @@ const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHe
   [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
 
 const oldestVersionFor = (header: JournalHeader): number => {
-  if (header.abridgesSends === true) return version;
+  if (header.needsReloads === true) return version;
+  if (header.abridgesSends === true) return versionWithoutReloads;
   return fitsVersion5(header) ? versionWithoutProtocol : versionWithAllSends;
 };
 

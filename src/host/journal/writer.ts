@@ -61,6 +61,8 @@ export interface JournalWriterOptions<W> {
   readonly preallocatedBytes?: number | undefined;
   /** For a WAL: whether the next file keeps only checksums of sent messages. An audit needs the messages. */
   readonly abridgesSends?: () => boolean;
+  /** For a WAL: whether the next file's header has that field. */
+  readonly needsReloads?: () => boolean;
 }
 
 const fileBytesDefault = 64 * 1024 * 1024;
@@ -106,6 +108,7 @@ export class JournalWriter<W> {
   readonly #durable: boolean;
   readonly #preallocatedBytes: number;
   readonly #abridgesSends: (() => boolean) | undefined;
+  readonly #needsReloads: (() => boolean) | undefined;
   readonly #nodes: ReadonlySet<string>;
   #isAbridging = false;
   /** The length and the checksum of the last abridged message, which a broadcast repeats. */
@@ -146,6 +149,7 @@ export class JournalWriter<W> {
     this.#durable = durable === true;
     this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
     this.#abridgesSends = options.abridgesSends;
+    this.#needsReloads = options.needsReloads;
     this.#nodes = new Set(identity.nodes.map(({ address }) => address));
     try {
       this.#disk.makeFolder(directory);
@@ -379,6 +383,7 @@ export class JournalWriter<W> {
       firstBlock: this.#block + 1,
       ...(this.#durable && { salt: this.#salt }),
       ...(this.#isAbridging && { abridgesSends: true }),
+      ...(this.#needsReloads?.() === true && { needsReloads: true }),
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
     this.#fileBytes = header.length;

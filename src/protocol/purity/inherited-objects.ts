@@ -12,7 +12,11 @@ export const watchInheritedObjects = (): (() => boolean) => {
   return () => {
     let hasGained = false;
     for (const [i, one] of inherited.entries())
-      for (const key of Object.keys(one)) if (!before[i]?.includes(key)) hasGained = Reflect.deleteProperty(one, key);
+      for (const key of Object.keys(one)) {
+        if (before[i]?.includes(key)) continue;
+        Reflect.deleteProperty(one, key);
+        hasGained = true;
+      }
     return hasGained;
   };
 };

@@ -7,10 +7,12 @@ import { MapValue } from '../maps/map-value.js';
 import { isPlainObject } from './kind.js';
 
 const registered = new WeakSet<object>();
+let hasRegistered = false;
 
 /** Registers `value`, which has no prototype or has holes, and returns it. */
 export const keepingForm = <T extends object>(value: T): T => {
   registered.add(value);
+  hasRegistered = true;
   return value;
 };
 
@@ -38,7 +40,7 @@ export const withHoles = (items: unknown[]): unknown[] => {
 };
 
 /** The parts of `value` that have no prototype or have holes, whether they are registered or not. */
-export function* exactFormsIn(value: unknown, seen = new Set<unknown>()): Generator<object> {
+export function* exactFormsIn(value: unknown, seen = new Set<unknown>()): Generator<object, void, undefined> {
   if (typeof value !== 'object' || value === null || seen.has(value)) return;
   seen.add(value);
   if (value instanceof MapValue) for (const part of value.values()) yield* exactFormsIn(part, seen);
@@ -48,3 +50,7 @@ export function* exactFormsIn(value: unknown, seen = new Set<unknown>()): Genera
     for (const part of parts) if (typeof part === 'object') yield* exactFormsIn(part, seen);
   }
 }
+
+/** Whether a file that stores `value` has one of these forms. */
+export const storesExactForms = (value: unknown): boolean =>
+  hasRegistered && exactFormsIn(value).some((part) => registered.has(part));

@@ -392,9 +392,9 @@ describe('an audit rejects', () => {
   it('a journal of another version', () => {
     const folder = lockJournals();
     const bytes = readFileSync(fileOf(folder, 'a'));
-    bytes.writeUInt16BE(8, 6);
+    bytes.writeUInt16BE(9, 6);
     writeFileSync(fileOf(folder, 'a'), bytes);
-    expect(mistakesIn(folder).join()).toContain('it has format version 8, and this build reads versions 1 and 3 to 7');
+    expect(mistakesIn(folder).join()).toContain('it has format version 9, and this build reads versions 1 and 3 to 8');
   });
 
   it('a mixture of two clusters or configurations', () => {
