@@ -10,6 +10,7 @@ import { historyCommand } from '../../src/replication/service/history.js';
 import { findingsIn } from '../../src/system/modules/write-hiding.js';
 import { definitionOf } from '../../src/system/service/definition.js';
 import { executeMigration } from '../../src/system/service/migration.js';
+import { inputGuard } from '../../src/transformers/handlers/limits.js';
 import { formsOf } from '../protocol/user-code.js';
 
 afterEach(forgetUserCode);
@@ -55,6 +56,7 @@ describe.each(services)('in a %s', (form) => {
       return next;
     };
     expect(outcomeOf(form, () => ({}), add).reply.error).toContain('go wrote to a built-in object');
+    expect(outcomeOf(form, () => ({}), add, '0.8.0').reply).toBe('ok');
     expect([Object.keys(Object.prototype), Object.keys(Object)]).toEqual([[], []]);
   });
 
@@ -130,6 +132,20 @@ it('a timer that is not deterministic is kept, and the others of its tick fire',
   expect(controlOf(app, after, 10).failedTimers()).toEqual([
     { request: 'note', cause: 'nondeterministic', failures: 1, retryInMs: 60_000 },
   ]);
+});
+
+it("onInput fails if it writes to Object.prototype, and the handlers' state stays", () => {
+  const node = { state: {}, usage: { version: 6 }, requests: PersistentMap.empty(), place: { me: 'a' } };
+  const onInput = () =>
+    Object.assign(Reflect.get({}, '__proto__'), { apples: 3 }) && { state: { ...node, state: 1 }, sends: [] };
+  const next = inputGuard(definitionOf(clocked), undefined).request(
+    node,
+    { client: 'c', seqno: 0 },
+    { tag: 'note' },
+    onInput,
+  );
+  expect(next.sends[0].message.output).toContain('onInput wrote to a built-in object');
+  expect([next.state.state, Object.keys(Object.prototype)]).toEqual([{}, []]);
 });
 
 it('a migration that writes to Object.prototype fails', () => {

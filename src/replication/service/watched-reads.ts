@@ -1,5 +1,6 @@
 /** Finds out what the reply to a watched read depends on. */
 import { asUserCall } from '../../protocol/purity/detached-errors.js';
+import { watchInheritedObjects } from '../../protocol/purity/inherited-objects.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCode } from '../../system/builds/service-code.js';
@@ -37,12 +38,14 @@ export const dependenciesOf = (
   const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
   if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
   const { view, finish } = tracked(seenStateOf(app));
+  const undoWrites = watchInheritedObjects();
   // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
   const isAlike = E.tryCatch(() => {
     const args = service.language.argumentsOf(request.right);
     const returned = asUserCall(request.right.tag, () => definition.apply(view, args));
     return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
   }, E.toError);
+  undoWrites();
   return E.isRight(isAlike) && isAlike.right ? holdsIn(code, service, finish()) : undefined;
 };
 

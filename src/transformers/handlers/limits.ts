@@ -88,12 +88,12 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       reportFailure(service.name, request.tag, { reply, thrown });
       return refusing(s, id, reply);
     };
-    const undoWrites = namesAborts(s.usage) ? watchInheritedObjects() : undefined;
+    const undoWrites = watchInheritedObjects();
     let next: Next;
     try {
       next = asUserCall(request.tag, () => warmedUp(onInput));
     } catch (thrown) {
-      undoWrites?.();
+      undoWrites();
       if (thrown instanceof StopNode || isWriteRefused(thrown)) throw thrown;
       // A replay may have enough memory, and would then reach another state.
       if (thrown instanceof RangeError && thrown.message.includes('allocation failed')) throw thrown;
@@ -101,7 +101,7 @@ export const inputGuard = (service: Definition, sendTo: SendTo | undefined): Inp
       if (isStackOverflow(thrown)) return failed(overflowFailure(request.tag), thrown);
       return failed(failure(`onInput threw ${thrownText(thrown)} on ${request.tag}`), thrown);
     }
-    if (undoWrites?.()) return failed(failure(`onInput ${inheritedWriteWords}`));
+    if (undoWrites() && namesAborts(s.usage)) return failed(failure(`onInput ${inheritedWriteWords}`));
     if (dismissPromise(next?.state.state))
       return failed(failure('onInput returned a promise: it must not be asynchronous'));
     if (next === undefined || !exceedsQuota(service, request, s, next)) return next;
