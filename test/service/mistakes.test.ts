@@ -7,8 +7,10 @@ import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-cod
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { historyCommand } from '../../src/replication/service/history.js';
+import { wrapService } from '../../src/system/builds/wrap-service.js';
 import { findingsIn } from '../../src/system/modules/write-hiding.js';
 import { definitionOf } from '../../src/system/service/definition.js';
+import { inheritanceAdvice } from '../../src/system/service/inherited-invariants.js';
 import { executeMigration } from '../../src/system/service/migration.js';
 import { inputGuard } from '../../src/transformers/handlers/limits.js';
 import { formsOf } from '../protocol/user-code.js';
@@ -46,6 +48,16 @@ describe.each(services)('in a %s', (form) => {
     expect(run()).toEqual(outcome);
     expect(() => run('0.8.0')).toThrow('apply is not deterministic');
     expect(() => reportingWrites(run)).toThrow('apply is not deterministic');
+  });
+
+  it('the extra run for a catch does not hide a result that alternates', () => {
+    noteUserCode({ catches: 'a.mjs:1 has a catch' });
+    const { reply } = outcomeOf(
+      form,
+      () => ({ n: 0 }),
+      () => ({ n: sticky.test('a') }),
+    );
+    expect(reply.error).toContain('go is not deterministic');
   });
 
   it.each(['__proto__', 'constructor'])('a write through the key %s fails, and is undone', (user) => {
@@ -146,6 +158,15 @@ it("onInput fails if it writes to Object.prototype, and the handlers' state stay
   );
   expect(next.sends[0].message.output).toContain('onInput wrote to a built-in object');
   expect([next.state.state, Object.keys(Object.prototype)]).toEqual([{}, []]);
+});
+
+it('an inherited invariant is named as such, also in the wrapped service of a node', () => {
+  const declared = { name: 'n', init: 0, requests: { get: { returns: S.nat, read: (n) => n } } };
+  const from = service({ ...declared, invariants: { small: (n) => n < 5, whole: Number.isInteger } });
+  const next = service({ ...declared, upgrade: { from }, invariants: { whole: Number.isInteger } });
+  const wrapped = definitionOf(wrapService(next, (call) => call()));
+  expect(inheritanceAdvice(wrapped, 'small')).toContain('inherited from version 1');
+  expect(inheritanceAdvice(wrapped, 'whole')).toBeUndefined();
 });
 
 it('a migration that writes to Object.prototype fails', () => {

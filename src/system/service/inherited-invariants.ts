@@ -22,7 +22,7 @@ export const withInherited = (
 };
 
 /** What to do about a failed invariant that `service` has from its previous version; `undefined` for another one. */
-export const inheritanceAdvice = ({ previous, invariants }: Definition, rule: string): string | undefined =>
-  previous !== undefined && previous.invariants[rule] === invariants[rule]
+export const inheritanceAdvice = ({ previous, declaredInvariants }: Definition, rule: string): string | undefined =>
+  previous !== undefined && declaredInvariants?.includes(rule) === false
     ? `It is inherited from version ${previous.version}. If it no longer fits the state, declare it again, or list it in "upgrade.dropInvariants"`
     : undefined;

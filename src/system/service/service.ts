@@ -278,6 +278,7 @@ export const service = <
     init,
     requests,
     invariants: withInherited(lineage.previous, invariants as Predicates<unknown>, declaration.upgrade?.dropInvariants),
+    declaredInvariants: Object.keys(invariants),
     linearizable,
     language,
   };
