@@ -96,13 +96,17 @@ it.runIf(isCampaign).each(['raft(api)'] as const)(
   },
 );
 
-it.runIf(isCampaign).each(forms)('%s takes the repair of a request that stopped it', async (form) => {
+it.runIf(isCampaign).each(forms)('%s takes the repair of a request that reads the clock', async (form) => {
   const project = new Project(bench, form, await bench.ports(1));
   const config = project.deploy([['/* more */', 'ticket: { returns: S.nat, apply: (s) => [s, Date.now()] },']]);
   await project.start('a', config);
   await project.write(config);
-  bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
-  expect((await project.node('a').ended).stderr).toContain('Date.now()');
+  const client = bench.start('client', '--config', config, '--timeout', '60000', 'ticket');
+  if (form === 'handlers') expect((await project.node('a').ended).stderr).toContain('Date.now()');
+  else {
+    expect(await client.ended).toSatisfy(({ stdout, stderr }) => `${stdout}${stderr}`.includes('is not deterministic'));
+    await project.stop('a', 'SIGTERM');
+  }
   const repaired = 'ticket: { returns: S.nat, apply: (s) => [{ ...s, next: (s.next ?? 0) + 1 }, s.next ?? 0] },';
   // With stored builds, a new field in `init` needs a version.
   const field: Edit = form === 'ironrsm' || form === 'raft' ? [] : [['reserve: 7', 'reserve: 7, next: 0']];
