@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { systemDisk } from '../../src/host/disk.js';
+import { durableBlocks } from '../../src/host/journal/durable-marks.js';
 import { Bench } from '../cli/command-line.js';
 
 const source = `import { actionsOf, defineSystem, protocolOf, S, service } from 'ironkeel';
@@ -31,4 +33,7 @@ it("a user's protocol needs WAL version 8, unless its node has stopped cleanly w
   expect(await versionsAfter('SIGKILL', 'put', 'false')).toEqual([8]);
   expect(await versionsAfter('SIGTERM')).toEqual([7]);
   expect(await versionsAfter('SIGTERM', 'put', 'true')).toEqual([8]);
+  // Without this mark, 0.8.0 would report damage instead of the version.
+  const last = readdirSync(directory).find((name) => name.endsWith('.journal')) as string;
+  expect(durableBlocks(systemDisk, join(directory, last), 0)).toBeDefined();
 });

@@ -206,6 +206,9 @@ export class JournalWriter<W> {
    */
   end(why: string): void {
     this.suspend();
+    // Release 0.8.0 reports a file of a later version as damaged, unless a sync has left this mark in it.
+    if (this.#markedBlock < 0 && this.#needsReloads?.() === true)
+      this.#mark(blockKinds.durable, this.#durableBlock, Buffer.from(this.#salt));
     this.#mark(blockKinds.ended, this.#lastStep, Buffer.from(why));
     try {
       this.flush();
