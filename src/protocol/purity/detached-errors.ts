@@ -1,7 +1,7 @@
 /**
- * Keeps the asynchronous work that a service's code leaves behind from ending the process. A promise that nobody awaits,
- * or a callback of `setTimeout`, fails after its request has returned. It would do so on every replica, and again in
- * every replay of the WAL.
+ * Keeps the asynchronous work that a service's code leaves behind from ending the process. A promise that nobody
+ * awaits, or a callback of `setTimeout`, fails after its request has returned. It would do so on every replica, and
+ * again in every replay of the WAL.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { framesOf, stackOf } from '../../spec/error-stack.js';

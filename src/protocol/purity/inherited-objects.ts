@@ -1,6 +1,6 @@
 /**
- * Undoes writes to the objects that every plain object inherits. `(carts[user] ??= {})[item] = 1` makes one if `user` is
- * `__proto__` or `constructor`. The state does not get that write, and a field of `Object.prototype` would appear in
+ * Undoes writes to the objects that every plain object inherits. `(carts[user] ??= {})[item] = 1` makes one if `user`
+ * is `__proto__` or `constructor`. The state does not get that write, and a field of `Object.prototype` would appear in
  * each message that the node encodes.
  */
 
