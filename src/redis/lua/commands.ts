@@ -44,6 +44,7 @@ export const stepOfEval = async (name: string, args: Args, connection: Connectio
     keys: keys.map(compact),
     args: args.slice(2 + keys.length).map(compact),
     isReadOnly: isReadOnly || script.declaresWrites === false || isOfReader,
+    isOfReader,
     seed: randomInt(2 ** 31),
     version: connection.version,
     replyBytesMax: connection.replyBytesMax,

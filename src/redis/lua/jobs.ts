@@ -35,6 +35,8 @@ export interface ScriptCall {
   readonly keys: readonly Uint8Array[];
   readonly args: readonly Uint8Array[];
   readonly isReadOnly: boolean;
+  /** Whether the user may only read, whatever the script and its command declare. */
+  readonly isOfReader: boolean;
   /** Seeds `math.random`. It stays the same on a retry, so that the script asks for the same keys again. */
   readonly seed: number;
   /** The protocol version of the client's connection. */

@@ -20,13 +20,11 @@ export interface CallContext {
 /** Redis allows these in scripts. Here they could not be atomic, because a commit validates only named keys. */
 const aboutAllKeys = new Set(['keys', 'scan', 'randomkey', 'dbsize', 'flushall', 'flushdb']);
 
-const commandNamed = (word: Uint8Array): KeyCommand | ConnectionCommand | undefined => {
+/** The served command of this name, if there is one. */
+export const commandNamed = (word: Uint8Array): KeyCommand | ConnectionCommand | undefined => {
   const name = lower(word);
   return name.length === word.length ? commandTable.get(name) : undefined;
 };
-
-/** Whether the gateway serves a command of this name. */
-export const isServed = (word: Uint8Array): boolean => commandNamed(word) !== undefined;
 
 const onKeys = (command: KeyCommand, words: Args, { changes, limits, isReadOnly }: CallContext): Reply => {
   if (isReadOnly && command.writes) return errorReply('ERR Write commands are not allowed from read-only scripts.');

@@ -75,7 +75,7 @@ export class Interpreter {
   #call({ call, entries, limits }: RunJob): JobResult {
     const lua = this.#lua;
     const changes = new Changes(entries, limits.valueBytesMax);
-    const run: Run = { changes, limits, isReadOnly: call.isReadOnly, version: 2 };
+    const run: Run = { changes, limits, isReadOnly: call.isReadOnly, isOfReader: call.isOfReader, version: 2 };
     this.#run = run;
     this.#errorPlace = undefined;
     this.#random.seed(call.seed);

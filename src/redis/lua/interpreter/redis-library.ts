@@ -1,10 +1,12 @@
 /** The `redis` table of scripts. */
 
 import { createHash } from 'node:crypto';
+import { lower } from '../../arguments.js';
 import { redisVersion } from '../../info.js';
+import { refusalToReader } from '../../read-only-users.js';
 import { errorReply, type Reply, type RespVersion } from '../../resp-reply.js';
 import { Abort, overBudget } from '../jobs.js';
-import { type CallContext, callCommand, isServed } from './calls.js';
+import { type CallContext, callCommand, commandNamed } from './calls.js';
 import { pushReply, pushTagged } from './conversions.js';
 import { type Lua, type LuaFunction, LuaType } from './lua.js';
 import { argumentText } from './numbers.js';
@@ -13,6 +15,7 @@ import { argumentText } from './numbers.js';
 export interface Run extends CallContext {
   /** Set by `redis.setresp`. */
   version: RespVersion;
+  readonly isOfReader: boolean;
 }
 
 const raiseError = (lua: Lua, message: string): never => {
@@ -86,13 +89,18 @@ const setRepl: LuaFunction = (lua) => {
   return 0;
 };
 
-/** Every user may use every command that a script can call. */
-const aclCheckCmd: LuaFunction = (lua) => {
-  const words = wordsOf(lua);
-  if ('tag' in words) return raiseError(lua, words.message);
-  if (!isServed(words[0] as Uint8Array)) raiseError(lua, 'ERR Invalid command passed to redis.acl_check_cmd()');
-  return lua.returns(true);
-};
+/** As in Redis, only the user's rights count, and not whether the script is read-only. */
+const aclCheckCmd =
+  (current: () => Run): LuaFunction =>
+  (lua) => {
+    const words = wordsOf(lua);
+    if ('tag' in words) return raiseError(lua, words.message);
+    const command = commandNamed(words[0] as Uint8Array);
+    if (command === undefined) return raiseError(lua, 'ERR Invalid command passed to redis.acl_check_cmd()');
+    return lua.returns(
+      !current().isOfReader || refusalToReader(lower(words[0]), command, words.slice(1)) === undefined,
+    );
+  };
 
 /** The fields of `redis`. `current` returns the run in progress. */
 export const redisLibrary = (current: () => Run): Readonly<Record<string, LuaFunction | string | number>> => ({
@@ -111,7 +119,7 @@ export const redisLibrary = (current: () => Run): Readonly<Record<string, LuaFun
   },
   set_repl: setRepl,
   replicate_commands: (lua) => lua.returns(true),
-  acl_check_cmd: aclCheckCmd,
+  acl_check_cmd: aclCheckCmd(current),
   breakpoint: (lua) => lua.returns(false),
   debug: () => 0,
   LOG_DEBUG: 0,
