@@ -6,7 +6,16 @@ import type { Log } from '../system/monitoring/events.js';
 /** The files are polled, because a file watcher misses the swapped symbolic links of Kubernetes and certbot. */
 const pollMs = 1_000;
 
-const reloads: (() => Promise<void>)[] = [];
+/** The state of one port's TLS files after a reload. */
+export interface ReloadedPort {
+  readonly port: string;
+  /** Whether it has applied new files since the previous reload. The poll may have been first to see them. */
+  readonly isRenewed: boolean;
+  /** Why it keeps its previous files. */
+  readonly problem: string | undefined;
+}
+
+const reloads: (() => Promise<ReloadedPort>)[] = [];
 
 /** Applies changed files to the port of this name from now on. */
 export const followCertificate = (port: string, renewal: TlsRenewal, log: Log): void => {
@@ -20,19 +29,27 @@ export const followCertificate = (port: string, renewal: TlsRenewal, log: Log): 
       });
   };
   // One at a time, so that an older file cannot overwrite a newer one.
-  let last = Promise.resolve();
-  const inTurn = (check: () => Promise<Renewed>): Promise<void> => {
-    last = last.then(check).then(report);
+  let last = Promise.resolve<Renewed>(undefined);
+  const inTurn = (check: () => Promise<Renewed>): Promise<Renewed> => {
+    last = last.then(check).then((outcome) => {
+      report(outcome);
+      return outcome;
+    });
     return last;
   };
   const timer: NodeJS.Timeout = setTimeout(
     () => void inTurn(() => renewal.poll()).then(() => timer.refresh()),
     pollMs,
   ).unref();
-  reloads.push(() => inTurn(() => renewal.reload()));
+  let atLastReload = renewal.inUse;
+  reloads.push(async () => {
+    const outcome = await inTurn(() => renewal.reload());
+    const isRenewed = renewal.inUse !== atLastReload;
+    atLastReload = renewal.inUse;
+    return { port, isRenewed, problem: outcome !== undefined && E.isLeft(outcome) ? outcome.left : undefined };
+  });
 };
 
 /** Applies the files of every port at once. */
-export const reloadCertificates = async (): Promise<void> => {
-  await Promise.all(reloads.map((reload) => reload()));
-};
+export const reloadCertificates = (): Promise<readonly ReloadedPort[]> =>
+  Promise.all(reloads.map((reload) => reload()));

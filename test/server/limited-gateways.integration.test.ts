@@ -77,6 +77,10 @@ it('a read-only Redis user changes nothing, and a reload ends the connections of
     }
   }
   expect(await asReader(`eval "return redis.call('get','k')" 1 k`)).toContain('$1\r\n1\r\n');
+  const mayRun = (words: string): string => `return redis.acl_check_cmd(${words}) and 'yes' or 'no'`;
+  expect(await asReader(`eval "${mayRun("'set','k','2'")}" 0`)).toContain('$2\r\nno\r\n');
+  expect(await asReader(`eval "${mayRun("'get','k'")}" 0`)).toContain('yes');
+  expect(await writer.call('eval_ro', mayRun("'set','k','2'"), 0)).toBe('yes');
   expect([await writer.keys('*'), await writer.get('k'), await writer.ttl('k')]).toEqual([['k'], '1', -1]);
 
   await node.change('renew password default');
@@ -98,6 +102,19 @@ it('a read-only Redis user changes nothing, and a reload ends the connections of
   await expect.poll(() => [writer.status, reader.status], patiently).toEqual(['end', 'end']);
   await expect(open('previous/redis.password').get('k')).rejects.toThrow();
   expect(await fresh.incr('k')).toBe(5);
+}, 120_000);
+
+it('the outcome of a reload says whether the TLS files were applied', async () => {
+  const node = new SecuredNode();
+  await node.generate();
+  await node.serve('resp');
+  await node.credential('renew certificate a');
+  expect(await node.reload()).toContain("Changed: the Redis port's TLS files.");
+  expect(await node.reload()).toContain('None of them has changed."');
+  node.bench.file('a-key.pem', node.read('previous/a-key.pem'));
+  await node.credential('renew password default');
+  expect(await node.reload()).toContain('Changed: users. The Redis port keeps its previous TLS files');
+  expect(node.log).toMatch(/"level":"warn".*"event":"reloaded"/);
 }, 120_000);
 
 const ofEtcd = (text: string): readonly string[] => linesOf(text).map((name) => `/etcdserverpb.${name}`);

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { loadCluster, nodeIn } from '../../../registry/cluster-config.js';
 import { asNode } from '../../../registry/secret-key.js';
-import { reloadCertificates } from '../../../server/certificates.js';
+import { type ReloadedPort, reloadCertificates } from '../../../server/certificates.js';
 import { announceReloaded } from '../../../server/reloaded-config.js';
 import { E } from '../../../spec/prelude.js';
 import type { ClusterConfig } from '../../../system/config/cluster-file.js';
@@ -18,7 +18,7 @@ interface ReloadFlags {
 }
 
 /** Names the reloadable settings that differ. An operator who has edited another copy of the file must notice that. */
-const changesBetween = (before: ClusterConfig, after: ClusterConfig): string => {
+const changesBetween = (before: ClusterConfig, after: ClusterConfig, ports: readonly ReloadedPort[]): string => {
   const changed = Object.entries<(config: ClusterConfig) => unknown>({
     nodes: ({ nodes }) => nodes.map(({ address }) => address),
     "the nodes' keys": ({ keys }) => [keys?.members, keys?.spareKeys],
@@ -29,6 +29,7 @@ const changesBetween = (before: ClusterConfig, after: ClusterConfig): string => 
     certificates: ({ certificates }) => certificates,
     administrators: ({ administrators }) => administrators,
   }).flatMap(([name, of]) => (isDeepStrictEqual(of(before), of(after)) ? [] : [name]));
+  changed.push(...ports.flatMap(({ port, isRenewed }) => (isRenewed ? `the ${port} port's TLS files` : [])));
   return changed.length === 0 ? 'None of them has changed.' : `Changed: ${changed.join(', ')}.`;
 };
 
@@ -42,7 +43,7 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
   const refuse = (why: string): void => log('error', 'reloadRefused', { message: `Nothing was changed: ${why}` });
   let inEffect = started;
   const reload = async (): Promise<void> => {
-    await reloadCertificates();
+    const ports = await reloadCertificates();
     const loaded = await loadCluster(flags.config);
     // The key file may be gone, or be a pipe, so it is read only if the node's own keys have changed.
     const ownKeysIn = ({ keys }: ClusterConfig) => [keys?.members.get(address), keys?.spareKeys?.get(address)];
@@ -55,10 +56,16 @@ export const reloadOnHangUp = (node: ServedNode, started: ClusterConfig, flags: 
     if (E.isLeft(applied)) return refuse(`${applied.left}.`);
     announceReloaded(config);
     const pending = readOnce.flatMap(([name, of]) => (isDeepStrictEqual(of(started), of(config)) ? [] : [name]));
-    const advice = pending.length === 0 ? '' : ` Restart the node to change ${pending.join(', ')}.`;
-    const message = `The credentials and administrators in ${flags.config} are in effect. ${changesBetween(inEffect, config)}${advice}`;
+    // Bad TLS files must not hold up a revocation. But an operator who misses them would retire an authority in use.
+    const warnings = [
+      ...ports.flatMap(({ port, problem }) =>
+        problem === undefined ? [] : ` The ${port} port keeps its previous TLS files: ${problem}.`,
+      ),
+      ...(pending.length === 0 ? [] : [` Restart the node to change ${pending.join(', ')}.`]),
+    ];
+    const message = `The credentials and administrators in ${flags.config} are in effect. ${changesBetween(inEffect, config, ports)}${warnings.join('')}`;
     inEffect = config;
-    log(pending.length === 0 ? 'info' : 'warn', 'reloaded', { message });
+    log(warnings.length === 0 ? 'info' : 'warn', 'reloaded', { message });
   };
   // One at a time, so that an older file cannot overwrite a newer one.
   let last = Promise.resolve();
