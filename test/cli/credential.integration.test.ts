@@ -111,6 +111,34 @@ it('a mistake changes no file, and says what to do', async () => {
   expect(allFiles()).toEqual(before);
 });
 
+it.each([
+  [['previous/ca-key.pem', 'previous/client-cert.pem', 'ca.pem']],
+  [['previous/ca-key.pem', 'ca.pem', 'ca-key.pem']],
+])('a switch of the authority that was interrupted after writing %j can be repeated', async (written) => {
+  await generate('a=db1', '--application', 'etcd');
+  await must('renew authority');
+  const before = allFiles();
+  await must('switch authority');
+  const after = allFiles();
+  for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
+    const text = (written.includes(name) ? after : before)[name];
+    if (text === undefined) fs.rmSync(at(name));
+    else fs.writeFileSync(at(name), text);
+  }
+  expect((await run('retire certificate client')).stderr).toContain('not being changed');
+  for (const verb of ['switch', 'retire']) await must(`${verb} authority`);
+  const { publicKey } = new X509Certificate(read('ca.pem'));
+  for (const name of ['a-cert.pem', 'client-cert.pem'])
+    expect(new X509Certificate(read(name)).verify(publicKey)).toBe(true);
+  expect([read('ca-key.pem'), read('previous/ca-key.pem')]).toEqual([before['next-ca-key.pem'], before['ca-key.pem']]);
+});
+
+it('Git ignores the backups in a directory that already had a .gitignore', async () => {
+  bench.file('.gitignore', 'node_modules\n');
+  await generate('a=db1');
+  expect(read('.gitignore').split('\n')).toContain('/backups');
+});
+
 it('retire keeps the secret that is in the file, whatever the order of the list', async () => {
   await generate('a=db1');
   await must('renew password default');

@@ -89,7 +89,14 @@ const derive = (files: FileChanges, name: string, body: string, secrecy: Secrecy
   return [`${path} was edited, so it stays as it is. Repeat your edits in ${path}.new, and then rename that file`];
 };
 
-const secretPatterns = ['/*.key', '/*-key.pem', '/*.password', '/*kubernetes-secrets.yaml*', '/ironkeel-data'];
+const secretPatterns = [
+  '/*.key',
+  '/*-key.pem',
+  '/*.password',
+  '/*kubernetes-secrets.yaml*',
+  '/ironkeel-data',
+  '/backups',
+];
 const outputPatterns = ['*.trace.json', '*.snapshot', '*.log'];
 
 /** The last matching line wins, so the patterns also override the exceptions of an existing file. */

@@ -2,6 +2,8 @@
  * Changes the certificate authority in three steps: everyone trusts the new one, then it signs all certificates, and
  * then nobody trusts the old one.
  */
+import { createPrivateKey } from 'node:crypto';
+import { E } from '../../../spec/prelude.js';
 import { pemFilesOf, pemPathsOf } from '../config/credentials.js';
 import { gatewayOf, type Site } from '../config/site.js';
 import { clientsOf, reissueToClient, reissueToNode } from './certificates.js';
@@ -64,8 +66,15 @@ const switchOver: Kind['switch'] = async (site) => {
   // Only one previous certificate is kept, and an older one could no longer be revoked.
   const changing = clients.find(({ previous }) => previous !== undefined);
   if (changing !== undefined) throw unfinished(`certificate ${changing.name}`, 'retire');
-  files.replace(ca.cert, authorities.toReversed().join(''), 'public');
-  supersede(files, ca.key, files.textOf(nextKeyFile), 'secret');
+  // An interrupted switch may have reordered the authorities already, or replaced the key too.
+  const key = files.textOf(nextKeyFile);
+  const next = authorities.find((one) =>
+    E.getOrElse(() => false)(E.tryCatch(() => one.checkPrivateKey(createPrivateKey(key)), String)),
+  );
+  if (next === undefined)
+    throw refused(`${nextKeyFile} is not the key of an authority in ${ca.cert}. Restore both files`);
+  files.replace(ca.cert, [next, ...authorities.filter((one) => one !== next)].join(''), 'public');
+  if (files.textOf(ca.key) !== key) supersede(files, ca.key, key, 'secret');
   files.remove(nextKeyFile);
   const ofNodes: NonNullable<Step['ofNodes']>[number][] = [];
   for (const node of loaded.config.nodes)

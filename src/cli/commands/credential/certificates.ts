@@ -51,7 +51,10 @@ export const clientsOf = (site: Site): readonly Client[] =>
       const [current] = name === undefined ? [] : certificatesIn(site, file);
       if (name === undefined || !current?.keyUsage?.includes(clientAuthentication) || !isAdmitted(site, current))
         return [];
-      const previous = certificatesIn(site, previousPathOf(file)).find((old) => isAdmitted(site, old));
+      // An interrupted or undone change leaves a copy of the current certificate, which `retire` must not revoke.
+      const previous = certificatesIn(site, previousPathOf(file)).find(
+        (old) => !old.raw.equals(current.raw) && isAdmitted(site, old),
+      );
       return [{ name, current, previous }];
     });
 
