@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { E } from '../../src/spec/prelude.js';
+import { readSnapshotsAt } from '../../src/system/backup/backup-directory.js';
 import { BackupSeries } from '../../src/system/backup/retention.js';
 
 const dayMs = 86_400_000;
@@ -20,6 +22,12 @@ const newSeries = () => {
   const names = (): string[] => readdirSync(directory).map((name) => name.replace(/197001|T000000Z/g, ''));
   return { directory, save, names };
 };
+
+it('the directory of all backups is not reported as a damaged backup', () => {
+  const { directory, save } = newSeries();
+  for (const day of [0, 1]) save(day);
+  expect(readSnapshotsAt(directory)).toEqual(E.left(expect.stringMatching(/Pass one of them.*shop-19700102T000000Z$/)));
+});
 
 it('incomplete backups never displace complete ones', () => {
   const { save, names } = newSeries();
