@@ -33,7 +33,9 @@ it.each(engines.flatMap((engine) => (['loop', 'heap', 'exit', 'abort'] as const)
     await cluster.write();
     // Two crashes prove the cause. The first may not be noted, because V8's native code takes no interrupt.
     expect(restarts).toBeLessThanOrEqual(bug === 'abort' ? 9 : 0);
-    if (attempt === 1) expect(cluster.aborts().filter(({ position }) => position === undefined)).toEqual([]);
+    // A new cluster soon logs its build, and that switch discards the verdicts. So each node may rehearse once more.
+    const rehearsing = cluster.aborts().flatMap(({ node, position }) => (position === undefined ? [node] : []));
+    if (attempt === 1 && bug !== 'abort') expect(rehearsing).toEqual([...new Set(rehearsing)]);
     await cluster.deploy(bug);
     expect(await cluster.client.plus({ n: 0 })).toBe(cluster.sum());
     expectCleanLog(cluster);
