@@ -136,7 +136,6 @@ export const viewerCases = (fixture: Fixture): void => {
     await page
       .getByRole('option', { name: /b: grant/ })
       .first()
-      .locator('circle')
       .click();
     for (const name of ['Protocol', 'Spec']) await pane(page, name).locator('ins').first().waitFor();
     expect(await axeViolations(page)).toEqual([]);

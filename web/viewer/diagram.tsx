@@ -112,14 +112,17 @@ const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VN
   const radius = radiusOf(rowHeight) + (fails ? 2 : 0);
   const room = Math.floor(((view.lanes.length - lane - 0.5) * laneWidth + laneWidth * 0.4 - 30) / 6.6);
   return (
-    <g
-      id={`step-${at}`}
-      role="option"
-      class={classes('step', fails && 'fails', view.steps.idle[at] === 1 && 'idle')}
-      aria-selected={at === selected}
-      aria-label={`Step ${at + 1}, ${view.lanes[lane]?.name}: ${label}${fails ? ', fails' : ''}`}
-    >
-      <circle cx={x} cy={y} r={radius} />
+    <g class={classes('step', fails && 'fails', view.steps.idle[at] === 1 && 'idle', at === selected && 'selected')}>
+      {/* The texts lie outside the option, because its name says in full what they cut short. */}
+      <circle
+        id={`step-${at}`}
+        role="option"
+        aria-selected={at === selected}
+        aria-label={`Step ${at + 1}, ${view.lanes[lane]?.name}: ${label}${fails ? ', fails' : ''}`}
+        cx={x}
+        cy={y}
+        r={radius}
+      />
       {(rowHeight >= 16 || (rowOf[at] as number) % Math.ceil(40 / rowHeight) === 0) && (
         <text class="number" x={gutter - 6} y={y + 4}>
           {at === view.loopFrom ? `↻ ${at + 1}` : at + 1}
