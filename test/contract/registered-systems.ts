@@ -7,7 +7,7 @@ import { sizedSuite } from './refinement.js';
 const inCi: Readonly<Record<string, RefinementSuiteOptions>> = {
   ironrsm: { seed: 1, runs: 3, steps: 400, goals: ['executed request', 'state transfer'] },
   ironkv: { goals: ['executed write', 'move completed'] },
-  'ironkv-replicated': { goals: ['packet relayed', 'snapshot installed'] },
+  'ironkv-replicated': { steps: 300, goals: ['packet relayed', 'snapshot installed'] },
   lock: { runs: 5, lightRuns: 3, scheduleRuns: 2 },
   'primary-backup': { runs: 5 },
   raft: { seed: 1, runs: 3, steps: 400, goals: ['executed request', 'snapshot installed', 'voter added'] },
