@@ -14,7 +14,14 @@ afterEach(async () => {
 
 /** Without a store the node is starting for ever. */
 const connected = async (users?: Readonly<Record<string, string>>, store?: RespStore): Promise<RawClient> => {
-  const hashes = users && new Map(Object.entries(users).map(([name, word]) => [name, passwordHash(Buffer.from(word))]));
+  const hashes =
+    users &&
+    new Map(
+      Object.entries(users).map(([name, word]) => [
+        name,
+        { passwords: [passwordHash(Buffer.from(word))], isReadOnly: false },
+      ]),
+    );
   const taken = await RespPort.take({ host: '127.0.0.1', port: 0 }, undefined, { users: hashes });
   if (E.isLeft(taken)) throw new Error(taken.left);
   ended.push(() => taken.right.close());
