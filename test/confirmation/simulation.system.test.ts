@@ -37,7 +37,8 @@ it.each([
   { timeout: 1_800_000 },
   async (engine, nodes) => {
     const options = { steps: sized(1000, 1500), nodes, reboots: true, drawChecks: true };
-    const reached = await goodRuns(await diverging(engine), sized(4, 50), faultNames, options);
+    // Few runs outvote a replica. Seed 10 fails a request whose reply was already discarded.
+    const reached = await goodRuns(await diverging(engine), sized([3, 10, 18, 24], 50), faultNames, options);
     expect(reached['outvoted replica stops']).toBeGreaterThan(0);
     expect(reached['replica skips a call']).toBeGreaterThan(0);
     expect(reached['replica rolls back']).toBeGreaterThan(0);

@@ -20,16 +20,17 @@ export const runOf = (seed: number, faults: readonly FaultName[], more: Partial<
 /** What `seeds` runs reached, by goal; each without a violation. One in twenty may be undecided. */
 export const goodRuns = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,
-  seeds: number,
+  countOrSeeds: number | readonly number[],
   faults: readonly FaultName[],
   more: Partial<RunOptions> = {},
 ): Promise<Readonly<Record<string, number>>> => {
   const sums: Record<string, number> = {};
+  const seeds = typeof countOrSeeds === 'number' ? Array.from({ length: countOrSeeds }, (_, i) => i + 1) : countOrSeeds;
   let undecided = 0;
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds) {
     const { found, inconclusive, reached } = await simulate(system, runOf(seed, faults, more));
     // The search for a linearization is exponential, for example in the concurrent pushes of a queue.
-    const isExcused = inconclusive === 'the linearizability check ran out of steps' && ++undecided <= seeds / 20;
+    const isExcused = inconclusive === 'the linearizability check ran out of steps' && ++undecided <= seeds.length / 20;
     expect([seed, found, isExcused ? undefined : inconclusive]).toEqual([seed, undefined, undefined]);
     for (const [goal, count] of Object.entries(reached)) sums[goal] = (sums[goal] ?? 0) + count;
   }

@@ -135,7 +135,11 @@ export class Sessions {
     if (failure === undefined) {
       session.high = high;
       this.#scope.touch('executor.sessions', id);
-    } else if (record !== undefined) this.#setDone({ ...record, reply: failure });
+    } else if (record !== undefined) {
+      this.#setDone({ ...record, reply: failure });
+      // The order may have passed this session when it discarded its replies, and would never evict the new one.
+      if (record.reply === null) this.#byUseWithReplies = new UseOrder(this.live);
+    }
   }
 
   /** Notes the reply to a request of a live session, which was executed at `time`, and makes room for it. */
