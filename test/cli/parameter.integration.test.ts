@@ -48,7 +48,7 @@ describe('ironkeel parameter', () => {
     expect(await refusal('sessionWindow', '8')).toContain('sessionWindow is fixed when a cluster is created');
     expect(await refusal('pipelineMax', '8')).toContain('pipelineMax is a node-local parameter');
     expect(await refusal('sessionMax', '8')).toContain('unknown parameter "sessionMax"');
-    expect(await refusal('sessionsMax', '8')).toContain('no reachable replica');
+    expect(await refusal('sessionsMax', '8', '--timeout', '1000')).toContain('no reachable replica');
     const kv = await bench.cluster(2, 'system: ironkv\n');
     expect((await parameter(kv, 'list')).stderr).toContain('ironkv has no parameters that can change at run time');
   });

@@ -56,6 +56,7 @@ const otherThings = [
   'collisionProbability',
   'configText',
   'countSeal',
+  'cpuMs',
   'createHost',
   'defaultInitValue',
   'deliveriesMax',
@@ -68,8 +69,10 @@ const otherThings = [
   'requestBytesMax',
   'requestsRedirected',
   'retryMs',
+  'rolledBack',
   'sessionsMax',
   'spreadTrim',
+  'takeBack',
   'timeoutMs',
   'upTo',
 ];

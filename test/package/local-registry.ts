@@ -17,12 +17,12 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Folders of installed packages, by name. A name may have several, of different versions. */
 const installed = (): ReadonlyMap<string, readonly string[]> => {
   const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
-    readonly packages: Readonly<Record<string, unknown>>;
+    readonly packages: Readonly<Record<string, { readonly name?: string }>>;
   };
   const found = new Map<string, string[]>();
-  for (const path of Object.keys(lock.packages)) {
-    const name = path.split('node_modules/').at(-1) ?? '';
-    if (name === '' || !existsSync(join(root, path, 'package.json'))) continue;
+  for (const [path, aliased] of Object.entries(lock.packages)) {
+    const name = aliased.name ?? path.split('node_modules/').at(-1) ?? '';
+    if (path === '' || !existsSync(join(root, path, 'package.json'))) continue;
     found.set(name, [...(found.get(name) ?? []), join(root, path)]);
   }
   return found;

@@ -23,7 +23,7 @@ const cruise = (dir: string, files: Readonly<Record<string, string>>): readonly 
     writeFileSync(join(dir, path), text);
   }
   copyFileSync(join(root, 'tsconfig.json'), join(dir, 'tsconfig.json'));
-  const cli = join(root, 'node_modules/dependency-cruiser/bin/dependency-cruise.mjs');
+  const cli = join(root, 'node_modules/dependency-cruiser/bin/dependency-cruiser.mjs');
   const folders = ['src', 'systems'];
   // The command's exit code is the number of errors.
   const { stdout: output } = spawnSync(
@@ -172,6 +172,7 @@ const breaches = [
     ['admin', '../service/b.js'],
     ['service', '../builds/b.js'],
     ['builds', '../real-node/b.js'],
+    ['limiter', '../define/b.js'],
     ['backup', '../define/b.js'],
     ['real-node', '../../checks/simulator/b.js'],
     ['define', '../monitoring/b.js'],
