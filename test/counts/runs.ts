@@ -24,7 +24,14 @@ const probed = async (
   const order: Order = { ...given, root, figuresFile };
   const options = {
     program: `${root}bin/ironkeel.js`,
-    execArgv: ['--expose-gc', '--import', new URL(`probe/${probe}.ts`, import.meta.url).href],
+    // V8 leaves out a function without branches if only optimized code has run it, which depends on a compiler thread.
+    execArgv: [
+      '--no-turbofan',
+      '--no-maglev',
+      '--expose-gc',
+      '--import',
+      new URL(`probe/${probe}.ts`, import.meta.url).href,
+    ],
     env: {
       COUNTS_ORDER: JSON.stringify(order),
       IRONKEEL_CACHE_DIR: join(bench.folder, 'cache'),

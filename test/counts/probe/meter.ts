@@ -22,7 +22,7 @@ export const report = (figure: Figure): void => appendFileSync(order.figuresFile
 
 const session = new Session();
 
-/** V8 then counts every call exactly. With `detailed`, it still optimizes. */
+/** V8 then counts every call exactly, provided that it does not optimize. */
 export const startCounting = (): void => {
   session.connect();
   session.post('Profiler.enable');
