@@ -144,7 +144,8 @@ it('a restored cluster refuses other snapshots and settings, and a node takes on
   await expectRefused(cluster.start('c', ['--join']), 'b: there is no such file');
   renameSync(join(bench.folder, 'origin'), cluster.pathOf('b', 'origin'));
   await cluster.start('c', ['--join']).process.printed('"event":"returning"');
-  expect(cluster.filesOf('c').origin).toBe(asRestored);
+  // The node is running, so a file may vanish between the listing and its read.
+  await expect.poll(() => cluster.filesOf('c').origin).toBe(asRestored);
 }, 300_000);
 
 it.for(['ironkv' as const, ...campaignOnly('groups')])(

@@ -31,7 +31,7 @@ describe.each(['ironkv', ...campaignOnly('ironkv-replicated')])('a gateway of %s
 });
 
 /** Seeds with Redis clients. The first few suffice, unless a change to the system alters their runs. */
-const seeds = new Set([12, 26, 61, 103, 145, 5, 208, ...Array.from({ length: 40 }, (_, i) => 5 + 7 * i)]);
+const seeds = new Set([12, 26, 103, 264, 61, 145, 5, 208, ...Array.from({ length: 40 }, (_, i) => 5 + 7 * i)]);
 
 /** Runs the seeds on groups, until one fails or `isEnough`. */
 const firstViolation = async (steps: number, isEnough = (_: RunResult) => false): Promise<RunResult['found']> => {

@@ -29,7 +29,9 @@ describe.each(['full', 'light'] as const)('the self-tests of %s runs', (tier) =>
   it.each([['raft', 2], ['ironkv', 1], ...campaignOnly(['ironrsm', 2], ['wormpaxos', 2], ['ironkv-replicated', 1])])(
     'break a rule of each check of %s',
     async (name, redisChecks) => {
-      expect(await rulesOf(name)).toEqual(containing([...ofStores, ...Array<string>(redisChecks).fill('Redis model')]));
+      const ofListings = name.startsWith('ironkv') ? ['a page has', 'a paused host'] : [];
+      const rules = ofStores.toSpliced(1, 0, ...ofListings);
+      expect(await rulesOf(name)).toEqual(containing([...rules, ...Array<string>(redisChecks).fill('Redis model')]));
     },
   );
 
