@@ -20,7 +20,7 @@ const stateOf = (site: Site, id: string) => {
   return { listed, file, own, list };
 };
 
-/** The subcommand that continues the change of a node's key; `undefined` if none is under way. */
+/** The subcommand that continues the change of a node's key; `undefined` if no change has begun. */
 export const nextForNodeKey = (site: Site, id: string): Step['next'] => {
   const { listed, own } = stateOf(site, id);
   if (listed.length === 1) return undefined;
