@@ -225,11 +225,11 @@ describe('in the log', () => {
     const node = nodeOf();
     node.apply('many');
     node.runsAtRenewals.length = 0;
-    const total = runsOf(() => {
-      node.value = node.app.expiry.sweep(node.value, 1001);
-      node.apply('add 1');
-    });
-    expect([total > 100, new Set(node.runsAtRenewals).size]).toEqual([true, total]);
+    node.value = node.app.expiry.sweep(node.value, 1001);
+    node.apply('add 1');
+    // The check of purity repeats each of the 50 timers and the request. The search for hidden writes may add runs
+    // between two renewals, depending on what this process has loaded before.
+    expect(new Set(node.runsAtRenewals).size).toBe(2 * 51);
   });
 
   it('an aborted request is not rehearsed when its client retries it', () => {
