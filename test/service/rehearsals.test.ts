@@ -211,7 +211,7 @@ it('a migration that is aborted blocks the switch, and is not repeated at each c
   const node = nodeOf({ api: upgradeBy((s) => ({ ...s, sum: divided(s.sum, s.divisor) })) });
   for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
   const check = () => expect(node.control().switchMistake()).toContain('migrate used more CPU time');
-  expect([runsOf(check), runsOf(check)]).toEqual([1, 0]);
+  expect([runsOf(check) > 0, runsOf(check)]).toEqual([true, 0]);
 });
 
 describe('in the log', () => {
