@@ -107,7 +107,7 @@ test.each(['ironrsm', ...campaignOnly('raft')])(
   'on %s, fencing tokens only grow and all watchers agree, through leader kills and a partition',
   async (system) => {
     const file = join(scratch(), 'partition.json');
-    const hook = `${new URL('../../dist/src/cli/demo/partition-hook.js', import.meta.url)}?${new URLSearchParams({ file })}`;
+    const hook = `${new URL('../../dist/src/cli/dev/partition-hook.js', import.meta.url)}?${new URLSearchParams({ file })}`;
     const cluster = await gatewaysForTest({ system, execArgv: ['--import', hook] });
     const members = cluster.replicas.map(udpPortOf);
     const isolate = (index: number): void => {

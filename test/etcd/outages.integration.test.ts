@@ -73,7 +73,7 @@ test.each([['ironrsm', 'host'] as const, ...campaignOnly(['raft', 'host'] as con
 
 test.each(campaignOnly('raft'))('a %s node without a link to its leader sends Redis clients away', async (system) => {
   const file = join(scratch(), 'partition.json');
-  const hook = `${new URL('../../dist/src/cli/demo/partition-hook.js', import.meta.url)}?${new URLSearchParams({ file })}`;
+  const hook = `${new URL('../../dist/src/cli/dev/partition-hook.js', import.meta.url)}?${new URLSearchParams({ file })}`;
   const ports = await tcpPorts(3);
   const cluster = await startStore({
     ...{ system, application: 'kv', nodes: 3, execArgv: ['--import', hook] },

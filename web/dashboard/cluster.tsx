@@ -3,6 +3,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
 import type { ClusterView } from '../../src/system/monitoring/cluster-view.js';
 import { capitalized } from '../shared/page.js';
+import { Calls } from './calls.js';
 import { Chart } from './chart.js';
 import { Events, Refusal } from './events.js';
 import { bytes, count, milliseconds, timeOfDay } from './format.js';
@@ -147,6 +148,7 @@ export const Cluster = ({ panel, isStale, result, act }: ClusterProps): VNode =>
         </div>
         <Buttons controls={controlsOf(undefined)} act={act} />
       </section>
+      {panel.development && <Calls development={panel.development} />}
       <Figures panel={panel} />
       <div class="columns">
         <div class="column">

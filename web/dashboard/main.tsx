@@ -104,7 +104,7 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
           </section>
         )}
         {panel.controls !== undefined && token === null && (
-          <p class="banner warn">The buttons need a token. Open the full address that the demo printed.</p>
+          <p class="banner warn">The buttons need a token. Open the full address that the command printed.</p>
         )}
         <Cluster
           key={cluster}

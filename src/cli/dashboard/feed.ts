@@ -4,6 +4,9 @@ import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js'
 import type { ClusterView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterPanel, Percentiles, Sample } from './model.js';
 
+/** A monitor, or the proxy of one in another process. */
+type Polled = Pick<ClusterMonitor, 'poll' | 'close'>;
+
 const periodMs = 1_000;
 
 /** A busy node can take more than a period to answer, and must not be shown as down then. */
@@ -22,7 +25,7 @@ const slowest = ({ nodes }: ClusterView, kind: 'command' | 'step'): Percentiles 
 
 /** The latest view of a cluster, and the samples before it. */
 export class Feed {
-  readonly #monitor: ClusterMonitor;
+  readonly #monitor: Polled;
   readonly #requestLatency: (() => Percentiles | undefined) | undefined;
   #samples: Sample[] = [];
   readonly #stop = new AbortController();
@@ -31,7 +34,7 @@ export class Feed {
   /** Why the last poll failed, if it did. */
   problem: string | undefined;
 
-  private constructor(monitor: ClusterMonitor, view: ClusterView, requestLatency?: () => Percentiles | undefined) {
+  private constructor(monitor: Polled, view: ClusterView, requestLatency?: () => Percentiles | undefined) {
     this.#monitor = monitor;
     this.#view = view;
     this.#requestLatency = requestLatency;
@@ -39,7 +42,7 @@ export class Feed {
   }
 
   /** Takes over `monitor`. `requestLatency` reports the clients' latency since its last call, if they measure it. */
-  static async start(monitor: ClusterMonitor, requestLatency?: () => Percentiles | undefined): Promise<Feed> {
+  static async start(monitor: Polled, requestLatency?: () => Percentiles | undefined): Promise<Feed> {
     return new Feed(monitor, await monitor.poll(timeoutMs), requestLatency);
   }
 

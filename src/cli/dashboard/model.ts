@@ -1,5 +1,6 @@
 /** The JSON that the dashboard page receives. It has only types, so that `web/` can share it. */
 import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { Development } from '../dev/model.js';
 
 export interface Percentiles {
   readonly p50Ms: number;
@@ -16,7 +17,7 @@ export interface Sample {
   readonly step?: Percentiles | undefined;
 }
 
-/** A button of the demo. */
+/** A button of `dev` or the demo. */
 export interface Control {
   readonly action: string;
   readonly label: string;
@@ -32,8 +33,9 @@ export interface ClusterPanel {
   readonly ageMs: number;
   /** Oldest first. */
   readonly samples: readonly Sample[];
-  /** Only the demo has them. Its server also opens the traces of refused steps. */
+  /** Only `dev` and the demo have them. Their server also opens the traces of refused steps. */
   readonly controls?: readonly Control[];
+  readonly development?: Development;
 }
 
 export interface DashboardState {

@@ -7,7 +7,7 @@ import { E } from '../../spec/prelude.js';
 import type { ClusterView } from '../../system/monitoring/cluster-view.js';
 import type { ActionResult } from '../dashboard/model.js';
 import { demoPlant, longKey } from './bug.js';
-import type { Exhibit } from './live-cluster.js';
+import type { Exhibit } from './running-exhibit.js';
 
 const loadTimeoutMs = 2_000;
 const actionTimeoutMs = 60_000;

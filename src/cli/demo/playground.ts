@@ -1,46 +1,22 @@
-/** `ironkeel demo --keep`: both systems under load, and a dashboard with buttons. No other server has these routes. */
-import { basename } from 'node:path';
-import { UsageError } from '../../system/define/tools/outcome.js';
-import { htmlReply, jsonReply, type Reply, type Routes, textReply } from '../../web/server.js';
-import { exportedViewer, type Viewable } from '../../web/viewer-page.js';
+/** `ironkeel demo --keep`: both systems under load, on the clusters and the dashboard of `ironkeel dev`. */
 import { dashboardRoutes } from '../dashboard/routes.js';
-import { openViewable } from '../viewer/open.js';
+import { controlRoutes } from '../dev/routes.js';
 import { interrupted, listen, type WebFlags } from '../web-port.js';
 import { replicas, shardedHosts } from './exhibits.js';
-import { LiveCluster } from './live-cluster.js';
-
-/** A request names an event and never a path, so it can open only a trace that one of the demo's nodes saved. */
-const traceOf = async (cluster: LiveCluster | undefined, event: string | null): Promise<Reply> => {
-  const file = cluster?.panel.view.events.find(({ id }) => String(id) === event)?.refusal?.traceFile;
-  if (file === undefined) return textReply(404, 'The dashboard no longer has that event, or it has no trace.');
-  const viewable = await openViewable([file]).catch((error: unknown): Viewable => {
-    if (!(error instanceof UsageError)) throw error;
-    return { view: { tag: 'problem', source: basename(file), sentences: error.sentences } };
-  });
-  return htmlReply(exportedViewer(viewable));
-};
-
-const routesOf = (clusters: readonly LiveCluster[]): Routes => {
-  const named = (query: URLSearchParams): LiveCluster | undefined =>
-    clusters.find(({ processes }) => processes.name === query.get('cluster'));
-  return {
-    ...dashboardRoutes('Demo', () => ({ clusters: clusters.map(({ panel }) => panel) })),
-    'GET /trace': (query) => traceOf(named(query), query.get('event')),
-    'POST /action': async (query) => {
-      const result = await named(query)?.act(query.get('action'), query.get('node') ?? undefined);
-      return result === undefined ? textReply(404, 'There is no such cluster.') : jsonReply(result);
-    },
-  };
-};
+import { type RunningExhibit, startExhibit } from './running-exhibit.js';
 
 /** Runs until Ctrl-C. */
 export const runPlayground = async (flags: WebFlags, say: (line: string) => void): Promise<void> => {
-  const clusters: LiveCluster[] = [];
-  const server = await listen(flags, { isPrivate: false, routes: routesOf(clusters) });
+  const clusters: RunningExhibit[] = [];
+  const routes = {
+    ...dashboardRoutes('Demo', () => ({ clusters: clusters.map(({ live }) => live.panel) })),
+    ...controlRoutes(() => clusters.map(({ live }) => live)),
+  };
+  const server = await listen(flags, { isPrivate: false, routes });
   try {
-    clusters.push(...(await Promise.all([replicas, shardedHosts].map((exhibit) => LiveCluster.start(exhibit)))));
+    clusters.push(...(await Promise.all([replicas, shardedHosts].map(startExhibit))));
     for (const cluster of clusters) cluster.startLoad();
-    const config = clusters[0]?.processes.configFile;
+    const config = clusters[0]?.configFile;
     const stopped = interrupted();
     say('');
     say('IronRSM and IronKV now run on new clusters until Ctrl-C. Use the replicas from another terminal:');
