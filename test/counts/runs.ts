@@ -94,6 +94,7 @@ export const runs: Readonly<Record<string, Run>> = {
   'explore a protocol': explored('./templates/project/system.ts', protocolStates),
   'explore handlers': explored('./examples/abd.ts', 500),
   'explore a TLA+ spec': explored('./systems/ironrsm/proof/MultiPaxos.tla', 2_000),
+  'explore a PlusCal spec with its translation': explored('./test/counts/Turns.tla', 100_000),
   'prove with inference': command('prove ./systems/lockserv/proof/LockServ.tla --infer --no-cache --json', /"ok":true/),
   'simulate a protocol and its host': simulated('./examples/election/system.ts'),
   'simulate ironrsm': simulated(`ironrsm --application ${bank}`),

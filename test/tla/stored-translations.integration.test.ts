@@ -1,9 +1,12 @@
 /** A pass holds for a PlusCal algorithm, and not only for the translation that its file stores. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { O } from '../../src/spec/prelude.js';
 import { checkTla, proveTla, tlaService } from '../../src/tla/index.js';
 import { PreparedSpec } from '../../src/tla/model/check.js';
+import { CompiledSpec } from '../../src/tla/model/compiled-spec.js';
+import { LoadedModule } from '../../src/tla/service/loaded-module.js';
 import { directoryWith, moduleText } from './specs.js';
 
 const tla = String.raw;
@@ -79,6 +82,39 @@ it('proves a claim only if it holds for the algorithm too', async () => {
   expect(await prove(current)).toMatchObject({ result: 'proved', warnings: [] });
   expect(await prove(broken)).toMatchObject({ result: 'counterexample', warnings: aboutAlgorithm });
   expect(await prove(broken, true)).toMatchObject({ result: 'proved', warnings: aboutStored });
+});
+
+it.each([
+  ['once if they mean the same', 'pay: with (rest = 1) { balance := rest }', 1],
+  ['twice if they may differ', 'pay: balance := 0 + 1', 2],
+])('searches, proves and evaluates the two texts %s', async (_, statement, times) => {
+  const path = fileOf(bank(statement));
+  const searches = vi.spyOn(CompiledSpec.prototype, 'explore');
+  const evaluations = vi.spyOn(LoadedModule.prototype, 'stateOf');
+  onTestFinished(() => void vi.restoreAllMocks());
+  const { seconds } = await new PreparedSpec(path).explore();
+  const searched = searches.mock.settledResults.map(({ value }) => value.seconds);
+  expect(searched).toHaveLength(times);
+  expect(seconds).toBeGreaterThan(searched.reduce((sum, each) => sum + each));
+
+  const dump = directoryWith({});
+  expect(await proveTla(path, { invariant: 'Inv', dump })).toMatchObject({ result: 'proved', warnings: [] });
+  expect(existsSync(join(dump, 'algorithm'))).toBe(times === 2);
+
+  const init = { balance: 3, pc: 'pay' };
+  const service = tlaService(path, { init });
+  evaluations.mockClear();
+  expect(O.isSome(service.next(init, { action: { name: 'pay', args: [] }, next: { balance: 1, pc: 'Done' } }))).toBe(
+    true,
+  );
+  expect(new Set(evaluations.mock.contexts).size).toBe(times);
+});
+
+it('compares an action that a step names, also if the behaviors are the same', () => {
+  const init = { balance: 3, pc: 'pay' };
+  const split = current.replace(/pay == (.*)\nNext == pay/, 'pay == FALSE\nNext == ($1)');
+  const step = { action: { name: 'pay', args: [] }, next: { balance: 1, pc: 'Done' } };
+  expect(() => tlaService(fileOf(split), { init }).next(init, step)).toThrow(/only the PlusCal algorithm allows/);
 });
 
 const workers = (first: string, fairness: string, label = 'a', options = '', second = ''): string =>

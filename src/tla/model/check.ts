@@ -1,9 +1,11 @@
 /** The verdict on a spec with all its warnings. It covers both a PlusCal algorithm and its stored translation. */
 import type { WalkOptions } from '../../checks/explorer/random-walks.js';
+import { meanTheSame } from '../meaning/comparison.js';
 import { aboutAlgorithm, aboutStoredText } from '../modules/stored-translations.js';
 import { TlaError } from '../syntax/source.js';
 import { CompiledSpec, type PrepareOptions, type Sampled, type Searched, type SearchOptions } from './compiled-spec.js';
-import type { Spec } from './spec.js';
+import { formulasOf } from './formulas.js';
+import { loadSpec, type Spec } from './spec.js';
 
 interface Warned {
   /** Every warning about the spec and its check. Absent if there are none. */
@@ -18,8 +20,12 @@ export class PreparedSpec {
   /** The names of the properties that only a complete search can check. */
   readonly livenessProperties: readonly string[];
   readonly #written: CompiledSpec;
-  /** The same spec with fresh translations, if it has stored ones. An error counts only after those have passed. */
-  readonly #refreshed: CompiledSpec | TlaError | undefined;
+  /**
+   * The same spec with fresh translations, if it has stored ones. It is not compiled if they mean the same. An error
+   * counts only after the stored ones have passed.
+   */
+  readonly #refreshed: CompiledSpec | Spec | TlaError | undefined;
+  readonly #preparedInMs: number;
   readonly #warnings = new Set<string>();
   readonly #warn: (line: string) => void;
 
@@ -29,27 +35,40 @@ export class PreparedSpec {
       if (!this.#warnings.has(line)) options.warn?.(line);
       this.#warnings.add(line);
     };
+    const startMs = performance.now();
     this.#written = new CompiledSpec(path, { ...options, warn: this.#warn });
     this.spec = this.#written.spec;
     this.livenessProperties = this.#written.livenessProperties;
-    if (options.stored === true || this.spec.storedTranslations.length === 0) return;
+    if (options.stored !== true && this.spec.storedTranslations.length > 0)
+      this.#refreshed = this.#refresh(path, { ...options, warn: this.#warn, print: undefined, refreshes: true });
+    this.#preparedInMs = performance.now() - startMs;
+  }
+
+  #refresh(path: string, options: PrepareOptions): CompiledSpec | Spec | TlaError {
     try {
-      this.#refreshed = new CompiledSpec(path, { ...options, warn: this.#warn, print: undefined, refreshes: true });
+      const fresh = loadSpec(path, options);
+      return meanTheSame(formulasOf, this.spec, fresh) ? fresh : new CompiledSpec(path, options);
     } catch (error) {
       if (!(error instanceof TlaError)) throw error;
-      this.#refreshed = new TlaError(undefined, `${error.message}\n${aboutAlgorithm(this.spec.storedTranslations)}`);
+      return new TlaError(undefined, `${error.message}\n${aboutAlgorithm(this.spec.storedTranslations)}`);
     }
   }
 
   /** Visits every state. Throws a `TlaError`, or an `ExploreRefusal` if a checkpoint cannot be used. */
-  explore(options: SearchOptions = {}): Promise<SpecResult> {
+  async explore(options: SearchOptions = {}): Promise<SpecResult> {
     // These files describe the states of the stored text.
     const { checkpoint: _checkpoint, resume: _resume, dot: _dot, ...withoutFiles } = options;
-    return this.#verdict(
+    let seconds = this.#preparedInMs / 1_000;
+    const result = await this.#verdict(
       options,
-      (text, limit) => text.explore({ ...(text === this.#written ? options : withoutFiles), ...limit }),
+      async (text, limit) => {
+        const searched = await text.explore({ ...(text === this.#written ? options : withoutFiles), ...limit });
+        seconds += searched.seconds;
+        return searched;
+      },
       ({ found, complete, exited }) => found.length === 0 && (complete || exited === true),
     );
+    return { ...result, seconds };
   }
 
   /** Checks everything but liveness on random behaviors. Throws a `TlaError`, or a `ModelFault` for a slow step. */
@@ -69,14 +88,17 @@ export class PreparedSpec {
     const { storedTranslations } = this.spec;
     const endMs = nowMs() + timeLimitMs;
     let result = await check(this.#written, { timeLimitMs });
-    if (this.#refreshed !== undefined && passes(result)) {
-      if (this.#refreshed instanceof TlaError) throw this.#refreshed;
-      for (const line of this.#refreshed.spec.flagWarnings) this.#warn(line);
-      const second = await check(this.#refreshed, { timeLimitMs: endMs - nowMs() });
+    const refreshed = this.#refreshed;
+    if (refreshed !== undefined && passes(result)) {
+      if (refreshed instanceof TlaError) throw refreshed;
+      const differs = refreshed instanceof CompiledSpec;
+      const { flagWarnings, fairnessHints } = differs ? refreshed.spec : refreshed;
+      for (const line of flagWarnings) this.#warn(line);
+      const second = differs ? await check(refreshed, { timeLimitMs: endMs - nowMs() }) : result;
       if (!passes(second)) {
         result = second;
         this.#warn(aboutAlgorithm(storedTranslations));
-        for (const line of this.#refreshed.spec.fairnessHints) this.#warn(line);
+        for (const line of fairnessHints) this.#warn(line);
       }
     } else if (storedTranslations.length > 0) this.#warn(aboutStoredText(storedTranslations));
     return this.#warnings.size === 0 ? result : { ...result, warnings: [...this.#warnings] };

@@ -27,6 +27,7 @@ import {
   type Subject,
   textOf,
 } from './report.js';
+import { sameClaimOfAlgorithm } from './same-claim.js';
 import { selectionOf } from './selection.js';
 import { SolverFailure, SolverMissing } from './solver/process.js';
 import { Solver } from './solver/solver.js';
@@ -40,6 +41,8 @@ interface Findings {
   warnings: string[];
   storedTranslations?: readonly string[];
   fairnessHints?: readonly string[];
+  /** The claim about the algorithm, if this proof covers it. */
+  sameClaim?: () => Claim | undefined;
   obligations: TlaObligation[];
   cachedGoals?: number;
   counterexample?: TlaProofCounterexample;
@@ -151,6 +154,7 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
   const reload = (): Claim => withinStack(() => new LoadedClaim(source, options));
   const claim = reload();
   findings.storedTranslations = claim.files.storedTranslations;
+  findings.sameClaim = () => sameClaimOfAlgorithm(source, options, claim);
   findings.fairnessHints = claim.liveness ? claim.files.fairnessHints : [];
   const plan = claim.liveness && new Plan(claim, claim.liveness);
   const problem = generalProblemOf(claim);
@@ -217,7 +221,7 @@ const findingsOf = async (path: string, options: TlaProofOptions & TranslationOp
 const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
   const endMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const resultOf = (all: Findings, ...more: string[]): TlaProofResult => {
-    const { storedTranslations: _stored, fairnessHints: _hints, ...findings } = all;
+    const { storedTranslations: _stored, fairnessHints: _hints, sameClaim: _same, ...findings } = all;
     const proof = { ...findings, warnings: [...new Set([...findings.warnings, ...more])] };
     return { ...proof, text: textOf(proof, options) };
   };
@@ -225,6 +229,8 @@ const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofRe
   const { storedTranslations = [] } = first;
   if (storedTranslations.length === 0) return resultOf(first);
   if (first.result !== 'proved' || options.stored === true) return resultOf(first, aboutStoredText(storedTranslations));
+  const same = first.sameClaim?.();
+  if (same !== undefined) return resultOf(first, ...same.files.flagWarnings);
   const second = await findingsOf(path, {
     ...options,
     refreshes: true,

@@ -2,6 +2,7 @@
 import { showValue } from '../../refinement/values/index.js';
 import type { Evaluator, Generator } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
+import type { Formulas } from '../meaning/comparison.js';
 import { type Behavior, behaviorOf } from '../model/behavior.js';
 import type { Override } from '../model/config.js';
 import { operatorNamed } from '../model/overrides.js';
@@ -9,7 +10,7 @@ import { loadSpec, type Spec } from '../model/spec.js';
 import { constantAs } from '../model/temporal.js';
 import { counted } from '../modules/references.js';
 import type { TranslationOptions } from '../modules/stored-translations.js';
-import { callOf, localTerm, type Operator } from '../modules/terms.js';
+import { callOf, localTerm, type Operator, type Term } from '../modules/terms.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import type { Atoms } from '../values/atoms.js';
@@ -40,7 +41,7 @@ export const overridesOf =
       replacement: { value: constantFromJavaScript(value, atoms, text) },
     }));
 
-const memoized = <A>(make: (name: string) => A): ((name: string) => A) => {
+export const memoized = <A>(make: (name: string) => A): ((name: string) => A) => {
   const made = new Map<string, A>();
   return (name) => {
     if (!made.has(name)) made.set(name, make(name));
@@ -117,6 +118,19 @@ export class LoadedModule {
     if (this.spec.compiler.predicate(init)(state)) return state;
     const sentence = `init is ${showValue(values)}; expected a state that satisfies this initial predicate`;
     throw new TlaError(init.span, sentence);
+  }
+
+  /** The named operator, for a comparison with that of another text. */
+  formulasOfOperator(name: string): Formulas {
+    const operator = this.operator(name);
+    const { parameters: locals, span } = operator;
+    const call = callOf(
+      operator,
+      locals.map((local) => localTerm(local, span)),
+      span,
+    );
+    const lambda: Term = { kind: 'binder', form: 'lambda', patterns: [{ locals, isTuple: false }], args: [call], span };
+    return { modules: this.spec.modules, lists: [[lambda]] };
   }
 
   /** The number of the operator's parameters, which must be one of `allowed`. */

@@ -5,8 +5,10 @@ import { holds, violated } from '../../spec/check.js';
 import { E, O } from '../../spec/prelude.js';
 import type { SentSet, Service } from '../../spec/service.js';
 import type { State } from '../compiler/emitter.js';
+import { meanTheSame } from '../meaning/comparison.js';
+import { formulasOf } from '../model/formulas.js';
 import { TlaError } from '../syntax/source.js';
-import { LoadedModule } from './loaded-module.js';
+import { LoadedModule, memoized } from './loaded-module.js';
 
 /** An action of the module with its arguments, such as `{ name: 'Grant', args: [node] }`. */
 export interface TlaAction {
@@ -107,22 +109,35 @@ export const tlaService = <V extends object, M>(
       undefined,
       `the stored translation in ${storedTranslations.join(', ')} is stale: ${finding}\nTranslate the algorithm again. If you edited the translation by hand, set "stored: true".`,
     );
+  let refreshed: LoadedModule;
   let fresh: Service<V, TlaStep<V>, M>;
   try {
-    fresh = serviceOf(new LoadedModule(path, { ...options, refreshes: true }), options);
+    refreshed = new LoadedModule(path, { ...options, refreshes: true });
+    fresh = serviceOf(refreshed, options);
   } catch (error) {
     throw error instanceof TlaError ? stale(`with its PlusCal algorithm, ${error.message}`) : error;
   }
-  const agreed = <R>(ask: (service: typeof written) => R, allows: (result: R) => boolean, subject: unknown): R => {
+  const isSameBehavior = meanTheSame(formulasOf, module.spec, refreshed.spec);
+  const isSameOperator = memoized((name) => meanTheSame((text) => text.formulasOfOperator(name), module, refreshed));
+  /** `operator` is the one that the question evaluates, apart from the behavior. */
+  const agreed = <R>(
+    operator: string | undefined,
+    ask: (service: typeof written) => R,
+    allows: (result: R) => boolean,
+    subject: unknown,
+  ): R => {
     const result = ask(written);
+    if (isSameBehavior && (operator === undefined || isSameOperator(operator))) return result;
     if (allows(result) === allows(ask(fresh))) return result;
     throw stale(`only ${allows(result) ? 'the translation' : 'the PlusCal algorithm'} allows ${showValue(subject)}`);
   };
   return {
     ...written,
-    next: (state, step) => agreed((one) => one.next(state, step), O.isSome, { before: state, ...step }),
-    justifies: (state, packet, sent) => agreed((one) => one.justifies(state, packet, sent), E.isRight, packet),
-    asked: (step, sent) => agreed((one) => one.asked?.(step, sent) ?? holds, E.isRight, step),
+    next: (state, step) =>
+      agreed(step.action?.name, (one) => one.next(state, step), O.isSome, { before: state, ...step }),
+    justifies: (state, packet, sent) =>
+      agreed(options.justifies, (one) => one.justifies(state, packet, sent), E.isRight, packet),
+    asked: (step, sent) => agreed(options.asked, (one) => one.asked?.(step, sent) ?? holds, E.isRight, step),
   };
 };
 
