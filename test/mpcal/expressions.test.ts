@@ -41,6 +41,7 @@ CASE 1 = 2 -> "no" [] 2 = 2 -> "yes" [] OTHER -> "other"
 <<[[a |-> <<1, 2>>] EXCEPT !.a[2] = @ * 5, !.b = 1], [<<1>> EXCEPT ![2] = Head(<<>>)], [b |-> 1] @@ [a |-> 2], [x \in {} |-> 1]>>
 <<{"#1", "1"} \cup {ToString(i) : i \in 2..40}, {<<i>> : i \in -20..20}, [i \in -20..20 |-> i]>>
 LET B == SetToBag({1, 2}) (+) SetToBag({2}) IN <<B, B (-) SetToBag({1}), BagCardinality(B), BagToSet(B), CopiesIn(2, B)>>
+<<<<2, 0>> (-) <<1>>, <<0>> (+) <<0, 0>>, <<1>> (-) <<0, -1>>>>
 <<FoldLeft(LAMBDA a, b : a + b, 0, Long(40)), SelectSeq(Long(9), LAMBDA x : x > 9), SortSeq(<<3, 1, 2>>, <), Reverse(<<1, 2>>)>>
 <<"ab" \o "c", Len("abc"), SubSeq("abc", 2, 3), "quote ' \" \\ \n">>`
   .trim()

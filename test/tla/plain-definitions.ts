@@ -9,6 +9,9 @@ export const domains: Readonly<Record<string, string>> = {
   t: 'Lists(1..3, 2)',
   f: 'Maps({1, 2, 4})',
   g: 'Maps({2, 3})',
+  // Functions with counts of 0 or less, which are no bags. The definitions still say what happens to them.
+  Left: String.raw`UNION {[D -> -1..2] : D \in SUBSET {1, 2}}`,
+  Right: String.raw`UNION {[D -> -1..1] : D \in SUBSET {2, 3}}`,
   R: String.raw`[V \X V -> BOOLEAN]`,
   G: '[node : {V}, edge : SUBSET {<<1, 2>>, <<2, 1>>, <<2, 3>>, <<3, 1>>, <<3, 3>>}]',
   U: '[node : {V}, edge : SUBSET {{1, 2}, {2, 3}, {1, 3}, {3}}]',
@@ -81,6 +84,11 @@ export const laws: Readonly<Record<string, string>> = {
     f (+) g = Bag(LAMBDA x : At(f, x) + At(g, x)) /\ f (-) g = Bag(LAMBDA x : At(f, x) - At(g, x))
     CopiesIn(a, f) = At(f, a) /\ BagIn(a, f) = (At(f, a) > 0) /\ IsABag(f) /\ IsABag(<<a>>) = (a > 0)
     BagCardinality(f) = Total(LAMBDA x : f[x], DOMAIN f) /\ BagToSet(f) = DOMAIN f /\ EmptyBag = Bag(LAMBDA x : 0)
+    Left (+) Right = [x \in DOMAIN Left \cup DOMAIN Right |-> At(Left, x) + At(Right, x)]
+    Left (-) Right = [x \in {y \in DOMAIN Left : Left[y] > At(Right, y)} |-> Left[x] - At(Right, x)]
+    (Left \sqsubseteq Right) = (DOMAIN Left \subseteq DOMAIN Right /\ \A x \in DOMAIN Left : Left[x] <= Right[x])
+    SubBag(Left) = {h \in Maps(DOMAIN Left) : \A x \in DOMAIN h : h[x] <= Left[x]}
+    BagOfAll(LAMBDA x : 0, Left) = [y \in {0 : x \in DOMAIN Left} |-> Total(LAMBDA x : Left[x], DOMAIN Left)]
     SetToBag(S) = Bag(LAMBDA x : Size({x} \cap S))
     {g \sqsubseteq f, g \in SubBag(f)} = {\A x \in 1..4 : At(g, x) <= At(f, x)}
     BagUnion({f, g}) = IF f = g THEN f ELSE f (+) g
@@ -124,6 +132,9 @@ export const laws: Readonly<Record<string, string>> = {
   BagsExt: String.raw`
     BagAdd(f, a) = Bag(LAMBDA x : At(f, x) + At(a :> 1, x)) /\ BagRemove(f, a) = Bag(LAMBDA x : At(f, x) - At(a :> 1, x))
     BagRemoveAll(f, a) = Bag(LAMBDA x : IF x = a THEN 0 ELSE At(f, x))
+    BagAdd(Left, b) = [x \in DOMAIN Left \cup {b} |-> At(Left, x) + At(b :> 1, x)]
+    BagRemove(Left, b) = [x \in {y \in DOMAIN Left : y # b \/ Left[y] # 1} |-> Left[x] - At(b :> 1, x)]
+    BagRemoveAll(Left, b) = [x \in DOMAIN Left \ {b} |-> Left[x]]
     FoldBag(Append, <<>>, f) = Up(LAMBDA x, q : q \o [i \in 1..f[x] |-> x], <<>>, DOMAIN f)
     SumBag(f) = Total(LAMBDA x : x * f[x], DOMAIN f) /\ ProductBag(f) = Up(LAMBDA x, y : x ^ f[x] * y, 1, DOMAIN f)
     MapThenFoldBag(+, 0, LAMBDA x : x * x, Least, f) = Total(LAMBDA x : x * x * f[x], DOMAIN f)`,

@@ -113,7 +113,7 @@ Kinds == <<SUBSET P, [P -> BOOLEAN], P \X {"s"}, [P -> SUBSET P], SUBSET SUBSET 
   };
 
   it('have the least permutation that sorting all permutations gives', () => {
-    const orbits = new Orbits(group);
+    const orbits = new Orbits(group, [...(states[0] ?? []).keys()]);
     for (const state of states)
       expect(shown(orbits.least(state))).toBe(
         show(group.map((by) => permuted(sequenceOf(state), by)).sort(compare)[0] as Value),

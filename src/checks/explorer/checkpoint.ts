@@ -21,8 +21,8 @@ import type { ActionCount, Totals } from './totals.js';
 export const checkpointMagic = 'IKEXPLOR';
 const magic = Buffer.from(checkpointMagic);
 
-/** The version that this build writes. It also reads the earlier ones. Version 3 changed only how keys are computed. */
-export const checkpointVersion = 3;
+/** The version that this build writes. It also reads the earlier ones. Versions 3 and 4 changed only some keys. */
+export const checkpointVersion = 4;
 
 /** A paused search. States below `head` are expanded; those from there to `levelEnd` are at depth `level`. */
 export interface Checkpoint {
@@ -131,7 +131,7 @@ export const readCheckpointFile = (path: string): CheckpointFile => {
   if (sum !== bytes.readUInt32LE(bytes.length - 4)) return refuse(path, 'is a truncated or damaged checkpoint');
   const end = 12 + bytes.readUInt32LE(8);
   const header = JSON.parse(bytes.toString('utf8', 12, end)) as CheckpointFile['header'];
-  if (header.format !== format || ![1, 2, checkpointVersion].includes(header.version))
+  if (header.format !== format || ![1, 2, 3, checkpointVersion].includes(header.version))
     return refuse(
       path,
       `is a version ${header.version} checkpoint, but this release reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
@@ -180,6 +180,7 @@ export const loadCheckpoint = <S, A extends ActionValue>(
     return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: resume with the same setting`);
   // Before version 3, a state beyond the bounds could take another state's key, and TLA+ symmetry had weak hashes.
   if (header.version < 3 && model.key !== undefined && model.within !== undefined) return undefined;
+  if (header.version < (model.keysSinceCheckpoint ?? 1)) return undefined;
   fillSlots(memory);
   // Up to release 0.2.0, states did not hold the clients' history, so even the initial state had another key.
   if (model.scope?.requests !== undefined && !startsAlike(memory, model, symmetry)) return undefined;

@@ -20,7 +20,7 @@ import { scopeOf, withoutLiveness, withoutStates } from './scope.js';
 import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
-import type { StateTable } from './state-table.js';
+import { noParent, type StateTable } from './state-table.js';
 import { AtomFault, type BehaviorGraph, behaviorGraph } from './temporal/behavior-graph.js';
 import type { Behavior } from './temporal/counterexample.js';
 import { Verdicts } from './temporal/verdicts.js';
@@ -119,17 +119,25 @@ class Conclusion<S, A extends ActionValue> {
   #violation({ id, inStep, property, violation }: FoundAt): void {
     // Several properties may report the same rule.
     if (this.found.some(({ code, rule }) => code === violation.code && rule === violation.rule)) return;
-    const path = [...this.#retrace.to(id)];
-    if (inStep) path.push(this.#broken(id, (path.at(-1) as TraceStep<S, A>).state, property));
+    const path = id === noParent ? [] : [...this.#retrace.to(id)];
+    if (inStep) path.push(this.#broken(id, path.at(-1), property));
     this.found.push({ ...violation, trace: this.#shown(path), loopFrom: undefined });
   }
 
-  /** Finds the violating step again. With symmetry, the trace may end in a permutation of the original state. */
-  #broken(id: number, state: S, name: string): TraceStep<S, A> {
-    const judge = new Judge(this.#explored.model);
-    return this.#retrace.first(state, (action, next) => {
-      judge.step(id, state, action, next);
+  /**
+   * Finds the violating step after `last` again, or the violating initial state. With symmetry, the trace may end in a
+   * permutation of the original state.
+   */
+  #broken(id: number, last: TraceStep<S, A> | undefined, name: string): TraceStep<S, A> {
+    const judge = new Judge(this.#explored.model, this.#explored.symmetry);
+    const isViolating = (state: S): boolean => {
+      judge.merged(id, state);
       return judge.found.some(({ property }) => property === name);
+    };
+    if (last === undefined) return this.#retrace.initial(isViolating);
+    return this.#retrace.first(last.state, (action, next) => {
+      judge.step(id, last.state, action, next);
+      return isViolating(next);
     });
   }
 

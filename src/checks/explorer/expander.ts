@@ -47,7 +47,7 @@ export class Expander<S, A extends ActionValue> {
     this.#onNew = onNew;
     this.key = new StateKey(model, symmetry);
     this.#successors = stepsOf(model);
-    this.judge = new Judge(model);
+    this.judge = new Judge(model, symmetry);
   }
 
   /** Enters the initial states. Returns false if the table is full; call it again once the table has grown. */
@@ -60,6 +60,7 @@ export class Expander<S, A extends ActionValue> {
       if (id === full) return false;
       this.judge.totals.generated++;
       if (id !== known) this.#enter(id, state);
+      else if (this.judge.looksAtMerged) this.judge.merged(noParent, state);
     }
     if (states.length === 0)
       throw new ModelFault('no-initial-state', `the model ${this.#model.name} has no initial state`);
@@ -114,7 +115,7 @@ export class Expander<S, A extends ActionValue> {
     if (id !== known) {
       count.distinct++;
       this.#enter(id, next);
-    }
+    } else if (this.judge.looksAtMerged && next !== this.#state) this.judge.merged(this.at, next);
     if (this.judge.looksAtSteps) this.judge.step(this.at, this.#state as S, action, next);
   };
 

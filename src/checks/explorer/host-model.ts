@@ -113,6 +113,7 @@ class HostExplorer<T extends HostTypes> {
       ],
       scope: { notChecked: ['invariants, the spec and replies (the model of the protocol checks them)'] },
       key: (state) => this.#key(state),
+      finerThanKey: [],
       show: ({ hosts, sent, refused }) => ({ hosts, sent: [...sent.values()], refused }),
       showAction: ({ host, taken }) =>
         `step(${host} takes ${taken.map(({ source, message }) => `${message.tag} of ${source}`).join(', ') || 'nothing'})`,

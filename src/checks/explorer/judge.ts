@@ -9,7 +9,10 @@ import { shownState } from './shown.js';
 import { emptyTotals, type Totals } from './totals.js';
 import { running } from './watch.js';
 
-/** A violation in the state `id`, or in a step from it. */
+/**
+ * A violation in the state `id`, or in a step from it. A merged state has no ID of its own, so its violation belongs to
+ * the step that led to it, or to `noParent` if it is an initial state.
+ */
 export interface FoundAt {
   readonly id: number;
   readonly inStep: boolean;
@@ -72,15 +75,23 @@ export class Judge<S, A extends ActionValue> {
   readonly found: FoundAt[] = [];
   /** Whether the model has step properties. */
   readonly looksAtSteps: boolean;
+  /** Whether `merged` has anything to check. */
+  readonly looksAtMerged: boolean;
   readonly #model: StateModel<S, A>;
   readonly #always: readonly Called<Of<S, A, 'always'>>[];
+  readonly #finerThanKey: readonly Called<Of<S, A, 'always'>>[];
   readonly #steps: readonly Of<S, A, 'alwaysStep'>[];
   readonly #sometimes: readonly Called<Of<S, A, 'sometimes'>>[];
   readonly #noDeadlock: Of<S, A, 'noDeadlock'> | undefined;
 
-  constructor(model: StateModel<S, A>) {
+  constructor(model: StateModel<S, A>, symmetry = false) {
     this.#model = model;
     this.#always = pick(model.properties, 'always').map(called);
+    const mergesStates = symmetry || model.key !== undefined;
+    this.#finerThanKey = this.#always.filter(
+      ({ name }) => mergesStates && (model.finerThanKey?.includes(name) ?? true),
+    );
+    this.looksAtMerged = this.#finerThanKey.length > 0;
     this.#steps = pick(model.properties, 'alwaysStep');
     this.#sometimes = pick(model.properties, 'sometimes').map(called);
     this.#noDeadlock = pick(model.properties, 'noDeadlock')[0];
@@ -122,6 +133,12 @@ export class Judge<S, A extends ActionValue> {
     }
   }
 
+  /** Judges a successor of the state `id` that has the key of an earlier state, but may differ from that state. */
+  merged(id: number, state: S): void {
+    if (this.#model.checksBeyondBounds !== true && !isWithin(this.#model, state)) return;
+    this.#checkInvariants(id, state, this.#finerThanKey, true);
+  }
+
   /** Judges the state `id`, which no step changes. */
   end(id: number, state: S): void {
     this.totals.ends++;
@@ -131,10 +148,10 @@ export class Judge<S, A extends ActionValue> {
       this.#judged(id, false, 'DEADLOCK', name, false);
   }
 
-  #checkInvariants(id: number, state: S): void {
-    for (const property of this.#always) {
+  #checkInvariants(id: number, state: S, properties = this.#always, inStep = false): void {
+    for (const property of properties) {
       const verdict = guarded(this.#model, property.what, state, property.holds);
-      if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
+      if (verdict !== true) this.#judged(id, inStep, 'INVARIANT', property.name, verdict);
     }
   }
 

@@ -151,8 +151,15 @@ interface ModelParts<S, A> {
    * state, pass `key` here to save those calls.
    */
   readonly keyBeyondBounds?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
+  /** The first version of the checkpoint format that has this model's keys. An older checkpoint is searched again. */
+  readonly keysSinceCheckpoint?: number;
   /** Maps a state to the representative of its symmetry class. Used only with the `symmetry` option. */
   readonly canonical?: (state: S) => S;
+  /**
+   * The names of the `always` properties that may tell apart states which `key` or `canonical` merges. They are checked
+   * on every generated state, and not only on the first with each key. By default all of them are.
+   */
+  readonly finerThanKey?: readonly string[];
   /** The name of an action, shared by its instances; by default the text up to `(`, or the tag. */
   readonly actionName?: (action: A) => string;
   /**

@@ -69,7 +69,7 @@ class ParallelSearch {
     this.#numeric = hasNumericStates(model, this.#watch);
     const resumed = options.resume === undefined ? undefined : loadCheckpoint(options.resume, model, this.#symmetry);
     this.#resumed = resumed;
-    this.#earlier = new Judge(model);
+    this.#earlier = new Judge(model, options.symmetry);
     this.#key = new StateKey(model, this.#symmetry);
     this.#limits = new Limits(options, resumed?.seconds ?? 0);
     this.#memory = resumed === undefined ? tableMemory(capacityFirst, true) : asShared(resumed.memory);

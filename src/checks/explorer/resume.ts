@@ -69,6 +69,7 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
     for (const { action, next } of emissions) {
       if (next !== state) {
         compare(next);
+        if (judge.looksAtMerged) judge.merged(id, next);
         isEnd &&= key.isOne(state, next);
       }
       if (judge.looksAtSteps) judge.step(id, state, action, next);
@@ -83,6 +84,7 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
       throw new ExploreRefusal(
         `The checkpoint was made with different initial states than ${model.name} has now: start a new search.`,
       );
+    if (judge.looksAtMerged) for (const state of initialStatesOf(model)) judge.merged(noParent, state);
     for (const _ of again) {
       if (!all && judge.found.length > 0) return;
       yield;
@@ -108,7 +110,8 @@ function* numbers<S, A extends ActionValue>(
   };
   for (let id = 0; id < head; id++) {
     enterThose(id);
-    const isLookedAt = judge.looksAtSteps || table.isEnd(id) || id < comparedFirst || (id & comparedMask) === 0;
+    const isLookedAt =
+      judge.looksAtSteps || judge.looksAtMerged || table.isEnd(id) || id < comparedFirst || (id & comparedMask) === 0;
     if (isLookedAt && table.isInner(id)) {
       const state = table.numberOf(id) as S;
       visit(id, state, stepsFrom(state));

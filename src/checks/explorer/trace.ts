@@ -37,13 +37,14 @@ export class Retrace<S, A extends ActionValue> {
   /** The trace along the states `path`, the first of which is an initial one. */
   along(path: readonly number[]): readonly TraceStep<S, A>[] {
     const [first, ...rest] = path;
-    const steps: TraceStep<S, A>[] = [this.#initial(first as number)];
+    const steps: TraceStep<S, A>[] = [this.initial((state) => this.#isAt(first as number, state))];
     for (const id of rest) steps.push(this.step((steps.at(-1) as TraceStep<S, A>).state, id));
     return steps;
   }
 
-  #initial(id: number): TraceStep<S, A> {
-    for (const state of initialStatesOf(this.#model)) if (this.#isAt(id, state)) return { action: undefined, state };
+  /** The first initial state that `isMeant`. */
+  initial(isMeant: (state: S) => boolean): TraceStep<S, A> {
+    for (const state of initialStatesOf(this.#model)) if (isMeant(state)) return { action: undefined, state };
     throw new ModelFault(
       'not-deterministic',
       'the model is not deterministic: its initial states differ when they are generated again',

@@ -36,11 +36,17 @@ import {
   unionOf,
 } from './sets.js';
 
-const withCopies = (bag: Data, other: Data, sign: number): Data =>
-  entriesOf(other).reduce((sum: Data, [item, copies]) => {
-    const count = asInteger(lookUp(sum, item) ?? 0) + sign * asInteger(copies);
-    return count > 0 ? assign(sum, item, count) : without(sum, setOf([item]));
-  }, bag);
+const bagSum = (bag: Data, other: Data): Data =>
+  entriesOf(other).reduce((sum: Data, [item, copies]) => assign(sum, item, add(lookUp(sum, item) ?? 0, copies)), bag);
+
+const bagDifference = (bag: Data, other: Data): Data => {
+  const rest = entriesOf(other).reduce(
+    (left: Data, [item, copies]) =>
+      hasKey(left, item) ? assign(left, item, subtract(apply(left, item), copies)) : left,
+    bag,
+  );
+  return without(rest, setOf(entriesOf(rest).flatMap(([item, copies]) => (asInteger(copies) > 0 ? [] : [item]))));
+};
 
 const extreme = (set: Data, pick: (a: number, b: number) => number): number => {
   const items = elementsOf(set).map(asInteger);
@@ -57,8 +63,8 @@ export const operators = {
   atLeast,
   atMost,
   bagCardinality: (bag: Data): number => entriesOf(bag).reduce((sum, [, copies]) => sum + asInteger(copies), 0),
-  bagDifference: (a: Data, b: Data): Data => withCopies(a, b, -1),
-  bagSum: (a: Data, b: Data): Data => withCopies(a, b, 1),
+  bagDifference,
+  bagSum,
   cardinality,
   concat,
   difference,

@@ -1,10 +1,10 @@
 /** The commonly used operators on sets, functions and bags of the TLA+ Community Modules. */
 import { asFunction, asInteger, asSet, elementsOf, mismatch } from '../values/expect.js';
-import { apply, domainOf, entriesOf } from '../values/functions.js';
+import { apply, domainOf, entriesOf, indexOfKey } from '../values/functions.js';
 import { subsetsOfSize } from '../values/products.js';
 import { difference, setOf, sortedSet } from '../values/sets.js';
 import type { Value } from '../values/value.js';
-import { withCopies } from './bags.js';
+import { copiesIn, withCopies, withoutItem } from './bags.js';
 import { type BuiltInModule, higherOrder, natives, type OperatorValue } from './native.js';
 
 const mapThenFoldSet = (op: OperatorValue, base: Value, f: OperatorValue, choose: OperatorValue, set: Value): Value => {
@@ -32,6 +32,12 @@ const foldBag = (op: OperatorValue, base: Value, bag: Value): Value => {
     for (let i = 0; i < asInteger(copies); i++) result = op(result, item);
   }
   return result;
+};
+
+const withOneLess = (bag: Value, item: Value): Value => {
+  const f = asFunction(bag);
+  if (indexOfKey(f, item) < 0) return f;
+  return copiesIn(item, f) === 1 ? withoutItem(f, item) : withCopies(f, item, -1);
 };
 
 const extreme = (set: Value, index: number): Value =>
@@ -94,8 +100,8 @@ ChooseUnique(S, Test(_)) == CHOOSE e \in S : Test(e) /\ Quantify(S, Test) = 1`,
       FoldBag: higherOrder([2, 0, 0], foldBag),
       ...natives({
         BagAdd: (bag, item) => withCopies(asFunction(bag), item, 1),
-        BagRemove: (bag, item) => withCopies(asFunction(bag), item, -1),
-        BagRemoveAll: (bag, item) => withCopies(asFunction(bag), item, Number.NEGATIVE_INFINITY),
+        BagRemove: withOneLess,
+        BagRemoveAll: (bag, item) => withoutItem(asFunction(bag), item),
       }),
     },
     text: String.raw`

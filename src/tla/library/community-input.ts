@@ -3,10 +3,10 @@
 import type { Runtime } from '../runtime/runtime.js';
 import { asFunction, asInteger, asSequence, asText, elementsOf, isString, mismatch } from '../values/expect.js';
 import { entriesOf, recordOf, sequenceOf } from '../values/functions.js';
-import { show } from '../values/show.js';
 import { Atom, reserveValue, SetValue, type Value, ValueError } from '../values/value.js';
 import { exact } from './core.js';
 import { type BuiltInModule, dependent, type Native, natives, refused, withRuntime } from './native.js';
+import { textOf } from './text.js';
 
 const onlyReads = 'a spec cannot write files or run programs';
 
@@ -16,7 +16,7 @@ const arrayJson = (value: Value): string =>
 /** As in TLC, the keys of a sequence count from 0. */
 const objectJson = (value: Value): string => {
   const f = asFunction(value);
-  const nameOf = (key: Value, i: number): string => (isString(key) ? key.text : show(f.isSequence ? i : key));
+  const nameOf = (key: Value, i: number): string => (isString(key) ? key.text : textOf(f.isSequence ? i : key));
   return `{${entriesOf(f)
     .map(([key, item], i) => `${JSON.stringify(nameOf(key, i))}:${jsonOf(item)}`)
     .join(',')}}`;
@@ -29,8 +29,8 @@ const jsonOf = (value: Value): string => {
   return value instanceof SetValue || asFunction(value).isSequence ? arrayJson(value) : objectJson(value);
 };
 
-const asString = (textOf: (value: Value) => string): Native =>
-  withRuntime(({ atoms }, value) => atoms.string(textOf(value)), false);
+const asString = (format: (value: Value) => string): Native =>
+  withRuntime(({ atoms }, value) => atoms.string(format(value)), false);
 
 const readCsv = ({ atoms, inputs }: Runtime, columns: Value, delimiter: Value, file: Value): Value => {
   const names = asSequence(columns).map(asText);
@@ -51,7 +51,7 @@ export const inputModules: Readonly<Record<string, BuiltInModule>> = {
         atoi: (text) =>
           /^[+-]?\d+$/.test(asText(text)) ? exact(Number(asText(text))) : mismatch(text, 'a string of digits'),
       }),
-      zeroPadN: withRuntime(({ atoms }, n, width) => atoms.string(show(n).padStart(asInteger(width), '0')), false),
+      zeroPadN: withRuntime(({ atoms }, n, width) => atoms.string(textOf(n).padStart(asInteger(width), '0')), false),
       ...refused(onlyReads, {
         IOExec: 1,
         IOEnvExec: 2,

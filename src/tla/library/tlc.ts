@@ -7,10 +7,10 @@ import { entriesOf, extended, functionOfEntries, indexOfKey, sequenceOf } from '
 import { hashA, keyAt } from '../values/hash.js';
 import { infiniteSet } from '../values/ranges.js';
 import { setOf, sortedSet } from '../values/sets.js';
-import { show } from '../values/show.js';
 import { elementsMax, functionFrom, reserveValue, type SetValue, type Value, ValueError } from '../values/value.js';
 import { type BuiltInModule, higherOrder, natives, type OperatorValue, refused, withRuntime } from './native.js';
 import { randomElement, randomization } from './random.js';
+import { printedText, textOf } from './text.js';
 import { getOrDefault, registerOperators } from './tlc-get.js';
 
 /** The first argument of `Assert` was false. The message is its second argument. */
@@ -19,7 +19,7 @@ export class AssertionFailure extends ValueError {
 }
 
 const assert = (condition: Value, message: Value): Value => {
-  if (!asBoolean(condition)) throw new AssertionFailure(isString(message) ? message.text : show(message));
+  if (!asBoolean(condition)) throw new AssertionFailure(isString(message) ? message.text : printedText(message));
   return true;
 };
 
@@ -50,7 +50,7 @@ export const sortedBy = (items: readonly Value[], isBefore: OperatorValue): Valu
 };
 
 const printing = (runtime: Runtime, out: Value, result: Value): Value => {
-  runtime.print(show(out));
+  runtime.print(printedText(out));
   return result;
 };
 
@@ -76,7 +76,7 @@ export const tlcModules: Readonly<Record<string, BuiltInModule>> = {
       Print: withRuntime(printing, true),
       PrintT: withRuntime((runtime, out) => printing(runtime, out, true), true),
       SortSeq: higherOrder([0, 2], (s: Value, isBefore: OperatorValue) => sortedBy(asSequence(s), isBefore)),
-      ToString: withRuntime(({ atoms }, value) => atoms.string(show(value)), false),
+      ToString: withRuntime(({ atoms }, value) => atoms.string(textOf(value)), false),
     },
   },
   TLCExt: {

@@ -4,9 +4,10 @@ import { Cursor } from '../syntax/cursor.js';
 import { parseOperatorName } from '../syntax/definitions.js';
 import { tokenize } from '../syntax/lexer.js';
 import { infixOperators } from '../syntax/operators.js';
-import { isStackOverflow, type Source, TlaError } from '../syntax/source.js';
+import { isStackOverflow, placeOf, type Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import type { Atoms } from '../values/atoms.js';
+import { isSame } from '../values/compare.js';
 import { setOf } from '../values/sets.js';
 import type { Value } from '../values/value.js';
 
@@ -98,6 +99,25 @@ const parseOverride = (cursor: Cursor, atoms: Atoms): Override => {
   return { name, module, replacement: { definition } };
 };
 
+/** Whether two lines give the same constant, or the same row of an operator's table, different meanings. */
+const contradicts = (a: Override, b: Override): boolean => {
+  if (a.name.text !== b.name.text || a.module?.text !== b.module?.text) return false;
+  if (a.args === undefined ? b.args !== undefined : b.args === undefined) return true;
+  if (a.args?.some((arg, i) => !isSame(arg, b.args?.[i] ?? arg)) === true) return false;
+  if ('value' in a.replacement) return !('value' in b.replacement && isSame(a.replacement.value, b.replacement.value));
+  return !('definition' in b.replacement && a.replacement.definition.text === b.replacement.definition.text);
+};
+
+const addOverride = (overrides: Override[], added: Override): void => {
+  const earlier = overrides.find((override) => contradicts(override, added));
+  if (earlier !== undefined)
+    throw new TlaError(
+      added.name.span,
+      `${added.name.text} already has another value, at ${placeOf(earlier.name.span)}; remove one of the two`,
+    );
+  overrides.push(added);
+};
+
 const parseSections = (cursor: Cursor, atoms: Atoms): Config => {
   const overrides: Override[] = [];
   const sections = Object.fromEntries(
@@ -109,7 +129,7 @@ const parseSections = (cursor: Cursor, atoms: Atoms): Config => {
     const keyword = keywordAt(cursor);
     if (keyword === undefined) throw cursor.unexpected(`one of ${keywords.join(', ')}`);
     const token = cursor.next();
-    if (keyword === 'CONSTANT') while (hasMore()) overrides.push(parseOverride(cursor, atoms));
+    if (keyword === 'CONSTANT') while (hasMore()) addOverride(overrides, parseOverride(cursor, atoms));
     else if (keyword === 'CHECK_DEADLOCK') {
       checksDeadlock = cursor.accept('TRUE');
       if (!checksDeadlock) cursor.expect('FALSE', 'TRUE or FALSE');

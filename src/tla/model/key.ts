@@ -1,15 +1,14 @@
 /** The fingerprints that tell states apart, as SYMMETRY and VIEW define them. */
 
 import type { State } from '../compiler/emitter.js';
-import { levels } from '../modules/facts.js';
 import { hashA, hashB, mixA, mixB } from '../values/hash.js';
 import type { Value } from '../values/value.js';
 import { type Failures, marks } from './failures.js';
+import type { Merging } from './merging.js';
 import { Orbits } from './orbits.js';
 import { PermutedHashes } from './permuted-hashes.js';
-import { type Spec, termNamed } from './spec.js';
-import { symmetryGroup } from './symmetry.js';
-import { constantAs } from './temporal.js';
+import type { Spec } from './spec.js';
+import { slotsInTlcOrder } from './variable-order.js';
 
 const words = new Int32Array(2);
 
@@ -42,16 +41,12 @@ const symmetricKey =
  * The keys of states within the constraints and outside them. As in TLC, the VIEW applies only within them, so the
  * invariants are checked on every state outside. Throws a `TlaError`.
  */
-export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; readonly keyBeyondBounds: Key } => {
-  const {
-    SYMMETRY: [symmetry],
-    VIEW: [viewName],
-  } = spec.config.sections;
-  const group =
-    symmetry === undefined || spec.isWalked
-      ? []
-      : constantAs(spec, termNamed(spec, symmetry, levels.constant), symmetryGroup);
-  if (viewName === undefined) {
+export const keysOf = (
+  spec: Spec,
+  { group, view: viewTerm }: Merging,
+  failures: Failures,
+): { readonly key: Key; readonly keyBeyondBounds: Key; readonly keysSinceCheckpoint?: number } => {
+  if (viewTerm === undefined) {
     const key = group.length <= 1 ? fingerprintOf : symmetricKey(new PermutedHashes(group));
     const { levelSlot } = spec.compiler.shared;
     // The level tells no states apart, but a constraint may depend on it.
@@ -59,8 +54,8 @@ export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; rea
       ? { key, keyBeyondBounds: key }
       : { key: (state) => key(state.with(levelSlot, 0)), keyBeyondBounds };
   }
-  const view = spec.compiler.value(termNamed(spec, viewName, levels.state), [], true);
-  const orbits = group.length <= 1 ? undefined : new Orbits(group);
+  const view = spec.compiler.value(viewTerm, [], true);
+  const orbits = group.length <= 1 ? undefined : new Orbits(group, slotsInTlcOrder(spec.modules));
   const key: Key = (state) => {
     try {
       // TLC takes the view of the least permuted state, and the number of states depends on that choice.
@@ -70,5 +65,6 @@ export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; rea
       return fingerprintOf([...state, marks.failed]);
     }
   };
-  return { key, keyBeyondBounds };
+  // Up to version 3, the variables were compared in the order of their declaration.
+  return { key, keyBeyondBounds, ...(orbits && { keysSinceCheckpoint: 4 }) };
 };

@@ -11,6 +11,7 @@ import type { Behavior } from './behavior.js';
 import { constraintsOf } from './constraints.js';
 import { Failures } from './failures.js';
 import { keysOf } from './key.js';
+import { mergingOf } from './merging.js';
 import { Monitor } from './monitor.js';
 import { Properties } from './properties.js';
 import type { Spec } from './spec.js';
@@ -55,8 +56,9 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
   const monitor = spec.isSequential ? new Monitor(spec) : undefined;
   const { within, allows } = constraintsOf(spec, failures, monitor, isInitial);
   const steps = new Steps(spec, behavior.next, failures, allows);
-  const { safety, temporal, skipped } = new Properties(
-    { spec, failures, isInitial, filter, safetyOnly, onTemporalError },
+  const merging = mergingOf(spec);
+  const { safety, temporal, skipped, finerThanKey } = new Properties(
+    { spec, failures, merging, isInitial, filter, safetyOnly, onTemporalError },
     behavior,
   );
   const [symmetry] = config.sections.SYMMETRY;
@@ -76,7 +78,8 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
     ...(skipped.length > 0 && { scope: { notChecked: skipped.map(skippedProperty) } }),
     within,
     checksBeyondBounds: true,
-    ...keysOf(spec, failures),
+    ...keysOf(spec, merging, failures),
+    finerThanKey,
     codec: new StateCodec(),
     groupsOf: () => [compiler.shared.probe.disjunct, compiler.shared.probe.instance],
     transfer: {

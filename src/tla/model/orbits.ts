@@ -35,6 +35,7 @@ interface Orbit {
 
 export class Orbits {
   readonly #group: readonly Permutation[];
+  readonly #slots: readonly number[];
   readonly #all: readonly number[];
   /** Values are identified by their 64-bit hashes, as states are. */
   readonly #cache = new Map<number, Orbit>();
@@ -43,8 +44,9 @@ export class Orbits {
   readonly #lastValues: Value[] = [];
   readonly #lastOrbits: Orbit[] = [];
 
-  /** `group` starts with the identity. */
-  constructor(group: readonly Permutation[]) {
+  /** `group` starts with the identity. `slots` is the order in which the variables are compared. */
+  constructor(group: readonly Permutation[], slots: readonly number[]) {
+    this.#slots = slots;
     this.#group = group;
     this.#all = [...group.keys()];
   }
@@ -56,8 +58,8 @@ export class Orbits {
       this.#cachedWords = 0;
     }
     let candidates = this.#all;
-    for (let i = 0; i < state.length && candidates.length > 1; i++) {
-      const orbit = this.#ofVariable(state, i);
+    for (let i = 0; i < this.#slots.length && candidates.length > 1; i++) {
+      const orbit = this.#ofVariable(state, this.#slots[i] as number);
       candidates = candidates.length === this.#all.length ? this.#minimizers(orbit) : this.#narrowed(orbit, candidates);
     }
     if (candidates.includes(0)) return state;

@@ -65,7 +65,7 @@ const tableFor = (target: Operator, { text, span }: Name, overrides: readonly Ov
     return [{ args, value: replacement.value }];
   });
   const lookUp = (...given: Value[]): Value => {
-    const row = rows.findLast(({ args }) => args.every((arg, i) => isSame(arg, given[i] as Value)));
+    const row = rows.find(({ args }) => args.every((arg, i) => isSame(arg, given[i] as Value)));
     if (row === undefined)
       throw new ValueError(`the configuration has no value for ${text}(${given.map(brief).join(', ')}); add one`);
     return row.value;

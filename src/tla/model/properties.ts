@@ -9,12 +9,14 @@ import { placeOf, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import { type Behavior, isAlwaysStep } from './behavior.js';
 import { asEvaluationError, type Failures, violationOf } from './failures.js';
+import { isFinerThanKey, type Merging } from './merging.js';
 import { type Spec, termNamed } from './spec.js';
 import { conjunctsOf, Formulas } from './temporal.js';
 
 export interface PropertyContext {
   readonly spec: Spec;
   readonly failures: Failures;
+  readonly merging: Merging;
   readonly isInitial: (state: State) => boolean;
   /** Only properties whose names contain this text are checked. */
   readonly filter: string;
@@ -28,6 +30,8 @@ export class Properties {
   readonly temporal: TemporalSpec<State>;
   /** The properties of which `safetyOnly` leaves out a part, or all. */
   readonly skipped: string[] = [];
+  /** The entries of `safety` that VIEW or SYMMETRY could hide a violation of. */
+  readonly finerThanKey: string[] = [];
   readonly #context: PropertyContext;
 
   /** Throws a `TlaError`. */
@@ -81,11 +85,7 @@ export class Properties {
       );
     if (level <= levels.state) {
       const check = this.#check(term, violated('INITIAL_PREDICATE', name.text, evidence));
-      this.safety.push({
-        kind: 'always',
-        name: this.#uniqueName(name),
-        holds: (state) => !isInitial(state) || check(state),
-      });
+      this.#addAlways(name, term, (state) => !isInitial(state) || check(state));
     } else if (isAlwaysStep(term)) {
       const check = this.#check(argOf(term, 0), violated('STEP_INVARIANT', name.text, evidence));
       this.safety.push({
@@ -101,7 +101,13 @@ export class Properties {
 
   #addInvariant(name: Name, term: Term): void {
     const check = this.#check(term, violated('INVARIANT', name.text, { at: placeOf(term.span) }));
-    this.safety.push({ kind: 'always', name: this.#uniqueName(name), holds: (state) => check(state) });
+    this.#addAlways(name, term, (state) => check(state));
+  }
+
+  #addAlways(written: Name, term: Term, holds: (state: State) => Verdict): void {
+    const name = this.#uniqueName(written);
+    this.safety.push({ kind: 'always', name, holds });
+    if (isFinerThanKey(term, this.#context.merging)) this.finerThanKey.push(name);
   }
 
   #uniqueName({ text }: Name): string {

@@ -2,7 +2,7 @@
 import { equal, foreignMember } from './compare.js';
 import { asSet, toFunction } from './expect.js';
 import { sequenceOf } from './functions.js';
-import { infiniteSet, range } from './ranges.js';
+import { range } from './ranges.js';
 import {
   cardinality,
   countOf,
@@ -14,6 +14,7 @@ import {
   sizeMaxOf,
   sortedSet,
   streamOf,
+  withExactSize,
 } from './sets.js';
 import { brief } from './show.js';
 import { elementsMax, functionFrom, itemsOf, type SetRule, SetValue, type Value, ValueError } from './value.js';
@@ -21,6 +22,11 @@ import { elementsMax, functionFrom, itemsOf, type SetRule, SetValue, type Value,
 const checkCount = (count: number, show: () => string): void => {
   if (count > elementsMax)
     throw new ValueError(`the set ${show()} cannot be enumerated: it has more than ${elementsMax} elements`);
+};
+
+/** A set that is built from an infinite part is still finite if another part is empty, so their sizes must be known. */
+const settleSizes = (parts: readonly SetValue[]): void => {
+  if (parts.some((part) => !Number.isFinite(sizeMaxOf(part)))) parts.forEach(withExactSize);
 };
 
 /** `size`, which may have overflowed although every part is finite. */
@@ -183,6 +189,7 @@ class FunctionRule implements SetRule {
 }
 
 const productOn = (domain: SetValue, ranges: readonly SetValue[], show: () => string): SetValue => {
+  settleSizes(ranges);
   const sizes = ranges.map(sizeMaxOf);
   return lazySet(
     new FunctionRule(domain, (i) => ranges[i] as SetValue, {
@@ -212,6 +219,7 @@ export const recordSet = (fields: SetValue, ranges: readonly Value[]): SetValue 
 export const functionSet = (from: Value, to: Value): SetValue => {
   const domain = asSet(from);
   const values = asSet(to);
+  settleSizes([domain, values]);
   const show = (): string => `[${brief(domain)} -> ${brief(values)}]`;
   // The domain's size is an upper bound. If the domain turns out empty, the empty function is an element.
   const base = isSizeExact(domain) ? sizeMaxOf(values) : Math.max(1, sizeMaxOf(values));
@@ -226,14 +234,18 @@ export const functionSet = (from: Value, to: Value): SetValue => {
 
 /** `Seq(value)`. */
 export const sequenceSet = (value: Value): SetValue => {
-  const base = asSet(value);
+  const base = withExactSize(asSet(value));
   if (sizeMaxOf(base) === 0) return sortedSet([sequenceOf([])]);
-  return infiniteSet(
-    () => `Seq(${brief(base)})`,
-    (sequence) => {
+  return lazySet({
+    sizeMax: Number.POSITIVE_INFINITY,
+    // A large filter may be empty, and the only sequence is then the empty one.
+    isSizeExact: isSizeExact(base),
+    has: (sequence) => {
       const f = toFunction(sequence);
       if (f === undefined) return foreignMember(sequence, 'a set of sequences');
       return f.isSequence && f.values.every((item) => has(base, item));
     },
-  );
+    list: () => [],
+    show: () => `Seq(${brief(base)})`,
+  });
 };

@@ -57,6 +57,12 @@ export const has = ({ items, rule }: SetValue, value: Value): boolean =>
 const listedSizeMax = 2 ** 18;
 const visitsMax = 2 ** 25;
 
+/** The set, listed if only a small upper bound of its size is known. It may then turn out to be empty. */
+export const withExactSize = (set: SetValue): SetValue => {
+  if (!isSizeExact(set) && sizeMaxOf(set) <= listedSizeMax) itemsOf(set);
+  return set;
+};
+
 function* boundedStream(rule: SetRule): Generator<Value> {
   let visits = 0;
   for (const item of rule.stream?.() ?? []) {

@@ -27,6 +27,7 @@ export const boundedIronrsm = ({ acceptors, ballots, operations }: Bounds): Succ
     within: (state) => moves.isWithin(state),
     key: (state) => moves.keyOf(state),
     canonical: (state) => moves.canonical(state),
+    finerThanKey: [],
     show: (state) => moves.shown(state),
   };
 };
