@@ -16,7 +16,7 @@ import { E } from '../src/spec/prelude.js';
 import { binFile } from '../src/system/modules/package-root.js';
 import { htmlReply, jsonReply, WebServer } from '../src/web/server.js';
 import { layOut } from '../src/web/trace/layout.js';
-import { servedViewer, type Viewable } from '../src/web/viewer-page.js';
+import { servedViewer, type Viewable, wholeLengthMax } from '../src/web/viewer-page.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { openClosedLoop } from './replication/closed-loop.js';
 
@@ -109,7 +109,7 @@ const viewer = async (): Promise<void> => {
   if (view.tag === 'trace') console.log(`${view.steps.lane.length} steps, ${view.arrows.from.length} arrows`);
   const routes = {
     'GET /': () => htmlReply(servedViewer(viewable)),
-    'GET /step': (query: URLSearchParams) => jsonReply(viewable.detail?.(Number(query.get('at')))),
+    'GET /step': (query: URLSearchParams) => jsonReply(viewable.detail?.(Number(query.get('at')), wholeLengthMax)),
   };
   const server = await WebServer.listen({ host: '127.0.0.1', port: 0, isPrivate: true, routes });
   if (E.isLeft(server)) throw new Error(server.left);

@@ -23,11 +23,19 @@ export interface Difference {
 
 export interface ViolationView {
   readonly rule: string;
+  /** The command's own words for the failure. By default, the page says that `rule` does not hold. */
+  readonly headline?: string;
   readonly facts: readonly string[];
   readonly difference?: Difference;
   readonly evidence: readonly (readonly [name: string, text: string])[];
   /** Lines of preformatted text. */
   readonly picture: readonly string[];
+}
+
+/** Steps that explain a failure which shows only much later, such as a stall. */
+export interface CauseList {
+  readonly name: string;
+  readonly steps: readonly number[];
 }
 
 /** A vertical line of the diagram. */
@@ -39,7 +47,7 @@ export interface Lane {
 
 /**
  * A space-time diagram. Steps and arrows are stored by column, because a trace can have hundreds of thousands. A
- * `label` is an index into `labels`.
+ * `label` is an index into `labels`. Everything refers to a step by its index, and only the reader sees its number.
  */
 export interface TraceView {
   readonly tag: 'trace';
@@ -52,6 +60,8 @@ export interface TraceView {
     readonly label: readonly number[];
     /** 1 if the step received, did and sent nothing. */
     readonly idle: readonly number[];
+    /** The numbers that the terminal prints, ascending. By default they count from 1. */
+    readonly number?: readonly number[];
   };
   /** `from` and `to` are steps, or -1 if the trace does not have that end. */
   readonly arrows: {
@@ -61,10 +71,15 @@ export interface TraceView {
     readonly toLane: readonly number[];
     readonly label: readonly number[];
     readonly count: readonly number[];
+    /** 1 if the network lost the packet. */
+    readonly lost: readonly number[];
   };
   /** The step at which the violation shows. */
   readonly failing?: number;
-  /** The step from which the behavior repeats forever. */
+  readonly causes: readonly CauseList[];
+  /** The first step after the faults have healed. */
+  readonly healedFrom?: number;
+  /** The first of the steps that repeat forever. They reach to the end of the trace. */
   readonly loopFrom?: number;
 }
 
@@ -76,6 +91,8 @@ export interface StateRow {
   /** Empty if the place did not exist. */
   readonly before: string;
   readonly after: string;
+  /** The row is one element of the set at `path`. */
+  readonly isElement?: true;
   /** The host and the protocol disagree here. */
   readonly differs?: true;
 }
@@ -95,6 +112,8 @@ export interface Item {
   readonly peer?: string;
   /** The steps at the packet's other end. */
   readonly steps?: readonly number[];
+  /** For a sent packet that no step receives. */
+  readonly fate?: 'lost' | 'not received';
 }
 
 /** A list of items, which may be cut. */
@@ -129,6 +148,8 @@ export interface OperationView {
   /** The position in the valid order of its part, from 1. */
   readonly position?: number;
   readonly isUnplaced?: true;
+  /** The operation is known not to have taken effect. */
+  readonly isFailed?: true;
   readonly line?: number;
 }
 
@@ -167,8 +188,16 @@ export interface ProblemView {
 
 export type View = TraceView | HistoryView | ProblemView;
 
-/** The data in the viewer page. Without `details`, the page fetches each step from its server. */
+/** What a self-contained page has instead of a server. */
+export interface Embedded {
+  /** By the index of the step. A long trace has only some. */
+  readonly details: Readonly<Record<number, StepDetail>>;
+  /** The text by which the filter finds each step. */
+  readonly texts: Readonly<Record<number, string>>;
+}
+
+/** The data in the viewer page. */
 export interface ViewerData {
   readonly view: View;
-  readonly details?: { readonly first: number; readonly steps: readonly StepDetail[] };
+  readonly embedded?: Embedded;
 }

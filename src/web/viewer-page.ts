@@ -1,16 +1,26 @@
 /** The viewer, as a page on a server or as a self-contained file. */
+import { briefLengthMax } from './excerpts.js';
 import { pageOf } from './pages.js';
-import type { StepDetail, View, ViewerData } from './viewer-model.js';
+import type { Embedded, StepDetail, TraceView, View, ViewerData } from './viewer-model.js';
 
 /** A file that was opened. The details of a step are computed on demand, because they are most of a trace. */
 export interface Viewable {
   readonly view: View;
-  /** `undefined` if there is no such step. */
-  detail?(step: number): StepDetail | undefined;
+  /** Values are cut after `lengthMax` characters. `undefined` if there is no such step. */
+  detail?(step: number, lengthMax: number): StepDetail | undefined;
+  /** The text by which the filter finds a step. */
+  searchText?(step: number): string;
 }
 
-/** A self-contained page has the details of this many steps, around the failing one or at the end. */
+/** The characters of a value that the reader can open. */
+export const wholeLengthMax = 100_000;
+
+/** A self-contained page has the details of this many steps, and can filter this many by their values. */
 export const exportedStepsMax = 2_000;
+const exportedTextsMax = 50_000;
+
+/** Once its details have this many characters, those of the remaining steps have only the start of each value. */
+const exportedWholeLengthMax = 4_000_000;
 
 const titleOf = (view: View): string => {
   if (view.tag === 'problem') return view.source;
@@ -18,21 +28,34 @@ const titleOf = (view: View): string => {
   return `${view.heading.title}: ${rule ?? view.heading.source}`;
 };
 
-/** A page that fetches the details of a step from `/step`. */
+/** A page that fetches the details of a step from `/step`, and the steps that pass a filter from `/search`. */
 export const servedViewer = ({ view }: Viewable): string =>
   pageOf({ page: 'viewer', title: titleOf(view), data: { view } satisfies ViewerData, isServed: true });
 
-const detailsOf = (viewable: Viewable): NonNullable<ViewerData['details']> => {
-  const { view } = viewable;
-  if (view.tag !== 'trace') return { first: 0, steps: [] };
-  const count = view.steps.lane.length;
-  const first = Math.max(0, Math.min(count - exportedStepsMax, (view.failing ?? count) - exportedStepsMax / 2));
-  const length = Math.min(count - first, exportedStepsMax);
-  return { first, steps: Array.from({ length }, (_, i) => viewable.detail?.(first + i) as StepDetail) };
+/** All steps, starting with those nearest to the failure and its causes, or else to the end. */
+const byRelevance = ({ steps, failing, causes }: TraceView): readonly number[] => {
+  const landmarks = [failing ?? steps.lane.length - 1, ...causes.flatMap((cause) => cause.steps)];
+  const distances = steps.lane.map((_, at) => Math.min(...landmarks.map((landmark) => Math.abs(landmark - at))));
+  return [...distances.keys()].sort((a, b) => (distances[a] as number) - (distances[b] as number));
+};
+
+const embeddedOf = (viewable: Viewable): Embedded => {
+  const order = viewable.view.tag === 'trace' ? byRelevance(viewable.view) : [];
+  const details: Record<number, StepDetail> = {};
+  let length = 0;
+  for (const at of order.slice(0, exportedStepsMax)) {
+    details[at] = viewable.detail?.(
+      at,
+      length < exportedWholeLengthMax ? wholeLengthMax : briefLengthMax,
+    ) as StepDetail;
+    length += JSON.stringify(details[at]).length;
+  }
+  const texts = order.slice(0, exportedTextsMax).map((at) => [at, viewable.searchText?.(at) ?? ''] as const);
+  return { details, texts: Object.fromEntries(texts) };
 };
 
 /** A page that needs no server. */
 export const exportedViewer = (viewable: Viewable): string => {
-  const data: ViewerData = { view: viewable.view, details: detailsOf(viewable) };
+  const data: ViewerData = { view: viewable.view, embedded: embeddedOf(viewable) };
   return pageOf({ page: 'viewer', title: titleOf(viewable.view), data, isServed: false });
 };

@@ -120,7 +120,7 @@ describe('an ITF trace', () => {
   it("in Apalache's form has no actions, and may loop", async () => {
     const states = [1, 2, 1].map((n) => ({ x: int(n), all: { '#unserializable': 'Int' }, e: { tag: 'A', value: n } }));
     const { view, details } = await traceOf(bench.file('a.json', JSON.stringify({ vars: ['x'], loop: 0, states })));
-    expect(view).toMatchObject({ labels: ['init', 'next'], loopFrom: 0 });
+    expect(view).toMatchObject({ labels: ['init', 'next'], loopFrom: 1 });
     const finite = await traceOf(bench.file('b.json', JSON.stringify({ vars: ['x'], loop: null, states })));
     expect(finite.view.loopFrom).toBeUndefined();
     expect(changes(details[2], 'State')).toEqual(['x: 2 => 1', 'e: A(2) => A(1)']);
@@ -137,9 +137,10 @@ describe('an ITF trace', () => {
 
   it('that is too long for one page has the details of its end', async () => {
     const states = Array.from({ length: 2_500 }, (_, n) => ({ n }));
-    const { details } = dataIn(await pageOf(bench.file('long.json', JSON.stringify({ states }))));
-    expect([details?.first, details?.steps.length]).toEqual([500, 2_000]);
-    expect(changes(details?.steps.at(-1), 'State')).toEqual(['n: 2498 => 2499']);
+    const { embedded } = dataIn(await pageOf(bench.file('long.json', JSON.stringify({ states }))));
+    const steps = Object.keys(embedded?.details ?? {});
+    expect([steps[0], steps.length]).toEqual(['500', 2_000]);
+    expect(changes(embedded?.details[2_499], 'State')).toEqual(['n: 2498 => 2499']);
   });
 });
 

@@ -5,7 +5,7 @@ export const dataIn = (page: string): ViewerData =>
   JSON.parse(/<script type="application\/json" id="data">(.*?)<\/script>/.exec(page)?.[1] ?? '') as ViewerData;
 
 export const traceIn = (page: string): { readonly view: TraceView; readonly details: readonly StepDetail[] } => {
-  const { view, details } = dataIn(page);
+  const { view, embedded } = dataIn(page);
   if (view.tag !== 'trace') throw new Error(`the page shows a ${view.tag}`);
-  return { view, details: details?.steps ?? [] };
+  return { view, details: Object.values(embedded?.details ?? {}) };
 };

@@ -5,6 +5,8 @@ import { chromiumPath, Pages } from './browser.js';
 import { dashboardCases } from './dashboard-cases.js';
 import { navigationCases } from './navigation-cases.js';
 import { outageCases } from './outage-cases.js';
+import { specCases } from './spec-cases.js';
+import { stallCases } from './stall-cases.js';
 import { systemCases } from './system-cases.js';
 import { valueCases } from './value-cases.js';
 import { viewerCases } from './viewer-cases.js';
@@ -26,6 +28,8 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
 
   describe('the viewer', () => viewerCases(fixture));
   describe('the values in the viewer', () => valueCases(fixture));
+  describe('for a stall, the viewer', () => stallCases(fixture));
+  describe('for a model checker, the viewer', () => specCases(fixture));
   describe('moving through a trace', () => navigationCases(fixture));
   describe('for every system, the viewer', () => systemCases(fixture));
   describe('the dashboard', () => dashboardCases(fixture));

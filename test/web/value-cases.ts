@@ -105,6 +105,57 @@ export const valueCases = (fixture: Fixture): void => {
     expect(await page.locator('details').innerText()).toContain(`${long}Y${long}`);
   });
 
+  it('mark the text of an operation that its bar cuts, and include a failed write', async () => {
+    const key = `users/${'profile/'.repeat(8)}`;
+    const operation = (i: number, op: string, outcome: string, more: object) => ({
+      ...{ client: i, op, key, call: 2 * i, return: 2 * i + 1, outcome },
+      ...more,
+    });
+    const operations = [
+      operation(0, 'set', 'ok', { args: ['2000'] }),
+      operation(1, 'set', 'fail', { args: ['2001'] }),
+      operation(2, 'get', 'ok', { result: '2001' }),
+      operation(3, 'set', 'fail', { key: `${key}other`, args: ['1'] }),
+    ];
+    const history = { format: 'ironkeel-history', version: 1, model: 'kv', operations };
+    const page = await openExported(fixture, fixture.bench.file('history.json', JSON.stringify(history)));
+    expect(await page.locator('.interval.failed rect').first().getAttribute('aria-label')).toContain(
+      '"2001") -> failed, client 1, failed, so it took no effect',
+    );
+    expect(await page.locator('.entry').allInnerTexts()).toContainEqual(expect.stringContaining('"2001") -> failed'));
+    await screenshot(page, 'failed-write', ['light', 1440, 900]);
+    for (const _ of ['default zoom', 'smaller', 'smallest']) {
+      const bars = await page.locator('.interval').evaluateAll((all) =>
+        all.map((bar) => ({
+          text: bar.querySelector('text').textContent,
+          fits: bar.querySelector('text').getBBox().width <= bar.querySelector('rect').getBBox().width - 11,
+        })),
+      );
+      expect(bars.filter(({ text, fits }) => !fits || !text.includes('…'))).toEqual([]);
+      await page.getByRole('button', { name: 'Zoom out' }).click();
+    }
+  });
+
+  it('show the failed operations of a Jepsen history, also on a key that has no others', async () => {
+    const events = [
+      ['invoke', '1 1'],
+      ['ok', '1 1'],
+      ['invoke', '2 1'],
+      ['ok', '2 1'],
+      ['invoke', '3 7'],
+      ['fail', '3 7'],
+    ].map(([type, value]) => `{:process 0, :type :${type}, :f :write, :value [${value}]}`);
+    const page = await openExported(
+      fixture,
+      fixture.bench.file('h.edn', events.join('\n')),
+      '--model',
+      'register',
+      '--keyed',
+    );
+    await page.getByRole('combobox').selectOption({ index: 2 });
+    await page.getByRole('heading', { name: 'write(3, 7) -> failed' }).waitFor();
+  });
+
   it('give each key of a history its own verdict', async () => {
     const page = await openHistory(fixture, [
       ['set', 'bad', '1'],
@@ -121,7 +172,7 @@ export const valueCases = (fixture: Fixture): void => {
     expect([await page.locator('.interval.ordered').count(), await page.locator('.fails').count()]).toEqual([2, 0]);
     await page.getByRole('combobox').selectOption('worse');
     await verdict.getByText('No order of the operations on "worse"').waitFor();
-    expect(await page.locator('.interval.fails').getAttribute('aria-label')).toMatch(/7.*cannot be placed/);
+    expect(await page.locator('.interval.fails rect').getAttribute('aria-label')).toMatch(/7.*cannot be placed/);
     await screenshot(page, 'keys', ['light', 1440, 900]);
     expect(await axeViolations(page)).toEqual([]);
   });

@@ -19,7 +19,8 @@ export const stored = (path: string): string =>
 /** Writes the self-contained page, which needs no process of its own, and opens it. */
 export const openExported = async ({ bench, pages }: Fixture, ...args: readonly string[]): Promise<Page> => {
   const out = join(bench.folder, 'page.html');
-  expect(await bench.run('view', ...args, '--out', out)).toMatchObject({ code: 0 });
+  const { code, stderr } = await bench.run('view', ...args, '--out', out);
+  expect(code, stderr).toBe(0);
   return pages.open(pathToFileURL(out).href);
 };
 

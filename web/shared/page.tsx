@@ -33,7 +33,7 @@ export const capitalized = (text: string): string => text.charAt(0).toUpperCase(
 /** `text` in at most `length` characters. Its end stays, because names often differ only there. */
 export const cut = (text: string, length: number): string => {
   const tail = Math.floor(length / 2);
-  return text.length > length ? `${text.slice(0, length - tail - 1)}…${text.slice(-tail)}` : text;
+  return text.length > length ? `${text.slice(0, length - tail - 1)}…${text.slice(text.length - tail)}` : text;
 };
 
 export const clamp = (value: number, low: number, high: number): number => Math.max(low, Math.min(high, value));

@@ -3,9 +3,10 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { TraceView } from '../../src/web/viewer-model.js';
 import { clamp, classes, cut, useViewport } from '../shared/page.js';
+import { numberOf } from './numbers.js';
 import { lowerBound, type Stepping } from './stepping.js';
 
-const gutter = 56;
+const gutter = 64;
 const headHeight = 44;
 const arrowsMax = 1_500;
 
@@ -50,7 +51,10 @@ const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode
   const { view, selected, rowHeight, rowOf, x, y } = frame;
   const of = (column: keyof TraceView['arrows']): number => view.arrows[column][index] as number;
   const [from, to] = [rowOf[of('from')] ?? -1, rowOf[of('to')] ?? -1];
-  const [x1, x2] = [x(of('fromLane')), x(of('toLane'))];
+  const isLost = of('lost') === 1;
+  const x1 = x(of('fromLane'));
+  // A lost packet ends short of its target.
+  const x2 = x(of('toLane')) - (isLost ? Math.sign(of('toLane') - of('fromLane')) * frame.laneWidth * 0.15 : 0);
   const [y1, y2] = [from < 0 ? y(to - 0.4) : y(from), to < 0 ? y(from + 0.4) : y(to)];
   const isNear = of('from') === selected || of('to') === selected;
   const isStub = from < 0 || to < 0;
@@ -67,15 +71,16 @@ const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode
   const labelAt = atSender ? share : 1 - share;
   const count = of('count') > 1 ? ` ×${of('count')}` : '';
   return (
-    <g key={index} class={classes('arrow', isStub && 'stub', isNear && 'near')}>
+    <g key={index} class={classes('arrow', isStub && 'stub', isNear && 'near', isLost && 'lost')}>
       <path
         d={`M${x1} ${y1}Q${bendX} ${bendY} ${x2 - (x2 - bendX) * gap} ${y2 - (y2 - bendY) * gap}`}
-        marker-end={rowHeight >= 16 ? `url(#${isNear ? 'near' : 'head'})` : undefined}
+        marker-end={rowHeight >= 16 && !isLost ? `url(#${isNear ? 'near' : 'head'})` : undefined}
       />
-      {(isNear || (rowHeight >= 44 && tier < labelledTiersMax && to >= 0)) && (
+      {isLost && <path class="cross" d={`M${x2 - 4} ${y2 - 4}l8 8m0-8l-8 8`} />}
+      {(isNear || (rowHeight >= 44 && tier < labelledTiersMax && (to >= 0 || isLost))) && (
         <text
           x={along(labelAt, x1, bendX, x2)}
-          y={place(along(labelAt, x1, bendX, x2), along(labelAt, y1, bendY, y2) - 4)}
+          y={place(along(labelAt, x1, bendX, x2), along(labelAt, y1, bendY, y2) + (isLost ? 16 : -4))}
         >
           {cut(view.labels[of('label')] ?? '', 32) + count}
         </text>
@@ -109,6 +114,8 @@ const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VN
   const label = view.labels[view.steps.label[at] as number] ?? '';
   const [x, y] = [frame.x(lane), frame.y(rowOf[at] as number)];
   const fails = at === view.failing;
+  const repeats = at >= (view.loopFrom ?? Infinity);
+  const number = numberOf(view, at);
   const radius = radiusOf(rowHeight) + (fails ? 2 : 0);
   const room = Math.floor(((view.lanes.length - lane - 0.5) * laneWidth + laneWidth * 0.4 - 30) / 6.6);
   return (
@@ -118,14 +125,14 @@ const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VN
         id={`step-${at}`}
         role="option"
         aria-selected={at === selected}
-        aria-label={`Step ${at + 1}, ${view.lanes[lane]?.name}: ${label}${fails ? ', fails' : ''}`}
+        aria-label={`Step ${number}, ${view.lanes[lane]?.name}: ${label}${repeats ? ', repeats' : ''}${fails ? ', fails' : ''}`}
         cx={x}
         cy={y}
         r={radius}
       />
       {(rowHeight >= 16 || (rowOf[at] as number) % Math.ceil(40 / rowHeight) === 0) && (
         <text class="number" x={gutter - 6} y={y + 4}>
-          {at === view.loopFrom ? `↻ ${at + 1}` : at + 1}
+          {repeats ? `↻ ${number}` : number}
         </text>
       )}
       {rowHeight >= 16 && (
@@ -181,6 +188,24 @@ const Heads = ({ frame, width }: { readonly frame: Frame; readonly width: number
         </text>
       </g>
     ))}
+  </g>
+);
+
+/** A line above `row`, which is the first after the faults have healed. */
+const Heal = ({
+  frame,
+  row,
+  width,
+}: {
+  readonly frame: Frame;
+  readonly row: number;
+  readonly width: number;
+}): VNode => (
+  <g class="heal">
+    <line x2={width} y1={frame.y(row - 0.5)} y2={frame.y(row - 0.5)} />
+    <text x={width - 6} y={frame.y(row - 0.5) - 4}>
+      the faults heal
+    </text>
   </g>
 );
 
@@ -245,6 +270,9 @@ export const Diagram = ({ view, stepping: { shown, selected, select }, rowHeight
           {band(selected, 'selection')}
           {band(view.failing, 'failure')}
           <Lanes frame={frame} />
+          {(view.healedFrom ?? -1) >= 0 && (
+            <Heal frame={frame} row={lowerBound(shown, view.healedFrom ?? 0)} width={width} />
+          )}
           {arrowsIn(frame, first, last)}
           {inView.map((at) => (
             <Step key={at} frame={frame} at={at} />

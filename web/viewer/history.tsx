@@ -1,6 +1,7 @@
 /** A history: the verdict, the operations as intervals, and the order that explains them. */
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { excerptsOf } from '../../src/web/excerpts.js';
 import type { HistoryView, OperationView, PartView } from '../../src/web/viewer-model.js';
 import { clamp, classes, Facts, formatCount } from '../shared/page.js';
 import { Intervals, statusOf } from './intervals.js';
@@ -23,6 +24,11 @@ const emptyOrders = {
 /** The order is listed this far on each side of the selected operation. */
 const reach = 12;
 
+const failedMax = 5;
+
+/** The list of keys would cut a longer name without a mark, and its verdict with it. */
+const keyLengthMax = 40;
+
 const keyMarks = { linearizable: '', not: ' (not linearizable)', unknown: ' (unknown)' } as const;
 
 interface OrderProps {
@@ -44,6 +50,10 @@ const Order = ({ operations, part: { answer, failing, state }, stepping }: Order
   const middle = at(selected).position ?? order.length;
   const [from, to] = [Math.max(0, middle - reach), Math.min(order.length, middle + reach)];
   const hasFailing = failing !== undefined;
+  // A read that cannot be placed has often seen a write that was reported as failed.
+  const failed = shown
+    .filter((i) => at(i).isFailed && at(i).call < (at(failing ?? i).return ?? Infinity))
+    .slice(-failedMax);
   const entry = (index: number): VNode => (
     <li key={index}>
       <button
@@ -68,6 +78,8 @@ const Order = ({ operations, part: { answer, failing, state }, stepping }: Order
             .map(entry)}
         </ul>
       )}
+      {hasFailing && failed.length > 0 && <h3>Earlier operations that failed</h3>}
+      {hasFailing && failed.length > 0 && <ul>{failed.map(entry)}</ul>}
       {hasFailing && state !== undefined && (
         <p>
           The state after the longest valid order is <code>{state}</code>.
@@ -94,6 +106,15 @@ export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => 
   const shown = useMemo(
     () => [...operations.keys()].filter((i) => operations[i]?.part === part.name),
     [operations, part],
+  );
+  const keyNames = useMemo(
+    () =>
+      excerptsOf(
+        parts.map(({ name }) => name),
+        keyLengthMax,
+        6,
+      ),
+    [parts],
   );
   const open = (key: string): void =>
     select(partNamed(key).failing ?? operations.findIndex((each) => each.part === key));
@@ -123,7 +144,7 @@ export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => 
                 <select value={part.name} onChange={({ currentTarget }) => open(currentTarget.value)}>
                   {parts.map(({ name, answer }) => (
                     <option key={name} value={name}>
-                      {name + keyMarks[answer]}
+                      {(keyNames.get(name) ?? name) + keyMarks[answer]}
                     </option>
                   ))}
                 </select>

@@ -9,10 +9,14 @@ const gutter = 96;
 const rowHeight = 64;
 const barHeight = 32;
 
+/** An upper bound for the width of a character in a bar. */
+const characterWidth = 7.4;
+
 /** Browsers cut off larger elements. */
 const widthMax = 16_000_000;
 
-export const statusOf = ({ isUnplaced, position, return: end }: OperationView): string => {
+export const statusOf = ({ isUnplaced, isFailed, position, return: end }: OperationView): string => {
+  if (isFailed) return 'failed, so it took no effect';
   if (isUnplaced) return 'cannot be placed';
   const place = position === undefined ? 'not in the order' : `number ${position} in the order`;
   return end === undefined ? `outcome unknown, ${place}` : place;
@@ -61,20 +65,28 @@ interface IntervalProps {
 const Interval = ({ bar: { index, operation, row, from, to, point }, x, width, stepping }: IntervalProps): VNode => {
   const [left, right] = [Math.max(x(from), gutter - 8), Math.min(x(to), width + 8)];
   const top = (row + 0.5) * rowHeight - barHeight / 2;
+  const room = Math.floor((right - left - 11) / characterWidth);
   const kind = operation.isUnplaced ? 'fails' : point === undefined ? 'unordered' : 'ordered';
   return (
-    <g
-      id={`operation-${index}`}
-      role="option"
-      class={classes('interval', kind, operation.return === undefined && 'open')}
-      aria-selected={index === stepping.selected}
-      aria-label={`${operation.text}, client ${operation.client}, ${statusOf(operation)}`}
-      onClick={() => stepping.select(index)}
-    >
-      <rect x={left} y={top} width={Math.max(right - left, 2)} height={barHeight} rx={5} />
+    <g class={classes('interval', kind, operation.isFailed && 'failed', operation.return === undefined && 'open')}>
+      {/* The text lies outside the option, because its name says in full what the text cuts short. */}
+      <rect
+        id={`operation-${index}`}
+        role="option"
+        aria-selected={index === stepping.selected}
+        aria-label={`${operation.text}, client ${operation.client}, ${statusOf(operation)}`}
+        onClick={() => stepping.select(index)}
+        x={left}
+        y={top}
+        width={Math.max(right - left, 2)}
+        height={barHeight}
+        rx={5}
+      >
+        <title>{operation.text}</title>
+      </rect>
       <svg role="presentation" x={left} y={top} width={Math.max(right - left - 4, 0)} height={barHeight}>
         <text x={7} y={18}>
-          {operation.text}
+          {room > 0 && cut(operation.text, room)}
         </text>
       </svg>
     </g>

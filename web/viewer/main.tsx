@@ -34,7 +34,7 @@ const Notes = ({ notes }: Pick<Heading, 'notes'>): VNode => (
   </ul>
 );
 
-start<ViewerData>(({ view, details }) => {
+start<ViewerData>(({ view, embedded }) => {
   if (view.tag === 'problem') return <Problem view={view} />;
   const { title, kind, source, facts, notes } = view.heading;
   return (
@@ -47,13 +47,8 @@ start<ViewerData>(({ view, details }) => {
       </TopBar>
       <main>
         {notes.length > 0 && <Notes notes={notes} />}
-        {view.tag === 'trace' && <TracePage view={view} details={details} />}
-        {view.tag === 'history' &&
-          (view.operations.length > 0 ? (
-            <HistoryPage view={view} />
-          ) : (
-            <p class="card empty">Every operation of this history failed, so there is nothing to check.</p>
-          ))}
+        {view.tag === 'trace' && <TracePage view={view} embedded={embedded} />}
+        {view.tag === 'history' && <HistoryPage view={view} />}
       </main>
     </>
   );

@@ -1,12 +1,14 @@
 /** A trace: the violation, the diagram with its filters, and the selected step. */
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import type { TraceView, ViewerData, ViolationView } from '../../src/web/viewer-model.js';
-import { DifferencePairs, Pair } from '../shared/difference.js';
-import { clamp, Facts, formatCount } from '../shared/page.js';
+import type { Embedded, TraceView } from '../../src/web/viewer-model.js';
+import { clamp, formatCount } from '../shared/page.js';
 import { Diagram } from './diagram.js';
+import { numberOf, stepNumbered } from './numbers.js';
+import { useSearch } from './search.js';
 import { StepPanel } from './step.js';
 import { KeyHints, Stepper, type Stepping } from './stepping.js';
+import { startOf, Violation } from './violation.js';
 
 const rowHeights = [3, 8, 16, 28, 44, 64];
 
@@ -18,41 +20,14 @@ interface Filter {
 
 const noFilter: Filter = { text: '', hiddenLanes: [], hidesIdle: false };
 
-/** The steps that pass. The text may match a step's actions, or a message that it sends or receives. */
-const filtered = ({ steps, arrows, labels }: TraceView, { text, hiddenLanes, hidesIdle }: Filter): number[] => {
-  const matches = labels.map((label) => label.toLowerCase().includes(text.trim().toLowerCase()));
-  const passes = steps.label.map((label) => matches[label]);
-  for (const [i, label] of text === '' ? [] : arrows.label.entries())
-    for (const end of matches[label] ? [arrows.from[i] as number, arrows.to[i] as number] : [])
-      if (end >= 0) passes[end] = true;
-  return [...steps.lane.keys()].filter(
-    (at) => passes[at] && !hiddenLanes.includes(steps.lane[at] as number) && !(hidesIdle && steps.idle[at] === 1),
+/** The steps that pass. `found` has those that mention the filter's text. */
+const filtered = ({ steps }: TraceView, { hiddenLanes, hidesIdle }: Filter, found?: ReadonlySet<number>): number[] =>
+  [...steps.lane.keys()].filter(
+    (at) =>
+      (found?.has(at) ?? true) &&
+      !hiddenLanes.includes(steps.lane[at] as number) &&
+      !(hidesIdle && steps.idle[at] === 1),
   );
-};
-
-const Violation = ({ violation }: { readonly violation: ViolationView }): VNode => {
-  const { rule, facts, difference, evidence, picture } = violation;
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-    <section class="banner bad verdict scrolls" aria-label="Violation" tabIndex={0}>
-      <div class="row">
-        <h2>This does not hold: {rule}</h2>
-        <Facts facts={facts} />
-      </div>
-      {(difference !== undefined || evidence.length > 0) && (
-        <dl class="pairs">
-          {difference && <DifferencePairs difference={difference} />}
-          {evidence.map(([name, text]) => (
-            <Pair key={name} name={name}>
-              {text}
-            </Pair>
-          ))}
-        </dl>
-      )}
-      {picture.length > 0 && <pre>{picture.join('\n')}</pre>}
-    </section>
-  );
-};
 
 interface FilterProps {
   readonly view: TraceView;
@@ -73,8 +48,8 @@ const Filters = ({ view, filter, setFilter }: FilterProps): VNode => {
     <div class="row">
       <input
         type="search"
-        aria-label="Filter by action or message"
-        placeholder="Action or message"
+        aria-label="Filter by action, message, client or value"
+        placeholder="Action, client or value"
         value={filter.text}
         onInput={(event) => setFilter({ ...filter, text: event.currentTarget.value })}
       />
@@ -103,40 +78,43 @@ const Filters = ({ view, filter, setFilter }: FilterProps): VNode => {
 };
 
 /** The step in the address, as in `#step=12`. */
-const linkedStep = (): number | undefined => {
+const linkedStep = (view: TraceView): number | undefined => {
   const digits = /^#step=(\d+)$/.exec(location.hash)?.[1];
-  return digits === undefined ? undefined : Number(digits) - 1;
+  return digits === undefined ? undefined : stepNumbered(view, Number(digits));
 };
 
-export const TracePage = ({
-  view,
-  details,
-}: {
+interface TraceProps {
   readonly view: TraceView;
-  readonly details: ViewerData['details'];
-}): VNode => {
+  readonly embedded: Embedded | undefined;
+}
+
+export const TracePage = ({ view, embedded }: TraceProps): VNode => {
   const count = view.steps.lane.length;
-  const first = clamp(linkedStep() ?? view.failing ?? details?.first ?? 0, 0, count - 1);
-  const [selected, setSelected] = useState(first);
+  const [selected, setSelected] = useState(
+    () => linkedStep(view) ?? startOf(view) ?? Number(Object.keys(embedded?.details ?? {})[0] ?? 0),
+  );
+  const number = numberOf(view, selected);
+  const lastNumber = numberOf(view, count - 1);
   const [level, setLevel] = useState(rowHeights.length - (count <= 10 ? 1 : 2));
   const [filter, setFilter] = useState(noFilter);
-  const shown = useMemo(() => filtered(view, filter), [view, filter]);
+  const { found, pending } = useSearch(view, embedded, filter.text);
+  const shown = useMemo(() => filtered(view, filter, found), [view, filter, found]);
   useEffect(() => {
     const { hash } = location;
     // If the user has changed the address meanwhile, its `hashchange` event is still to come.
     const save = (): void => {
-      if (count > 0 && location.hash === hash) history.replaceState(null, '', `#step=${selected + 1}`);
+      if (count > 0 && location.hash === hash) history.replaceState(null, '', `#step=${number}`);
     };
     // Browsers limit how often the address may change, and a held key steps faster than that.
     const timer = setTimeout(save, 300);
     return () => clearTimeout(timer);
-  }, [selected, count]);
+  }, [number, count]);
   const select = (step: number): void => {
     if (!shown.includes(step)) setFilter(noFilter);
     setSelected(step);
   };
   useLayoutEffect(() => {
-    const follow = (): void => select(clamp(linkedStep() ?? selected, 0, count - 1));
+    const follow = (): void => select(linkedStep(view) ?? selected);
     window.addEventListener('hashchange', follow);
     return () => window.removeEventListener('hashchange', follow);
   });
@@ -144,7 +122,7 @@ export const TracePage = ({
   const stepping: Stepping = { shown, selected, select, failing: view.failing, zoom };
   return (
     <>
-      {view.violation && <Violation violation={view.violation} />}
+      {view.violation && <Violation view={view} violation={view.violation} select={select} />}
       {count === 0 ? (
         <p class="card empty">This file has no steps to show.</p>
       ) : (
@@ -156,20 +134,25 @@ export const TracePage = ({
                 Step
                 <input
                   type="number"
-                  min={1}
-                  max={count}
-                  value={selected + 1}
-                  onChange={(event) => select(clamp(Math.round(Number(event.currentTarget.value)) - 1, 0, count - 1))}
+                  min={numberOf(view, 0)}
+                  max={lastNumber}
+                  value={number}
+                  onChange={(event) => select(stepNumbered(view, Math.round(Number(event.currentTarget.value))))}
                 />
-                of {formatCount(count)}
+                of {formatCount(lastNumber)}
                 {shown.length < count && `, ${formatCount(shown.length)} shown`}
               </label>
               <Filters view={view} filter={filter} setFilter={setFilter} />
+              {pending !== undefined && (
+                <span class="muted" role="status">
+                  {pending}
+                </span>
+              )}
             </div>
             <Diagram view={view} stepping={stepping} rowHeight={rowHeights[level] as number} />
             <KeyHints />
           </section>
-          <StepPanel view={view} details={details} at={selected} select={select} />
+          <StepPanel view={view} embedded={embedded} at={selected} select={select} />
         </div>
       )}
     </>

@@ -16,6 +16,7 @@ import {
   type ReplayedCounterexample,
   type ShownExecution,
   shownIn,
+  stepsWithSidesMax,
 } from './counterexample-results.js';
 import { executeHealed } from './healed-run.js';
 import type { PlainConstants } from './plain-constants.js';
@@ -58,8 +59,8 @@ export interface Counterexamples {
    * the system.
    */
   replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>>;
-  /** Executes the file for display. `Left` explains a failure. */
-  show(file: Counterexample): Promise<E.Either<string, ShownExecution>>;
+  /** Executes the file for display. Of a whole run, it keeps the last `windowSteps`. `Left` explains a failure. */
+  show(file: Counterexample, windowSteps?: number): Promise<E.Either<string, ShownExecution>>;
 }
 
 /**
@@ -70,9 +71,6 @@ export const counterexamplesOf = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   plain?: PlainConstants<T['constants']>,
 ): Counterexamples => new Maker(system, plain);
-
-/** A counterexample that was not shrunk shows the host's state only in this many of its last steps. */
-const stepsWithSidesMax = 500;
 
 /** The decoded schedule of a file. */
 interface ReadSchedule<C> {
@@ -159,10 +157,10 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     });
   }
 
-  async show(file: Counterexample): Promise<E.Either<string, ShownExecution>> {
+  async show(file: Counterexample, windowSteps?: number): Promise<E.Either<string, ShownExecution>> {
     const read = await this.#read(file);
     if (E.isLeft(read)) return read;
-    if (read.right === undefined) return this.#wholeRuns.show(file);
+    if (read.right === undefined) return this.#wholeRuns.show(file, windowSteps);
     const { cluster, schedule, clients } = read.right;
     const system = await this.#systemOf(file);
     const steps: ExecutedStep<T>[] = [];

@@ -19,6 +19,7 @@ import {
   type ReplayedCounterexample,
   type ShownExecution,
   shownIn,
+  stepsWithSidesMax,
 } from './counterexample-results.js';
 import { lacksLinks } from './hints.js';
 import { headOf, runOptionsOf, violationOf } from './plain-form.js';
@@ -34,8 +35,8 @@ import {
 } from './scheduled-run.js';
 import { StallCauses } from './stall-causes.js';
 
-/** Only this many final steps are displayed. */
-const windowSteps = 200;
+/** By default, only this many final steps are displayed. */
+const windowStepsDefault = 200;
 
 export class WholeRuns<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
@@ -101,8 +102,8 @@ export class WholeRuns<T extends SystemTypes> {
     });
   }
 
-  /** The last steps of the run, executed as a schedule. `Left`: why that is not possible. */
-  async show(file: Counterexample): Promise<E.Either<string, ShownExecution>> {
+  /** The last `windowSteps` of the run, executed as a schedule. `Left`: why that is not possible. */
+  async show(file: Counterexample, windowSteps = windowStepsDefault): Promise<E.Either<string, ShownExecution>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
     const recorder = new Recorder<T>();
@@ -124,7 +125,7 @@ export class WholeRuns<T extends SystemTypes> {
         clients: withClients,
         // Waiting hosts retransmit, and a healed network loses little, so the last send is the likely origin.
         origin: 'last',
-        sidesFrom: schedule.length - windowSteps,
+        sidesFrom: schedule.length - Math.min(windowSteps, stepsWithSidesMax),
         onStep: (step) => {
           window.add(step);
           causes?.add(step);

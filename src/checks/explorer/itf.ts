@@ -10,16 +10,20 @@ export interface TraceOf {
   readonly isViolation: boolean;
   /** The index at which the trace's cycle starts. */
   readonly loopFrom?: number | undefined;
+  /** For the viewer: a headline, and the lines of the evidence. */
+  readonly report?: readonly string[];
 }
 
 /** The text of an ITF file: the variable `state` after each step, and the action taken with its fields. */
-export const traceItf = (trace: readonly ShownStep[], { model, property, isViolation, loopFrom }: TraceOf): string => {
+export const traceItf = (trace: readonly ShownStep[], of: TraceOf): string => {
+  const { model, property, isViolation, loopFrom, report } = of;
   const meta = {
     format: 'ITF',
     'format-description': 'https://apalache-mc.org/docs/adr/015adr-trace.html',
     source: model,
     description: property,
     status: isViolation ? 'violation' : 'ok',
+    report,
   };
   const states = trace.map(({ taken, value }, index) => ({
     '#meta': { index },

@@ -1,7 +1,7 @@
 /** Pairs the events of a Jepsen history into operations, in file order. */
 import { TextError } from '../../text/text-error.js';
 import { type Edn, ednText, plainOf } from './edn.js';
-import type { RecordedHistory, RecordedOperation } from './history.js';
+import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';
 import { askingOps, type Call } from './value.js';
 
 /** The values of `:type`. */
@@ -79,6 +79,7 @@ interface OpenCall {
 class Assembly {
   readonly #keyed: boolean;
   readonly #operations: (RecordedOperation | undefined)[] = [];
+  readonly #failures: FailedOperation[] = [];
   readonly #open = new Map<string, OpenCall>();
   #time = 0;
 
@@ -105,14 +106,20 @@ class Assembly {
     if (open.event.f !== f)
       throw new TextError(line, `process ${process} returns from ${f}, but had called ${open.event.f}`);
     this.#open.delete(process);
-    if (type === 'fail') this.#operations[open.index] = undefined;
+    if (type === 'fail') this.#fail(open);
     if (type === 'ok') this.#answer(open, event);
   }
 
   end(): RecordedHistory {
     const operations = this.#operations.filter((o) => o !== undefined);
-    const failed = this.#operations.length - operations.length;
-    return { model: undefined, operations, failed, absentReadsEmpty: true };
+    const failures = this.#failures;
+    return { model: undefined, operations, failed: failures.length, failures, absentReadsEmpty: true };
+  }
+
+  #fail({ index }: OpenCall): void {
+    const { client, call, calledAt, line } = this.#operations[index] as RecordedOperation;
+    this.#failures.push({ client, call, calledAt, returnedAt: this.#time, line });
+    this.#operations[index] = undefined;
   }
 
   #answer({ index, asked }: OpenCall, event: Event): void {

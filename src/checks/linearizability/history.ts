@@ -27,6 +27,11 @@ export interface RecordedOperation {
   readonly effect?: number;
 }
 
+/** An operation that is known not to have taken effect. The check ignores it, and the viewer shows it. */
+export interface FailedOperation extends Pick<RecordedOperation, 'client' | 'call' | 'calledAt' | 'line'> {
+  readonly returnedAt: number;
+}
+
 /** A recorded history. Operations read from a file keep its order, which need not be that of their calls. */
 export interface RecordedHistory {
   /** The model that the recorder names. */
@@ -34,6 +39,8 @@ export interface RecordedHistory {
   readonly operations: readonly RecordedOperation[];
   /** The number of further operations that are known not to have taken effect. */
   readonly failed: number;
+  /** Those operations, if the history was read from a file. */
+  readonly failures?: readonly FailedOperation[];
   /** Whether an absent key reads as the empty string, as in Porcupine's histories, rather than as nil. */
   readonly absentReadsEmpty: boolean;
   /** The maximum value size for the `table` model; 16 MiB by default. */

@@ -2,7 +2,7 @@
 import { compareNumbers, Decimal } from '../../text/decimal.js';
 import { excerpt, TextError } from '../../text/text-error.js';
 import { numberValue } from './edn.js';
-import type { RecordedHistory, RecordedOperation } from './history.js';
+import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';
 import type { Call, Result, Value } from './value.js';
 
 /** A parsed JSON object. */
@@ -125,6 +125,17 @@ export class OperationHistory {
         const answer = outcome === 'ok' && returnedAt !== null ? { time: timeOf(returnedAt), result } : undefined;
         return { client, call, calledAt: timeOf(calledAt), answer, line };
       });
-    return { model: undefined, operations, failed: read.length - operations.length, absentReadsEmpty: false };
+    const failures = read
+      .filter(({ outcome }) => outcome === 'fail')
+      .map(
+        ({ client, call, calledAt, returnedAt, line }): FailedOperation => ({
+          client,
+          call,
+          calledAt: timeOf(calledAt),
+          returnedAt: timeOf(returnedAt ?? calledAt),
+          line,
+        }),
+      );
+    return { model: undefined, operations, failed: failures.length, failures, absentReadsEmpty: false };
   }
 }

@@ -38,7 +38,7 @@ const exportTrace = async (path: string, { format, out, recorded, system, json }
     throw new UsageError(
       `${path} is not a counterexample. This command exports only files from \`ironkeel simulate --out\`. To export a node trace, use \`ironkeel inspect FILE --export OUT\`.`,
     );
-  const counterexample = await showCounterexample(path, parsed, { recorded, system });
+  const counterexample = await showCounterexample(path, parsed, { recorded, system, isWhole: format === 'html' });
   const { execution: shown, facts, isConclusive } = counterexample;
   const text = exported(format, counterexample);
   if (out === undefined) process.stdout.write(text);

@@ -7,7 +7,8 @@ import { systemHelp } from '../../registry/systems.js';
 import { exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { htmlReply, jsonReply, type Routes, textReply } from '../../web/server.js';
-import { exportedViewer, servedViewer, type Viewable } from '../../web/viewer-page.js';
+import { matcherOf } from '../../web/step-search.js';
+import { exportedViewer, servedViewer, type Viewable, wholeLengthMax } from '../../web/viewer-page.js';
 import { lastDefault, type OpenOptions, openViewable } from '../viewer/open.js';
 import { interrupted, listen, type WebFlags, withWebFlags } from '../web-port.js';
 import { writeText } from './counterexamples/counterexample-file.js';
@@ -23,8 +24,13 @@ const warn = (sentences: readonly string[]): void => {
 const routesOf = (viewable: Viewable): Routes => ({
   'GET /': () => htmlReply(servedViewer(viewable)),
   'GET /step': (query) => {
-    const detail = viewable.detail?.(Number(query.get('at') ?? Number.NaN));
+    const detail = viewable.detail?.(Number(query.get('at') ?? Number.NaN), wholeLengthMax);
     return detail === undefined ? textReply(404, 'There is no such step.') : jsonReply(detail);
+  },
+  'GET /search': (query) => {
+    const matches = matcherOf(query.get('text') ?? '');
+    const steps = viewable.view.tag === 'trace' ? [...viewable.view.steps.lane.keys()] : [];
+    return jsonReply(steps.filter((at) => matches(viewable.searchText?.(at) ?? '')));
   },
 });
 

@@ -4,6 +4,7 @@ import type { Counterexample } from '../../checks/counterexamples/counterexample
 import type { ShownExecution } from '../../checks/counterexamples/counterexamples.js';
 import type { PageFacts } from '../../checks/counterexamples/export/html.js';
 import { recordedExecution } from '../../checks/counterexamples/recorded.js';
+import { oldSpaceBytes } from '../../platform/heap.js';
 import { E } from '../../spec/prelude.js';
 import {
   counterexampleIn,
@@ -20,15 +21,25 @@ export interface ShownCounterexample {
   readonly isConclusive: boolean;
 }
 
+export interface ShowOptions {
+  readonly recorded?: boolean | undefined;
+  readonly system?: string | undefined;
+  /** Keep every step of a whole run that fits the heap, and not only its last few. */
+  readonly isWhole: boolean;
+}
+
+/** The heap that a step may need, with its states and packets. */
+const stepBytes = 16_384;
+
 /** Executes the steps again. `Left`: why this build cannot. */
 const executed = async (
   path: string,
   parsed: unknown,
-  system: string | undefined,
+  { system, isWhole }: ShowOptions,
 ): Promise<E.Either<string, ShownExecution>> => {
   try {
     const { of, file } = await openCounterexample(path, parsed, system);
-    return await of.show(file);
+    return await of.show(file, isWhole ? Math.floor(oldSpaceBytes() / stepBytes) : undefined);
   } catch (error) {
     if (error instanceof NotExecutable) return E.left(error.why);
     throw error;
@@ -47,10 +58,10 @@ const shortcomingOf = (path: string, file: Counterexample, shown: ShownExecution
 export const showCounterexample = async (
   path: string,
   parsed: unknown,
-  { recorded, system }: { readonly recorded?: boolean | undefined; readonly system?: string | undefined },
+  options: ShowOptions,
 ): Promise<ShownCounterexample> => {
   const file = counterexampleIn(path, parsed);
-  const result = recorded === true ? E.right(recordedExecution(file)) : await executed(path, parsed, system);
+  const result = options.recorded === true ? E.right(recordedExecution(file)) : await executed(path, parsed, options);
   const execution = E.isLeft(result) ? recordedExecution(file) : result.right;
   const fallback = E.isLeft(result)
     ? `${path} cannot be executed again: ${result.left}. The output shows what the file records: the received messages and the violation, without states or sends.`

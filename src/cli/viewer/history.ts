@@ -1,6 +1,6 @@
 /** Checks a history of client operations, and lays it out for the viewer. */
 import { basename } from 'node:path';
-import { judgeByName, type Linearizability, type RecordedHistory } from '../../checks/linearizability/index.js';
+import { callText, judgeByName, type Linearizability } from '../../checks/linearizability/index.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { E } from '../../spec/prelude.js';
 import { fromFile } from '../../system/define/tools/input-file.js';
@@ -13,11 +13,36 @@ import { abbreviated } from './long-values.js';
 const wholeTextLengthMax = 20_000;
 const namedKeysMax = 5;
 
+/** An operation of any outcome. */
+interface Entry {
+  readonly client: string;
+  readonly key: string | undefined;
+  readonly words: string;
+  readonly calledAt: number;
+  readonly returnedAt: number | undefined;
+  readonly line: number | undefined;
+}
+
+/** The operations that were checked, under their indices, and then those that failed. */
+const entriesOf = ({ history: { operations, failures = [] }, judged }: CheckedHistory): readonly Entry[] => [
+  ...operations.map(({ call, answer, ...rest }, i) => ({
+    ...rest,
+    key: call.key,
+    words: judged.words[i] ?? '',
+    returnedAt: answer?.time,
+  })),
+  ...failures.map(({ call, ...rest }) => ({
+    ...rest,
+    key: call.key,
+    words: callText(call, undefined).replace(/\?$/, 'failed'),
+  })),
+];
+
 /** The rank of each call and each return. Operations that only touch are concurrent, so a call goes first on a tie. */
-const ranksOf = ({ operations }: RecordedHistory): { readonly calls: number[]; readonly returns: number[] } => {
-  const ends = operations.flatMap(({ calledAt, answer }, index) => [
+const ranksOf = (entries: readonly Entry[]): { readonly calls: number[]; readonly returns: number[] } => {
+  const ends = entries.flatMap(({ calledAt, returnedAt }, index) => [
     { time: calledAt, isReturn: false, index },
-    ...(answer === undefined ? [] : [{ time: answer.time, isReturn: true, index }]),
+    ...(returnedAt === undefined ? [] : [{ time: returnedAt, isReturn: true, index }]),
   ]);
   ends.sort((a, b) => a.time - b.time || Number(a.isReturn) - Number(b.isReturn));
   const ranks = { calls: [] as number[], returns: [] as number[] };
@@ -122,18 +147,21 @@ const explanationOf = (answer: PartView['answer'], parts: readonly PartView[]): 
 export const openHistory = (request: LincheckRequest): HistoryView => {
   const checked = checkHistoryFile(fromFile(request.path, openFile), request);
   const { history, model } = checked;
-  const { result, words } = checked.judged;
+  const { result } = checked.judged;
+  const entries = entriesOf(checked);
+  const words = entries.map((entry) => entry.words);
+  const checkedCount = history.operations.length;
   // Some models order the operations on all keys together.
   const isByKey = result.answer === 'not' ? result.explanation.part !== undefined : result.parts > 1;
-  const keys = history.operations.map(({ call }) => (isByKey ? String(call.key ?? '') : ''));
-  const indices = new Map<string, number[]>(keys.map((key) => [key, []]));
-  for (const [index, key] of keys.entries()) indices.get(key)?.push(index);
-  const verdicts = verdictsOf(checked, indices, request.timeLimit);
-  const { calls, returns } = ranksOf(history);
+  const keys = entries.map(({ key }) => (isByKey ? (key ?? '') : ''));
+  const indices = Map.groupBy(history.operations.keys(), (index) => keys[index] as string);
+  const onlyFailed = [...new Set(keys)].filter((key) => !indices.has(key)).map((key) => valid(key, []));
+  const verdicts = [...verdictsOf(checked, indices, request.timeLimit), ...onlyFailed];
+  const { calls, returns } = ranksOf(entries);
   const positions = new Map(verdicts.flatMap(({ order }) => order.map((index, i) => [index, i + 1] as const)));
   const unplaced = new Set(verdicts.flatMap((verdict) => verdict.unplaced));
   const texts = abbreviated([...words, ...verdicts.map(({ state }) => state ?? '')]);
-  const operations = history.operations.map(({ client, line }, index): OperationView => {
+  const operations = entries.map(({ client, line }, index): OperationView => {
     const whole = words[index] ?? '';
     const end = returns[index];
     const position = positions.get(index);
@@ -146,6 +174,7 @@ export const openHistory = (request: LincheckRequest): HistoryView => {
       ...(end !== undefined && { return: end }),
       ...(position !== undefined && { position }),
       ...(unplaced.has(index) && { isUnplaced: true }),
+      ...(index >= checkedCount && { isFailed: true }),
       ...(line !== undefined && { line }),
     };
   });
@@ -169,7 +198,10 @@ export const openHistory = (request: LincheckRequest): HistoryView => {
       kind: 'History',
       title: model,
       source: basename(request.path),
-      facts: [`${counted(operations.length, 'operation')} of ${counted(clients, 'client')}`],
+      facts: [
+        `${counted(operations.length, 'operation')} of ${counted(clients, 'client')}`,
+        ...(history.failed === 0 ? [] : [`${history.failed} failed`]),
+      ],
       notes: [],
     },
     answer: isVacuous ? 'unknown' : answer,

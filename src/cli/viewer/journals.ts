@@ -132,7 +132,8 @@ export const openJournals = async (paths: readonly string[], options: JournalOpt
     hosts,
     steps,
     decode: await messagesOf(system, version),
-    violation: found && violationView(found, [`at ${found.node}`]),
+    violation:
+      found && violationView(found, [`at ${found.node}${address === undefined ? '' : `, in its step ${found.step}`}`]),
     failing: failing < 0 ? undefined : { step: failing, verdict: 'The audit found the violation at this step.' },
   };
 };

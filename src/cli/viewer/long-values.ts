@@ -1,4 +1,5 @@
 /** Abbreviates the long values of a history so that different values still look different. */
+import { excerptsOf } from '../../web/excerpts.js';
 
 /** A value in an operation's text. */
 const quoted = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
@@ -9,37 +10,14 @@ const textLengthMax = 500;
 /** The characters that are kept at the start of a value, and on each side of a difference. */
 const contextLength = 10;
 
-const commonLength = (a: string, b = ''): number => {
-  let length = 0;
-  while (length < a.length && a[length] === b[length]) length++;
-  return length;
-};
-
-/** The start and the end of `text`, and the surroundings of each of `places`. */
-const excerptOf = (text: string, places: readonly number[]): string => {
-  let excerpt = '';
-  let end = 0;
-  for (const place of [0, ...places.toSorted((a, b) => a - b), text.length]) {
-    const start = Math.max(end, place - contextLength);
-    excerpt += (start > end ? '…' : '') + text.slice(start, place + contextLength);
-    end = place + contextLength;
-  }
-  return excerpt;
-};
-
-/**
- * An abbreviation for each text above `lengthMax`. It shows where the text differs from the most similar ones, which
- * are its neighbors in sorted order. Two excerpts can still be equal, so each also has a number.
- */
-const abbreviationsOf = (texts: readonly string[], lengthMax: number, noun: string): ReadonlyMap<string, string> => {
-  const long = [...new Set(texts.filter((text) => text.length > lengthMax))].sort();
-  return new Map(
-    long.map((text, i) => {
-      const places = [commonLength(text, long[i - 1]), commonLength(text, long[i + 1])];
-      return [text, `${excerptOf(text, places)} (${noun} ${i + 1})`];
-    }),
+/** An abbreviation for each text above `lengthMax`. Two excerpts can be equal, so each also has a number. */
+const abbreviationsOf = (texts: readonly string[], lengthMax: number, noun: string): ReadonlyMap<string, string> =>
+  new Map(
+    [...excerptsOf(texts, lengthMax, contextLength)].map(([text, excerpt], i) => [
+      text,
+      `${excerpt} (${noun} ${i + 1})`,
+    ]),
   );
-};
 
 /** `texts` with their long values abbreviated. Equal values stay equal, and different ones stay different. */
 export const abbreviated = (texts: readonly string[]): readonly string[] => {

@@ -44,7 +44,7 @@ const withDifference = (panes: readonly StatePane[], { difference }: ViolationVi
 const refused = (step: TraceStep, violation: ViolationView): TraceStep => ({
   ...step,
   isWithheld: true,
-  states: () => withDifference(step.states(), violation),
+  states: (lengthMax) => withDifference(step.states(lengthMax), violation),
 });
 
 /** Throws a `UsageError` if the file is damaged, or its system is unknown. */
@@ -77,6 +77,7 @@ export const openNodeTrace = async (path: string, parsed: unknown, module: strin
       const step = recordStep(trace.node, record, replayed[at]);
       return at === last ? refused(step, violation) : step;
     }),
+    numbers: records.map(({ step }) => step),
     decode: await messagesOf(system, trace.version),
     violation,
     failing: last < 0 ? undefined : { step: last, verdict },

@@ -52,7 +52,7 @@ const kindOf = (path: string): 'journals' | 'json' | 'history' => {
 const openJson = async (path: string, options: OpenOptions): Promise<Viewable> => {
   const parsed = readJson(path);
   if (isCounterexample(parsed)) {
-    const { execution, facts } = await showCounterexample(path, parsed, options);
+    const { execution, facts } = await showCounterexample(path, parsed, { ...options, isWhole: true });
     return viewableOf(execution, facts);
   }
   if (isItf(parsed)) {

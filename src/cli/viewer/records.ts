@@ -23,10 +23,10 @@ const hostPane: StatePane = {
 
 const noSpec: StatePane = { name: 'Spec', note: "The spec's state needs the journals of all nodes.", rows: [] };
 
-const panesOf = ({ before, after, spec }: ReplayedStep): readonly StatePane[] => [
+const panesOf = ({ before, after, spec }: ReplayedStep, lengthMax: number): readonly StatePane[] => [
   hostPane,
-  { name: 'Protocol', rows: stateRows(before, after) },
-  spec === undefined ? noSpec : { name: 'Spec', rows: stateRows(spec.before, spec.after) },
+  { name: 'Protocol', rows: stateRows(before, after, lengthMax) },
+  spec === undefined ? noSpec : { name: 'Spec', rows: stateRows(spec.before, spec.after, lengthMax) },
 ];
 
 /** A record as a step of a trace. Without `replayed` it has no states. */
@@ -36,7 +36,7 @@ export const recordStep = (node: string, record: StepRecord<unknown>, replayed?:
   ...ioOf(record.events),
   // The protocol takes fewer steps than the host recorded only if it refused one.
   actions: replayed !== undefined && replayed.taken.length >= record.actions.length ? replayed.taken : record.actions,
-  states: () => (replayed === undefined ? [] : panesOf(replayed)),
+  states: (lengthMax) => (replayed === undefined ? [] : panesOf(replayed, lengthMax)),
 });
 
 /** Decodes the messages in a file of this format version. */

@@ -7,16 +7,19 @@ import { kindIfAny, type PlainObject, type Primitive } from '../../protocol/valu
 /** The default length limit, in characters. */
 const budgetDefault = 600;
 
+/** Longer texts and byte strings are cut before they are escaped, not after. */
+const textMaxDefault = 200;
+
 /** Maps up to this size are shown sorted by key, and larger ones in iteration order. */
 const sortedSizeMax = 1_000;
 
 /**
  * Formats `value` as printable ASCII, truncated with `...` after `budget` characters. Equal values give the same text,
  * except that a very large map is shown in its iteration order. Anything that is not a protocol value is shown as its
- * type name.
+ * type name. A string or a byte string is cut after `textMax`.
  */
-export const showValue = (value: unknown, budget: number = budgetDefault): string => {
-  const page = new Page(budget);
+export const showValue = (value: unknown, budget: number = budgetDefault, textMax: number = textMaxDefault): string => {
+  const page = new Page(budget, textMax);
   write(value, page);
   return page.text;
 };
@@ -25,8 +28,10 @@ export const showValue = (value: unknown, budget: number = budgetDefault): strin
 class Page {
   #text = '';
   #left: number;
+  readonly textMax: number;
 
-  constructor(budget: number) {
+  constructor(budget: number, textMax: number) {
+    this.textMax = textMax;
     this.#left = budget;
   }
 
@@ -52,10 +57,10 @@ const write = (value: unknown, page: Page): void => {
   }
   switch (v.kind) {
     case 'primitive':
-      page.add(showPrimitive(v.value));
+      page.add(showPrimitive(v.value, page.textMax));
       return;
     case 'bytes':
-      page.add(showBytes(v.value));
+      page.add(showBytes(v.value, page.textMax));
       return;
     case 'array':
       page.add('[');
@@ -65,7 +70,7 @@ const write = (value: unknown, page: Page): void => {
     case 'object':
       page.add('{');
       writeItems(tagFirst(v.value), page, (key) => {
-        page.add(`${isName.test(key) ? key : showText(key)}: `);
+        page.add(`${isName.test(key) ? key : showText(key, page.textMax)}: `);
         write(v.value[key], page);
       });
       page.add('}');
@@ -73,7 +78,7 @@ const write = (value: unknown, page: Page): void => {
     case 'map':
       page.add(`map(${v.value.size}) {`);
       writeItems(inOrder(v.value), page, (key) => {
-        page.add(`${typeof key === 'string' ? showText(key) : key} -> `);
+        page.add(`${typeof key === 'string' ? showText(key, page.textMax) : key} -> `);
         write(v.value.get(key), page);
       });
       page.add('}');
@@ -102,11 +107,8 @@ const tagFirst = (o: PlainObject): readonly string[] => {
 const inOrder = (map: MapValue<string | number, unknown>): Iterable<string | number> =>
   map.size <= sortedSizeMax ? [...map.keys()].sort(compareKeys) : map.keys();
 
-/** Longer texts and byte strings are cut before they are escaped, not after. */
-const textMax = 200;
-
 /** Quotes `text`, truncates it at `textMax`, and escapes everything but printable ASCII. */
-const showText = (text: string): string => {
+const showText = (text: string, textMax: number): string => {
   const quoted = JSON.stringify(text.slice(0, textMax)).replace(
     /[^ -~]/g,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -114,8 +116,8 @@ const showText = (text: string): string => {
   return text.length > textMax ? `${quoted}... (${text.length} characters)` : quoted;
 };
 
-const showPrimitive = (value: Primitive): string => {
-  if (typeof value === 'string') return showText(value);
+const showPrimitive = (value: Primitive, textMax: number): string => {
+  if (typeof value === 'string') return showText(value, textMax);
   if (typeof value === 'bigint') return `${value}n`;
   return String(value);
 };
@@ -123,7 +125,7 @@ const showPrimitive = (value: Primitive): string => {
 const printable = /^[ -~]*$/;
 
 /** Shows bytes as text if they are printable ASCII, and otherwise in hexadecimal. */
-const showBytes = (bytes: Uint8Array): string => {
+const showBytes = (bytes: Uint8Array, textMax: number): string => {
   const head = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, textMax));
   const text = head.toString('latin1');
   const shown = printable.test(text) ? `bytes ${JSON.stringify(text)}` : `0x${head.toString('hex')}`;

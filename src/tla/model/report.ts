@@ -61,19 +61,28 @@ export const traceLines = ({ trace, loopFrom, failedAction, evidence }: SpecViol
   return trace.length === 0 ? lines : [...lines, ...unmatchedLines(evidence)];
 };
 
-/** The text of an ITF file, with one ITF variable for each variable of the spec. */
-export const violationItf = (module: string, { rule, trace, loopFrom }: SpecViolation): string => {
+const itfFields = (values: TraceState['variables']): Readonly<Record<string, unknown>> =>
+  Object.fromEntries([...values].map(([name, value]) => [name, itfOf(value)]));
+
+/**
+ * The text of an ITF file, with one ITF variable for each variable of the spec. Its metadata has what the viewer needs
+ * besides: `report`, which is the headline and the lines below it, the action that failed, and the fields of the ALIAS.
+ */
+export const violationItf = (module: string, violation: SpecViolation, report = headlineOf(violation)): string => {
+  const { rule, trace, loopFrom, failedAction } = violation;
   const meta = {
     format: 'ITF',
     'format-description': 'https://apalache-mc.org/docs/adr/015adr-trace.html',
     source: module,
     description: rule,
     status: 'violation',
+    report,
+    failedAction: failedAction?.name,
   };
-  const states = trace.map(({ action, variables }, index) => ({
-    '#meta': { index },
+  const states = trace.map(({ action, variables, shown }, index) => ({
+    '#meta': { index, ...(shown !== variables && { alias: itfFields(shown) }) },
     'mbt::actionTaken': action?.name ?? 'init',
-    ...Object.fromEntries([...variables].map(([name, value]) => [name, itfOf(value)])),
+    ...itfFields(variables),
   }));
   const vars = ['mbt::actionTaken', ...(trace[0]?.variables.keys() ?? [])];
   return `${JSON.stringify({ '#meta': meta, vars, ...(loopFrom !== undefined && { loop: loopFrom }), states }, null, 1)}\n`;

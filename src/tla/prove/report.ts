@@ -143,7 +143,7 @@ export const counterexampleOf = (claim: Claim, subject: Subject, confirmed: Conf
     parameters,
     after: shown(scene.after),
     ...(integersMax !== undefined && { integersMax }),
-    itf: violationItf(claim.files.root.name.text, violation),
+    itf: violationItf(claim.files.root.name.text, violation, [rule]),
   };
 };
 

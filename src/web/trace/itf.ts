@@ -2,120 +2,92 @@
 
 import { oldSpaceBytes } from '../../platform/heap.js';
 import { E } from '../../spec/prelude.js';
-import type { StatePane } from '../viewer-model.js';
-import { type Parts, stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
+import type { StatePane, ViolationView } from '../viewer-model.js';
+import { type Dialect, type Fields, ItfValues, isFields } from './itf-values.js';
+import { stateRows } from './state-rows.js';
 import { counted, type Trace, type TraceStep } from './trace.js';
 
-type Fields = Readonly<Record<string, unknown>>;
+/** The tool that wrote a trace. `tla`, `modelChecker` and `counterexample` are Ironkeel's. */
+type Writer = 'tla' | 'modelChecker' | 'counterexample' | 'apalache' | 'quint' | 'unknown';
 
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+const isOption = (tag: string): boolean => tag === 'Some' || tag === 'None';
 
-const listAt = (value: Fields, tag: string): readonly unknown[] | undefined =>
-  Array.isArray(value[tag]) ? value[tag] : undefined;
-
-const pairsOf = (value: Fields): readonly (readonly unknown[])[] | undefined =>
-  listAt(value, '#map')?.map((pair) => (Array.isArray(pair) ? pair : [pair]));
-
-const isVariant = (value: Fields): boolean =>
-  typeof value.tag === 'string' && 'value' in value && Object.keys(value).length === 2;
-
-/** The whole text of a value. Sets, maps and records are sorted, so equal values have equal texts. */
-const textOf = (value: unknown): string => {
-  if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
-  if (!isFields(value)) return JSON.stringify(value) ?? 'nothing';
-  const atom = value['#bigint'] ?? value['#unserializable'];
-  if (typeof atom === 'string') return atom;
-  const tuple = listAt(value, '#tup');
-  if (tuple !== undefined) return `(${tuple.map(textOf).join(', ')})`;
-  if (isVariant(value)) return `${value.tag}(${textOf(value.value)})`.replace(/\(\(\)\)$/, '');
-  const items =
-    listAt(value, '#set')?.map(textOf) ??
-    pairsOf(value)?.map(([key, item]) => `${textOf(key)} -> ${textOf(item)}`) ??
-    Object.entries(value).map(([name, item]) => `${name}: ${textOf(item)}`);
-  return `{${items.toSorted().join(', ')}}`;
+/** TLA+ counts a sequence from 1. It has no variants, and TypeScript's values have only options. */
+const dialects: Readonly<Record<Writer, Dialect>> = {
+  tla: { firstIndex: 1, isVariantTag: () => false },
+  modelChecker: { firstIndex: 0, isVariantTag: isOption },
+  counterexample: { firstIndex: 0, isVariantTag: isOption },
+  apalache: { firstIndex: 1, isVariantTag: () => true },
+  quint: { firstIndex: 0, isVariantTag: () => true },
+  unknown: { firstIndex: 0, isVariantTag: () => true },
 };
 
-const keyOf = (value: unknown): string => (typeof value === 'string' ? value : textOf(value));
-
-/** The tool that wrote a trace. It decides how lists are numbered, and which variables are the tool's own. */
-type Writer = 'tla' | 'quint' | 'modelChecker' | 'counterexample' | 'unknown';
+/** A file whose fields have been checked. */
+interface ItfFile {
+  readonly meta: Fields;
+  readonly states: readonly Fields[];
+  readonly loop: number | undefined;
+  readonly writer: Writer;
+  readonly values: ItfValues;
+}
 
 /** ITF has no field for the language, so each writer is recognized by what it puts in a file. */
 const writerOf = (meta: Fields, first: Fields): Writer => {
   const description = String(meta.description);
   const source = String(meta.source);
   if (description.startsWith('Created by Quint') || /\.qnt(\.json)?$/.test(source)) return 'quint';
-  if (description.startsWith('Created by Apalache') || source.endsWith('.tla') || 'varTypes' in meta) return 'tla';
+  if (description.startsWith('Created by Apalache') || 'varTypes' in meta) return 'apalache';
   const picks = first['mbt::nondetPicks'];
   // Only Ironkeel's traces of TLA+ specs name the action without its choices.
-  if (!isFields(picks)) return 'mbt::actionTaken' in first ? 'tla' : 'unknown';
+  if (!isFields(picks) && 'mbt::actionTaken' in first) return 'tla';
+  if (source.endsWith('.tla')) return 'apalache';
+  if (!isFields(picks)) return 'unknown';
   if ('action' in picks && 'state' in first) return 'modelChecker';
   return 'clock' in picks && 'received' in first && 'violation' in first ? 'counterexample' : 'unknown';
 };
-
-const numbered = (items: readonly unknown[], first: number): Parts => ({
-  kind: 'list',
-  entries: new Map(items.map((item, i) => [String(first + i), item])),
-});
-
-const partsOf = (value: unknown, firstIndex: number): Parts | undefined => {
-  if (Array.isArray(value)) return numbered(value, firstIndex);
-  if (!isFields(value)) return undefined;
-  const tuple = listAt(value, '#tup');
-  // Quint too counts the components of a tuple from 1.
-  if (tuple !== undefined) return numbered(tuple, 1);
-  const set = listAt(value, '#set');
-  if (set !== undefined) return { kind: 'list', entries: new Map(set.map((item) => [`{${textOf(item)}}`, item])) };
-  const pairs = pairsOf(value);
-  if (pairs !== undefined) return { kind: 'map', entries: new Map(pairs.map(([key, item]) => [keyOf(key), item])) };
-  if (Object.keys(value).some((name) => name.startsWith('#'))) return undefined;
-  return { kind: isVariant(value) ? 'list' : 'record', entries: new Map(Object.entries(value)) };
-};
-
-/** TLA+ counts a sequence from 1. Quint and TypeScript count a list from 0. */
-const firstIndexOf = (writer: Writer): number => (writer === 'tla' ? 1 : 0);
-
-const readerOf = (writer: Writer): ValueReader => ({
-  equal: (a, b) => a === b || textOf(a) === textOf(b),
-  show: (value) => {
-    const text = textOf(value);
-    return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
-  },
-  parts: (value) => partsOf(value, firstIndexOf(writer)),
-});
 
 /** The choice of a step that names who takes it. */
 const actorNames = ['node', 'host', 'self', 'process', 'replica', 'actor'];
 
 /** Quint wraps each choice in an option, and the choices that a step did not make are `None`. */
-const picksOf = (state: Fields): Fields => {
+const picksOf = (state: Fields, values: ItfValues): Fields => {
   const picks = state['mbt::nondetPicks'];
   const entries = Object.entries(isFields(picks) ? picks : {}).flatMap(([name, value]) => {
-    if (!isFields(value) || !isVariant(value)) return [[name, value] as const];
+    if (!isFields(value) || !values.isVariant(value)) return [[name, value] as const];
     return value.tag === 'None' ? [] : [[name, value.tag === 'Some' ? value.value : value] as const];
   });
   return Object.fromEntries(entries);
 };
 
-const actorOf = (picks: Fields): string | undefined => {
+const actorOf = (picks: Fields, values: ItfValues): string | undefined => {
   const choices = isFields(picks.action) ? picks.action : picks;
   const name = actorNames.find((candidate) => choices[candidate] !== undefined);
-  return name === undefined ? undefined : keyOf(choices[name]);
+  return name === undefined ? undefined : values.keyOf(choices[name]);
 };
 
-const variablesOf = (state: Fields, writer: Writer): Fields => {
+const variablesOf = (state: Fields, { writer, values }: ItfFile): Fields => {
   // Ironkeel's model checker wraps a model's fields in the single variable `state`.
-  if (writer === 'modelChecker' && partsOf(state.state, 0)?.kind === 'record') return state.state as Fields;
+  if (writer === 'modelChecker' && values.parts(state.state)?.kind === 'record') return state.state as Fields;
   return Object.fromEntries(Object.entries(state).filter(([name]) => name !== '#meta' && !name.startsWith('mbt::')));
 };
 
-const panesOf = (before: Fields, after: Fields, picks: Fields, writer: Writer): readonly StatePane[] => {
-  const pane = (name: string, a: unknown, b: unknown): StatePane => ({ name, rows: stateRows(a, b, readerOf(writer)) });
+const aliasOf = (state: Fields): unknown => (isFields(state['#meta']) ? state['#meta'].alias : undefined);
+
+/** The panes of a step from the state `previous` to `state`. */
+const panesOf = (file: ItfFile, previous: Fields, state: Fields, lengthMax: number): readonly StatePane[] => {
+  const pane = (name: string, a: unknown, b: unknown): StatePane => ({
+    name,
+    rows: stateRows(a, b, lengthMax, file.values),
+  });
+  const before = variablesOf(previous, file);
+  const after = variablesOf(state, file);
+  const picks = picksOf(state, file.values);
   const choices = Object.keys(picks).length === 0 ? [] : [pane('Choices', picks, picks)];
+  const alias = aliasOf(state);
+  const aliases = alias === undefined ? [] : [pane('Alias', aliasOf(previous) ?? {}, alias)];
   // In a user's spec, `hosts` and `spec` are variables like any other.
-  const hasLayers = writer === 'counterexample' && 'hosts' in after && 'spec' in after;
-  if (!hasLayers) return [pane('State', before, after), ...choices];
+  const hasLayers = file.writer === 'counterexample' && 'hosts' in after && 'spec' in after;
+  if (!hasLayers) return [...aliases, pane('State', before, after), ...choices];
   const rest = ({ hosts: _, spec: __, ...others }: Fields): Fields => others;
   return [
     pane('Protocol', before.hosts, after.hosts),
@@ -129,16 +101,92 @@ const stepBytes = 1536;
 
 const sharedLane = 'system';
 
-const stepOf = (state: Fields, at: number, states: readonly Fields[], writer: Writer): TraceStep => {
-  const picks = picksOf(state);
-  const action = state['mbt::actionTaken'];
-  return {
-    node: actorOf(picks) ?? sharedLane,
-    label: typeof action === 'string' && action !== '' ? action : at === 0 ? 'init' : 'next',
+const textIn = (fields: Fields, name: string): string | undefined =>
+  typeof fields[name] === 'string' && fields[name] !== '' ? fields[name] : undefined;
+
+/** One step for each state, and one more if the next action could not be evaluated. */
+const stepsOf = (file: ItfFile): readonly TraceStep[] => {
+  const { states, meta, values } = file;
+  const step = (label: string, previous: Fields, state: Fields): TraceStep => ({
+    node: actorOf(picksOf(state, values), values) ?? sharedLane,
+    label,
     received: [],
     sent: [],
     actions: [],
-    states: () => panesOf(variablesOf(states[at - 1] ?? state, writer), variablesOf(state, writer), picks, writer),
+    states: (lengthMax) => panesOf(file, previous, state, lengthMax),
+  });
+  const steps = states.map((state, at) =>
+    step(textIn(state, 'mbt::actionTaken') ?? (at === 0 ? 'init' : 'next'), states[at - 1] ?? state, state),
+  );
+  const failedAction = textIn(meta, 'failedAction');
+  const last = states.at(-1) as Fields;
+  return failedAction === undefined ? steps : [...steps, step(failedAction, last, last)];
+};
+
+/** Ironkeel's traces of TypeScript number the steps, so their initial state is 0. TLA+ tools number the states. */
+const firstNumberOf = ({ writer, meta }: ItfFile): number => {
+  if (writer !== 'modelChecker' && writer !== 'counterexample') return 1;
+  return typeof meta.stepsLeftOut === 'number' ? meta.stepsLeftOut : 0;
+};
+
+/** How the trace ends, and the steps that repeat. The step that leads to the first state of a loop is not part of it. */
+const endOf = (file: ItfFile): { readonly words: string; readonly loopFrom?: number } => {
+  const { states, loop, meta, writer, values } = file;
+  const last = states.length - 1;
+  const number = (at: number): number => firstNumberOf(file) + at;
+  if (textIn(meta, 'failedAction') !== undefined)
+    return { words: `This step fails, so it has no next state. The values are those of step ${number(last)}.` };
+  if (loop === undefined) return { words: 'The trace ends in the violation.' };
+  if (loop === last) return { words: 'Nothing more happens: the behavior stays in this state forever.' };
+  // Ironkeel ends a loop with its first state again. Other tools may leave that step out.
+  const isClosed =
+    writer === 'tla' ||
+    writer === 'modelChecker' ||
+    values.equal(variablesOf(states[loop] as Fields, file), variablesOf(states[last] as Fields, file));
+  const repeated = loop + 1 === last ? 'It repeats' : `Steps ${number(loop + 1)} to ${number(last)} repeat`;
+  return {
+    words: `${isClosed ? 'This' : 'The next'} step leads back to state ${number(loop)}. ${repeated} forever.`,
+    loopFrom: loop + 1,
+  };
+};
+
+const violationOf = ({ meta }: ItfFile): ViolationView => {
+  const description = textIn(meta, 'description');
+  // Quint and Apalache describe the tool, and not the property.
+  const rule = description === undefined || /^Created by /.test(description) ? 'the checked property' : description;
+  const [headline, ...picture] = Array.isArray(meta.report) ? meta.report.map(String) : [];
+  return { rule, ...(headline !== undefined && { headline }), facts: [], evidence: [], picture };
+};
+
+const traceOf = (file: ItfFile, source: string, rename: Trace['rename']): Trace => {
+  const { meta, states, loop, writer } = file;
+  const steps = stepsOf(file);
+  const lanes = [...new Set(steps.map(({ node }) => node))];
+  const description = textIn(meta, 'description');
+  const isViolation = meta.status === 'violation';
+  const { words, loopFrom } = endOf(file);
+  const first = firstNumberOf(file);
+  const last = steps.length - 1;
+  return {
+    heading: {
+      kind: 'Model checker trace',
+      title: textIn(meta, 'source') ?? source,
+      source,
+      facts: [
+        counted(states.length, 'state'),
+        `lists count from ${dialects[writer].firstIndex}`,
+        ...(isViolation || description === undefined ? [] : [description]),
+      ],
+      notes: [],
+    },
+    hosts: [lanes[0] as string, ...lanes.slice(1).sort()].map((id) => ({ address: id })),
+    steps: isViolation || loop === undefined ? steps : steps.with(last, { ...(steps[last] as TraceStep), note: words }),
+    numbers: first === 1 ? undefined : steps.map((_, at) => first + at),
+    decode: () => undefined,
+    violation: isViolation ? violationOf(file) : undefined,
+    failing: isViolation ? { step: last, verdict: words } : undefined,
+    loopFrom,
+    rename: writer === 'counterexample' || writer === 'modelChecker' ? rename : undefined,
   };
 };
 
@@ -161,34 +209,6 @@ export const itfTrace = (file: Fields, source: string, rename?: Trace['rename'])
   if (loop !== undefined && !(typeof loop === 'number' && loop in states))
     return E.left(`its field "loop" is ${JSON.stringify(loop)}, but must be from 0 to ${states.length - 1}`);
   const meta = isFields(file['#meta']) ? file['#meta'] : {};
-  const metaText = (name: string): string | undefined => (typeof meta[name] === 'string' ? meta[name] : undefined);
   const writer = writerOf(meta, states[0] as Fields);
-  const steps = (states as readonly Fields[]).map((state, at, all) => stepOf(state, at, all, writer));
-  const lanes = [...new Set(steps.map(({ node }) => node))];
-  const description = metaText('description');
-  const isViolation = meta.status === 'violation';
-  // Quint and Apalache describe the tool, and not the property.
-  const rule = description === undefined || /^Created by /.test(description) ? 'the checked property' : description;
-  const verdict =
-    loop === undefined ? 'The trace ends in the violation.' : `The behavior repeats forever from step ${loop + 1}.`;
-  return E.right({
-    heading: {
-      kind: 'Model checker trace',
-      title: metaText('source') ?? source,
-      source,
-      facts: [
-        counted(states.length, 'state'),
-        `lists count from ${firstIndexOf(writer)}`,
-        ...(isViolation || description === undefined ? [] : [description]),
-      ],
-      notes: [],
-    },
-    hosts: [lanes[0] as string, ...lanes.slice(1).sort()].map((id) => ({ address: id })),
-    steps,
-    decode: () => undefined,
-    violation: isViolation ? { rule, facts: [], evidence: [], picture: [] } : undefined,
-    failing: isViolation ? { step: steps.length - 1, verdict } : undefined,
-    loopFrom: loop,
-    rename: writer === 'counterexample' || writer === 'modelChecker' ? rename : undefined,
-  });
+  return E.right(traceOf({ meta, states, loop, writer, values: new ItfValues(dialects[writer]) }, source, rename));
 };

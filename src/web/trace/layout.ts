@@ -1,14 +1,24 @@
 /** Lays out a trace as a space-time diagram (Lamport, CACM 1978), and describes its steps on demand. */
 import { showValue } from '../../refinement/values/index.js';
-import type { Item, ItemList, Lane, StepDetail, TraceView } from '../viewer-model.js';
+import { briefLengthMax } from '../excerpts.js';
+import { searchable } from '../step-search.js';
+import type { CauseList, Item, ItemList, Lane, StepDetail, TraceView } from '../viewer-model.js';
 import type { Viewable } from '../viewer-page.js';
 import { packetId, type Trace, type TracePacket, type TraceStep } from './trace.js';
 
 /** More clients than this share one lane. */
 const clientLanesMax = 2;
 
-const itemsMax = 40;
-const textLengthMax = 500;
+/** A list has more items if its values may be long, too. */
+const itemsMax = { brief: 40, whole: 1_000 };
+
+const lossesMax = { beforeHeal: 4, afterHeal: 2 };
+
+/** The filter searches this many characters of each value. */
+const searchedLengthMax = 2_000;
+
+/** Comparing states is slow, so the filter searches them only in a trace of up to this many steps. */
+const searchedStatesMax = 20_000;
 
 const nameField = (value: unknown): 'tag' | 'action' | undefined => {
   if (typeof value !== 'object' || value === null) return undefined;
@@ -20,18 +30,15 @@ const nameOf = (value: unknown): string => {
   return field === undefined ? 'bytes' : String((value as Record<string, unknown>)[field]);
 };
 
-const itemOf = (value: unknown): Item => {
+const itemOf = (value: unknown, lengthMax: number): Item => {
   const field = nameField(value);
-  if (field === undefined) return { name: nameOf(value), text: showValue(value, textLengthMax) };
+  if (field === undefined) return { name: nameOf(value), text: showValue(value, lengthMax, lengthMax) };
   const { [field]: _, ...rest } = value as Record<string, unknown>;
-  return { name: nameOf(value), text: Object.keys(rest).length === 0 ? '' : showValue(rest, textLengthMax) };
+  return { name: nameOf(value), text: Object.keys(rest).length === 0 ? '' : showValue(rest, lengthMax, lengthMax) };
 };
 
 const labelOf = ({ label, actions }: TraceStep): string =>
   label ?? ([...new Set(actions.map(nameOf))].join(', ') || 'no action');
-
-const listOf = <A>(name: string, all: readonly A[], item: (a: A, index: number) => Item): readonly ItemList[] =>
-  all.length === 0 ? [] : [{ name, items: all.slice(0, itemsMax).map(item), total: all.length }];
 
 /** For each received packet of each step, the step that sent it, or -1. */
 const sendersOf = ({ steps }: Trace): readonly (readonly number[])[] => {
@@ -66,6 +73,34 @@ const duplicatesIn = ({ steps, hasAllSends }: Trace): ReadonlySet<string> => {
   return duplicates;
 };
 
+/** The sent packets that no later step receives, although the trace has the steps of their target. */
+const unreceivedIn = ({ steps, hosts, hasAllSends, healedFrom }: Trace): ReadonlySet<TracePacket> => {
+  const unreceived = new Set<TracePacket>();
+  if (hasAllSends !== true && healedFrom === undefined) return unreceived;
+  const targets = new Set([...hosts.map(({ address }) => address), ...steps.map(({ node }) => node)]);
+  const arrived = new Set<string>();
+  for (const { node, received, sent, isWithheld } of steps.toReversed()) {
+    for (const { peer, bytes } of received) arrived.add(packetId(peer, node, bytes));
+    for (const packet of isWithheld === true ? [] : sent)
+      if (targets.has(packet.peer) && !arrived.has(packetId(node, packet.peer, packet.bytes))) unreceived.add(packet);
+  }
+  return unreceived;
+};
+
+/** The other steps around the heal that lost a packet. A request can wait behind another one whose packet it was. */
+const lossesIn = (
+  { from, lost }: TraceView['arrows'],
+  listed: readonly CauseList[],
+  healedFrom = 0,
+): readonly CauseList[] => {
+  const all = [...new Set(from.filter((_, i) => lost[i] === 1))]
+    .filter((at) => !listed.some(({ steps }) => steps.includes(at)))
+    .sort((a, b) => a - b);
+  const before = all.filter((at) => at < healedFrom);
+  const steps = [...before.slice(-lossesMax.beforeHeal), ...all.slice(before.length).slice(0, lossesMax.afterHeal)];
+  return steps.length === 0 ? [] : [{ name: 'Packets that were lost around the heal', steps }];
+};
+
 /** `value`, which is plain JSON, with `rename` applied to each of its strings. */
 const renamed = <A>(value: A, rename: Trace['rename']): A =>
   rename === undefined
@@ -77,14 +112,19 @@ class Layout implements Viewable {
   readonly #trace: Trace;
   readonly #senders: readonly (readonly number[])[];
   readonly #duplicates: ReadonlySet<string>;
+  readonly #unreceived: ReadonlySet<TracePacket>;
+  readonly #lastSteps: ReadonlyMap<string, number>;
+  readonly #searchTexts: string[] = [];
   readonly #laneOf = new Map<string, number>();
   readonly #labels = new Map<string, number>();
 
   constructor(trace: Trace) {
-    const { heading, steps, violation, failing, loopFrom } = trace;
+    const { heading, steps, violation, failing, loopFrom, numbers, causes = [], healedFrom } = trace;
     this.#trace = trace;
     this.#senders = sendersOf(trace);
     this.#duplicates = duplicatesIn(trace);
+    this.#unreceived = unreceivedIn(trace);
+    this.#lastSteps = new Map(steps.map(({ node }, at) => [node, at]));
     const lanes = this.#lanes();
     const columns = {
       lane: steps.map(({ node }) => this.#lane(node)),
@@ -92,6 +132,7 @@ class Layout implements Viewable {
       idle: steps.map(({ label, received, sent, actions }) =>
         Number(label === undefined && received.length + sent.length + actions.length === 0),
       ),
+      ...(numbers && { number: numbers }),
     };
     const arrows = this.#arrows();
     this.view = {
@@ -103,40 +144,90 @@ class Layout implements Viewable {
       arrows,
       ...(violation && { violation: renamed(violation, trace.rename) }),
       ...(failing && { failing: failing.step }),
+      causes: [...renamed(causes, trace.rename), ...lossesIn(arrows, causes, healedFrom)],
+      ...(healedFrom !== undefined && { healedFrom }),
       ...(loopFrom !== undefined && { loopFrom }),
     };
   }
 
-  detail(at: number): StepDetail | undefined {
-    const { steps, failing } = this.#trace;
+  detail(at: number, lengthMax: number): StepDetail | undefined {
+    const { steps, failing, rename } = this.#trace;
     const step = steps[at];
     if (step === undefined) return undefined;
-    const { node, number, timeMs, note, isWithheld } = step;
+    const detail: StepDetail = {
+      facts: this.#factsOf(at),
+      ...(failing?.step === at && { verdict: failing.verdict }),
+      ...(step.note !== undefined && { note: step.note }),
+      lists: this.#listsOf(at, lengthMax, this.#receiptsOf(at)),
+      states: step.states(lengthMax),
+    };
+    return renamed(detail, rename);
+  }
+
+  searchText(at: number): string {
+    this.#searchTexts[at] ??= this.#wordsOf(at);
+    return this.#searchTexts[at];
+  }
+
+  /** The step's node, packets and actions, and the values that it changed. */
+  #wordsOf(at: number): string {
+    const { steps, rename } = this.#trace;
+    const step = steps[at] as TraceStep;
+    const items = this.#listsOf(at, searchedLengthMax).flatMap((list) => list.items);
+    const rows = steps.length > searchedStatesMax ? [] : step.states(searchedLengthMax).flatMap((pane) => pane.rows);
+    const lines = new Set([
+      this.view.lanes[this.#lane(step.node)]?.name,
+      labelOf(step),
+      step.note,
+      ...this.#factsOf(at),
+      ...items.map(({ name, text, peer = '', fate = '' }) => `${name} ${text} ${peer} ${fate}`),
+      ...rows.flatMap(({ path, change, after }) => (change === 'same' ? [] : [`${path}: ${after}`])),
+    ]);
+    const text = [...lines].join('\n');
+    return searchable(rename?.(text) ?? text);
+  }
+
+  #factsOf(at: number): readonly string[] {
+    const { node, number, timeMs } = this.#trace.steps[at] as TraceStep;
+    return [
+      // Several clients can share a lane.
+      ...(this.view.lanes[this.#lane(node)]?.isHost === true ? [] : [`client ${node}`]),
+      ...(number === undefined || number === this.#trace.numbers?.[at] ? [] : [`step ${number} of the node`]),
+      ...(timeMs === undefined ? [] : [`clock ${timeMs.toLocaleString('en-US')} ms`]),
+    ];
+  }
+
+  #listsOf(at: number, lengthMax: number, receipts?: ReadonlyMap<string, readonly number[]>): readonly ItemList[] {
+    const step = this.#trace.steps[at] as TraceStep;
+    const countMax = lengthMax > briefLengthMax ? itemsMax.whole : itemsMax.brief;
+    const listOf = <A>(name: string, all: readonly A[], item: (a: A, index: number) => Item): readonly ItemList[] =>
+      all.length === 0 ? [] : [{ name, items: all.slice(0, countMax).map(item), total: all.length }];
     const received = (packet: TracePacket, i: number): Item => ({
-      ...this.#packet(packet, 'from'),
+      ...this.#packet(packet, 'from', lengthMax),
       name: this.#receiptName(at, i, packet.bytes),
       steps: [this.#senders[at]?.[i] ?? -1].filter((sender) => sender >= 0),
     });
-    const receipts = this.#receiptsOf(at);
     const sent = (packet: TracePacket): Item => ({
-      ...this.#packet(packet, 'to'),
-      steps: receipts.get(packetId(node, packet.peer, packet.bytes)) ?? [],
+      ...this.#packet(packet, 'to', lengthMax),
+      steps: receipts?.get(packetId(step.node, packet.peer, packet.bytes)) ?? [],
+      ...(this.#unreceived.has(packet) && { fate: this.#isLost(at, packet) ? 'lost' : 'not received' }),
     });
-    const detail: StepDetail = {
-      facts: [
-        ...(number === undefined ? [] : [`step ${number.toLocaleString('en-US')} of the node`]),
-        ...(timeMs === undefined ? [] : [`clock ${timeMs.toLocaleString('en-US')} ms`]),
-      ],
-      ...(failing?.step === at && { verdict: failing.verdict }),
-      ...(note !== undefined && { note }),
-      lists: [
-        ...listOf('Received', step.received, received),
-        ...listOf('Actions', step.actions, itemOf),
-        ...listOf(isWithheld === true ? 'Withheld' : 'Sent', step.sent, sent),
-      ],
-      states: step.states(),
-    };
-    return renamed(detail, this.#trace.rename);
+    return [
+      ...listOf('Received', step.received, received),
+      ...listOf('Actions', step.actions, (action) => itemOf(action, lengthMax)),
+      ...listOf(step.isWithheld === true ? 'Withheld' : 'Sent', step.sent, sent),
+    ];
+  }
+
+  /**
+   * A healed network loses little, but what it has not delivered to a running node in half of its time is lost too.
+   * Any other packet that no step receives may still be on its way when the trace ends.
+   */
+  #isLost(at: number, packet: TracePacket): boolean {
+    const { healedFrom, steps } = this.#trace;
+    if (healedFrom === undefined || !this.#unreceived.has(packet)) return false;
+    const middle = (healedFrom + steps.length) / 2;
+    return at < healedFrom || (at < middle && (this.#lastSteps.get(packet.peer) ?? -1) > middle);
   }
 
   /** The name of packet `i` that step `at` received. */
@@ -161,9 +252,9 @@ class Layout implements Viewable {
     return receipts;
   }
 
-  #packet({ peer, bytes }: TracePacket, direction: 'from' | 'to'): Item {
+  #packet({ peer, bytes }: TracePacket, direction: 'from' | 'to', lengthMax: number): Item {
     const id = this.#trace.hosts.find(({ address }) => address === peer)?.id;
-    return { ...itemOf(this.#trace.decode(bytes) ?? bytes), peer: `${direction} ${id ?? peer}` };
+    return { ...itemOf(this.#trace.decode(bytes) ?? bytes, lengthMax), peer: `${direction} ${id ?? peer}` };
   }
 
   #lanes(): readonly Lane[] {
@@ -206,8 +297,9 @@ class Layout implements Viewable {
     const { steps, decode } = this.#trace;
     const column = (): number[] => [];
     const [from, to, fromLane, toLane, label, count] = [column(), column(), column(), column(), column(), column()];
+    const lost = column();
     const ofStep = new Map<string, number>();
-    const add = (sender: number, receiver: number, source: string, target: string, name: string): void => {
+    const add = (sender: number, receiver: number, source: string, target: string, name: string, isLost = false) => {
       const ends = [this.#lane(source), this.#lane(target), this.#label(name)] as const;
       const key = `${sender} ${receiver} ${ends}`;
       const known = ofStep.get(key);
@@ -222,21 +314,25 @@ class Layout implements Viewable {
       toLane.push(ends[1]);
       label.push(ends[2]);
       count.push(1);
+      lost.push(Number(isLost));
     };
     // Going backwards, it is known at each step which lanes received something from it.
     const reached = new Set<string>();
     for (let at = steps.length - 1; at >= 0; at--) {
       const { node, received, sent, isWithheld } = steps[at] as TraceStep;
       ofStep.clear();
-      for (const { peer, bytes } of isWithheld === true ? [] : sent)
-        if (!reached.has(`${at} ${peer}`)) add(at, -1, node, peer, nameOf(decode(bytes)));
+      for (const packet of isWithheld === true ? [] : sent) {
+        const { peer, bytes } = packet;
+        if (this.#isLost(at, packet)) add(at, -1, node, peer, `${nameOf(decode(bytes))} (lost)`, true);
+        else if (!reached.has(`${at} ${peer}`)) add(at, -1, node, peer, nameOf(decode(bytes)));
+      }
       for (const [i, { peer, bytes }] of received.entries()) {
         const sender = this.#senders[at]?.[i] ?? -1;
         if (sender >= 0) reached.add(`${sender} ${node}`);
         add(sender, at, peer, node, this.#receiptName(at, i, bytes));
       }
     }
-    return { from, to, fromLane, toLane, label, count };
+    return { from, to, fromLane, toLane, label, count, lost };
   }
 }
 

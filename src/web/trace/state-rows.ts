@@ -3,25 +3,27 @@ import { MapValue } from '../../protocol/maps/map-value.js';
 import { compareKeys } from '../../protocol/maps/persistent-map/hash.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
 import { equalValues, showValue } from '../../refinement/values/index.js';
+import { briefLengthMax } from '../excerpts.js';
 import type { StateRow } from '../viewer-model.js';
 
 /** How the values of one format are compared, shown and taken apart. */
 export interface ValueReader {
   equal(a: unknown, b: unknown): boolean;
-  show(value: unknown): string;
+  /** The text ends in `...` if it is cut after `lengthMax` characters. */
+  show(value: unknown, lengthMax: number): string;
   /** `undefined` for a value that has no parts. */
   parts(value: unknown): Parts | undefined;
 }
 
 /** The parts of a value, by name or by index. */
 export interface Parts {
-  /** Every changed field of a `record` is listed, but only so many of a `map`. A short `list` is shown whole. */
-  readonly kind: 'record' | 'map' | 'list';
+  /**
+   * Every changed field of a `record` is listed, but only so many of a `map`. A short `list` or `set` is shown whole.
+   * The names in a `set` only identify its elements.
+   */
+  readonly kind: 'record' | 'map' | 'list' | 'set';
   readonly entries: ReadonlyMap<string | number, unknown>;
 }
-
-/** The characters of one value. */
-export const valueLengthMax = 240;
 
 /** A longer list is compared item by item, so that a change cannot hide in the part that is cut off. */
 const wholeListLengthMax = 60;
@@ -51,7 +53,7 @@ const protocolValues: ValueReader = {
       return false;
     }
   },
-  show: (value) => showValue(value, valueLengthMax),
+  show: (value, lengthMax) => showValue(value, lengthMax, lengthMax),
   parts: (value) => {
     const v = kindIfAny(value);
     if (v?.kind === 'object') return { kind: 'record', entries: new Map(Object.entries(v.value)) };
@@ -87,8 +89,10 @@ const partsOfBoth = (old: unknown, now: unknown, reader: ValueReader, isTop: boo
   const a = reader.parts(old);
   const b = reader.parts(now);
   if (a === undefined || b === undefined) return undefined;
-  const isShort = (value: unknown): boolean => reader.show(value).length <= wholeListLengthMax;
-  const hasList = a.kind === 'list' || b.kind === 'list';
+  const isShort = (value: unknown): boolean => reader.show(value, wholeListLengthMax).length <= wholeListLengthMax;
+  // The elements of a set cannot be paired with the named parts of another kind of value.
+  if ((a.kind === 'set') !== (b.kind === 'set')) return undefined;
+  const hasList = a.kind === 'list' || b.kind === 'list' || a.kind === 'set';
   return hasList && !isTop && isShort(old) && isShort(now) ? undefined : { old: a, now: b, shared: 0 };
 };
 
@@ -96,20 +100,34 @@ const isSliceable = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || value instanceof Uint8Array;
 
 /** Two different values as text. Long strings and bytes start near their first difference, or the cut would hide it. */
-const contrasted = (old: unknown, now: unknown, reader: ValueReader): Pick<StateRow, 'before' | 'after'> => {
-  const whole = { before: reader.show(old), after: reader.show(now) };
+const contrasted = (
+  old: unknown,
+  now: unknown,
+  show: (value: unknown) => string,
+  lengthMax: number,
+): Pick<StateRow, 'before' | 'after'> => {
+  const whole = { before: show(old), after: show(now) };
   if (!isSliceable(old) || !isSliceable(now)) return whole;
   let common = 0;
   while (common < old.length && old[common] === now[common]) common++;
-  if (reader.show(old.slice(0, common)).length < (2 * valueLengthMax) / 3) return whole;
+  if (show(old.slice(0, common)).length < (2 * lengthMax) / 3) return whole;
   const from = common - contextLength;
   const skipped = `(${from} equal ${typeof old === 'string' ? 'characters' : 'bytes'}) `;
-  return { before: skipped + reader.show(old.slice(from)), after: skipped + reader.show(now.slice(from)) };
+  return { before: skipped + show(old.slice(from)), after: skipped + show(now.slice(from)) };
 };
 
-/** The rows of a state. If a map or list has too many changes, a row at its end says how many are left out. */
-export const stateRows = (before: unknown, after: unknown, reader = protocolValues): readonly StateRow[] => {
+/**
+ * The rows of a state, with values of up to `lengthMax` characters. If a map or list has too many changes, a row at its
+ * end says how many are left out.
+ */
+export const stateRows = (
+  before: unknown,
+  after: unknown,
+  lengthMax = briefLengthMax,
+  reader = protocolValues,
+): readonly StateRow[] => {
   const rows: StateRow[] = [];
+  const show = (value: unknown): string => reader.show(value, lengthMax);
   const add = (path: string, old: unknown, now: unknown, budget: number, isTop = false): void => {
     const same = reader.equal(old, now);
     const versions = same && !isTop ? undefined : partsOfBoth(old, now, reader, isTop);
@@ -119,7 +137,9 @@ export const stateRows = (before: unknown, after: unknown, reader = protocolValu
     const changed = keys.filter((key) => !(a.has(key) && b.has(key) && reader.equal(a.get(key), b.get(key))));
     // Values of different kinds, such as a list and a map, can have equal parts.
     if (versions === undefined || (!same && changed.length === 0)) {
-      rows.push(same ? summary(path, reader.show(now)) : { path, change: 'changed', ...contrasted(old, now, reader) });
+      rows.push(
+        same ? summary(path, show(now)) : { path, change: 'changed', ...contrasted(old, now, show, lengthMax) },
+      );
       return;
     }
     const isRecord = versions.now.kind === 'record';
@@ -129,10 +149,11 @@ export const stateRows = (before: unknown, after: unknown, reader = protocolValu
     const unchanged = versions.shared + keys.length - changed.length;
     const isCounted = versions.shared > 0 || omitted > 0 || unchanged > (isTop ? unchangedVariablesMax : unchangedMax);
     for (const key of isCounted ? listed : keys) {
-      const at = within(path, key);
-      if (!a.has(key)) rows.push({ path: at, change: 'added', before: '', after: reader.show(b.get(key)) });
-      else if (!b.has(key)) rows.push({ path: at, change: 'removed', before: reader.show(a.get(key)), after: '' });
-      else add(at, a.get(key), b.get(key), share);
+      const place = versions.now.kind === 'set' ? { path, isElement: true as const } : { path: within(path, key) };
+      if (!a.has(key)) rows.push({ ...place, change: 'added', before: '', after: show(b.get(key)) });
+      else if (!b.has(key)) rows.push({ ...place, change: 'removed', before: show(a.get(key)), after: '' });
+      else if ('isElement' in place) rows.push({ ...summary(path, show(b.get(key))), ...place });
+      else add(place.path, a.get(key), b.get(key), share);
     }
     const rest = within(path, '…');
     if (omitted > 0)

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import type { StepEvent } from '../../host/step/step-io.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
-import type { Difference, Heading, StatePane, ViolationView } from '../viewer-model.js';
+import type { CauseList, Difference, Heading, StatePane, ViolationView } from '../viewer-model.js';
 
 export interface TracePacket {
   /** The address of the other end. */
@@ -28,7 +28,8 @@ export interface TraceStep {
   /** The text in the diagram. By default it lists the actions. */
   readonly label?: string | undefined;
   readonly note?: string | undefined;
-  readonly states: () => readonly StatePane[];
+  /** Values are cut after `lengthMax` characters. */
+  readonly states: (lengthMax: number) => readonly StatePane[];
 }
 
 export interface Trace {
@@ -36,10 +37,16 @@ export interface Trace {
   /** The lanes that exist even without a step. */
   readonly hosts: readonly { readonly address: string; readonly id?: string }[];
   readonly steps: readonly TraceStep[];
+  /** The number that the terminal gives each step, ascending. By default they count from 1. */
+  readonly numbers?: readonly number[] | undefined;
   /** The message in a packet; `undefined` if it cannot be decoded. */
   readonly decode: (bytes: Uint8Array) => unknown;
   readonly violation?: ViolationView | undefined;
   readonly failing?: { readonly step: number; readonly verdict: string } | undefined;
+  readonly causes?: readonly CauseList[];
+  /** The first step after the faults have healed. Only with it are packets marked as lost. */
+  readonly healedFrom?: number | undefined;
+  /** The first of the steps that repeat forever. */
   readonly loopFrom?: number | undefined;
   /** Whether the steps include every send since the start, so that a further receipt of a packet is a duplicate. */
   readonly hasAllSends?: boolean;

@@ -272,7 +272,7 @@ describe('a run without progress', () => {
     const page = htmlOf(shown, facts);
     expect(page).toContain('to hold the lock again');
     expect(page).toContain('The liveness bound expires here');
-    expect(page).toMatch(/steps of the run are shown, and the faults healed after step \d+/);
+    expect(page).toMatch(/the faults heal after step \d+/);
     expect(shivizOf(shown).trimEnd()).toMatch(/VIOLATION \(liveness\) NO_PROGRESS: .*$/);
     const { states } = JSON.parse(itfOf(shown, 'x')) as { readonly states: readonly unknown[] };
     expect(states.length).toBe(shown.steps.length + 1);

@@ -55,6 +55,7 @@ export const itfOf = (execution: ShownExecution, source: string): string => {
     source,
     description: `a counterexample of ${system}${found === undefined ? '' : `: ${found.rule}`}${windowWords(window, steps.length)}`,
     status: found === undefined ? 'ok' : 'violation',
+    stepsLeftOut: window?.leftOut,
   };
   const isKnown = (name: string): boolean => execution.recordedOnly !== true || !executedVars.includes(name);
   const known = states.map((s) => Object.fromEntries(Object.entries(s).filter(([name]) => isKnown(name))));
@@ -62,7 +63,7 @@ export const itfOf = (execution: ShownExecution, source: string): string => {
 };
 
 /** A clause that says which steps of a whole run are shown, and when the faults healed. Empty for a schedule. */
-export const windowWords = (window: ShownExecution['window'], shown: number): string => {
+const windowWords = (window: ShownExecution['window'], shown: number): string => {
   if (window === undefined) return '';
   const { leftOut, healedAfter } = window;
   const all = leftOut === 0 ? `all ${shown}` : `the last ${shown} of ${leftOut + shown}`;

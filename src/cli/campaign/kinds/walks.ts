@@ -8,7 +8,7 @@ import { splitModelName } from '../../../registry/model-names.js';
 import { moduleOf, systemNamed } from '../../../registry/systems.js';
 import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
-import { printViolations } from '../../commands/explore/traces.js';
+import { printViolations, violationTraceOf } from '../../commands/explore/traces.js';
 import { undecidedByWalks, unexaminedLines } from '../../commands/explore/unexamined.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';
 import { explorationPlantNamed } from '../../plants/plants.js';
@@ -82,12 +82,12 @@ const open = async (settings: Settings, names: LocalNames): Promise<(item: numbe
       const walked = await randomWalks(model, { seed: seed + item, walks, steps, stepMsMax });
       const [found] = walked.found;
       if (found === undefined) return { value: walked };
-      const { rule: property, trace, loopFrom } = found;
+      const { trace } = found;
       // The model's own values need not survive JSON.
       const shown = trace.map((step) => ({ ...step, taken: undefined, value: undefined }));
       return {
         value: { ...walked, found: [{ ...found, trace: shown }] },
-        counterexample: traceItf(trace, { model: model.name, property, isViolation: true, loopFrom }),
+        counterexample: traceItf(trace, { model: model.name, ...violationTraceOf(found) }),
         lastItem: item,
       };
     } catch (error) {

@@ -10,9 +10,10 @@ import {
   traceTest,
 } from '../../../checks/explorer/index.js';
 import { importOf } from '../../../registry/explorations.js';
-import { violationWords } from '../../../system/monitoring/violation-words.js';
+import { evidenceLines, violationHeadline, violationWords } from '../../../system/monitoring/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
+import { announceTrace } from './saved-trace.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -31,6 +32,14 @@ export const printViolations = (violations: readonly FoundViolation[], replay: s
     for (const line of [`VIOLATION: ${shorten(violationWords(found))}`, ...trace, `reproduce: ${replay}`]) say(line);
   }
 };
+
+/** What the ITF file of a violation says about it. */
+export const violationTraceOf = (found: FoundViolation): Omit<TraceOf, 'model'> => ({
+  property: found.rule,
+  isViolation: true,
+  loopFrom: found.loopFrom,
+  report: [violationHeadline(found), ...evidenceLines(found)],
+});
 
 /** Keeps only the text of each step for JSON output, and drops the model's internal values. */
 export const plainTrace = (trace: readonly ShownStep[]) => trace.map(({ action, state }) => ({ action, state }));
@@ -57,11 +66,14 @@ export const writeTraces = async (
   { model, found, witnesses }: Pick<Exploration, 'model' | 'found' | 'witnesses'>,
   folder: string,
 ): Promise<void> => {
-  const write = (name: string, trace: readonly ShownStep[], of: Omit<TraceOf, 'model'>): void =>
-    writeFileSync(join(folder, `${name}.itf.json`), traceItf(trace, { model, ...of }));
+  const write = (name: string, trace: readonly ShownStep[], of: Omit<TraceOf, 'model'>): void => {
+    const path = join(folder, `${name}.itf.json`);
+    writeFileSync(path, traceItf(trace, { model, ...of }));
+    announceTrace(path);
+  };
   mkdirSync(folder, { recursive: true });
-  for (const [i, { rule, trace, loopFrom }] of found.entries())
-    if (trace.length > 0) write(`violation-${i + 1}`, trace, { property: rule, isViolation: true, loopFrom });
+  for (const [i, violation] of found.entries())
+    if (violation.trace.length > 0) write(`violation-${i + 1}`, violation.trace, violationTraceOf(violation));
   for (const [i, [property, trace]] of Object.entries(witnesses).entries())
     write(`reached-${i + 1}`, trace, { property, isViolation: false });
   await writeTests(system, found, folder);

@@ -7,6 +7,7 @@ import { printableLines } from '../../../../text/printable.js';
 import type { SpecResult } from '../../../../tla/model/check.js';
 import { headlineOf, traceLines, violationItf } from '../../../../tla/model/report.js';
 import { type SpecViolation, showState } from '../../../../tla/model/traces.js';
+import { announceTrace } from '../saved-trace.js';
 
 /** A spec's strings may hold control characters, so every line is escaped. */
 export const say = (line: string): void => {
@@ -58,8 +59,12 @@ export const writeItfFiles = (module: string, found: readonly SpecViolation[], d
   const texts = found.map((violation) => (violation.trace.length === 0 ? undefined : violationItf(module, violation)));
   try {
     mkdirSync(directory, { recursive: true });
-    for (const [i, text] of texts.entries())
-      if (text !== undefined) writeFileSync(join(directory, `violation-${i + 1}.itf.json`), text);
+    for (const [i, text] of texts.entries()) {
+      if (text === undefined) continue;
+      const path = join(directory, `violation-${i + 1}.itf.json`);
+      writeFileSync(path, text);
+      announceTrace(path);
+    }
   } catch (error) {
     throw new UsageError(
       `The traces cannot be written to ${directory} (${(error as NodeJS.ErrnoException).code}). Name another directory.`,

@@ -1,0 +1,9 @@
+/** The lines that name a trace which `explore --traces` has written. */
+import { printable } from '../../../text/printable.js';
+import { shellWord } from '../../../text/quote.js';
+
+export const announceTrace = (path: string): void => {
+  process.stdout.write(
+    `${printable(`saved in ${path}`)}\n${printable(`inspect it: ironkeel view ${shellWord(path)}`)}\n`,
+  );
+};
