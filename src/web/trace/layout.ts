@@ -183,7 +183,7 @@ class Layout implements Viewable {
       ...items.map(({ name, text, peer = '', fate = '' }) => `${name} ${text} ${peer} ${fate}`),
       ...rows.flatMap(({ path, change, after }) => (change === 'same' ? [] : [`${path}: ${after}`])),
     ]);
-    const text = [...lines].join('\n');
+    const text = [...lines].join(' | ');
     return searchable(rename?.(text) ?? text);
   }
 
