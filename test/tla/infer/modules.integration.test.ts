@@ -16,7 +16,14 @@ interface Case {
   readonly safety?: string;
   /** Without it, the property is false. */
   readonly guard: string | RegExp;
+  /** What replaces the guard; by default `TRUE`. */
+  readonly mistake?: string;
+  /** Some of the names of its lemmas. */
+  readonly names?: readonly string[];
+  readonly lemmasMax?: number;
   readonly isInCi?: boolean;
+  /** Whether only a campaign looks for the violation. */
+  readonly isDeep?: boolean;
 }
 
 const own = 'test/tla/infer/specs';
@@ -47,6 +54,21 @@ const cases: readonly Case[] = [
   { file: `${own}/Tpc.tla`, guard: 'ready = RM', isInCi: true },
   { file: `${own}/Ship.tla`, guard: 'n = Leader' },
   { file: `${own}/Peterson.tla`, guard: 'turn # 1 - self' },
+  {
+    file: `${own}/Synod.tla`,
+    guard: 'k.vbal <= m.vbal',
+    mistake: 'k.vbal >= m.vbal',
+    names: ['ProposalsKeepChoosableVal', 'OneValPerBalInProposals', 'NoVotesSkippedByPromises'],
+    lemmasMax: 14,
+    isInCi: true,
+  },
+  {
+    file: `${own}/RaftVote.tla`,
+    guard: /(?<=m.to = s \/\\ )m.term = term\[s\]/,
+    mistake: 'm.term <= term[s]',
+    names: ['GrantedFromVote', 'LeaderImpliesGrantedInQuorum'],
+    isInCi: true,
+  },
 ];
 
 const inferIn = ({ file, lemmas, safety = 'Safety' }: Case, change: (text: string) => string): Promise<InferResult> => {
@@ -72,15 +94,20 @@ describe.each(cases)('$file', (one) => {
     const { result, text, lemmas } = await inferIn(one, (module) => module);
     expect(result, text).toBe('proved');
     expect(lemmas.length).toBeGreaterThan(1);
-    expect(lemmas.length).toBeLessThan(12);
+    expect(lemmas.length).toBeLessThanOrEqual(one.lemmasMax ?? 11);
+    expect(lemmas.map((lemma) => lemma.split(' ')[0])).toEqual(expect.arrayContaining(one.names ?? []));
   });
 
-  it('violates its property without a guard', async () => {
-    const { result, text, lemmas } = await inferIn(one, (module) => module.replace(one.guard, 'TRUE'));
-    expect(result, text).toBe('counterexample');
-    expect(text).toMatch(/^State 3: .*^counterexample: the invariant \S+ is violated/ms);
-    expect(lemmas).toEqual([]);
-  });
+  it.runIf(isCampaign || one.isDeep !== true)(
+    'violates its property without a guard',
+    { timeout: 300_000 },
+    async () => {
+      const { result, text, lemmas } = await inferIn(one, (module) => module.replace(one.guard, one.mistake ?? 'TRUE'));
+      expect(result, text).toBe('counterexample');
+      expect(text).toMatch(/^State 3: .*^counterexample: the invariant \S+ is violated/ms);
+      expect(lemmas).toEqual([]);
+    },
+  );
 });
 
 it('a time limit that has passed ends the search without a verdict', async () => {
@@ -89,4 +116,11 @@ it('a time limit that has passed ends the search without a verdict', async () =>
     result: 'unknown',
     reason: expect.stringContaining('time limit'),
   });
+});
+
+it('a search without a time limit gives up by itself, with its lemmas and a counterexample to induction', async () => {
+  const options = { invariant: 'TypeOK', safety: 'Safety', seed: 1, patienceSeconds: 0 };
+  const { result, reason, text } = await inferInvariant(join(root, own, 'Tpc.tla'), options);
+  expect({ result, reason }).toEqual({ result: 'unknown', reason: expect.stringContaining('does not converge') });
+  expect(text).toMatch(/^A state that the lemmas allow:.*^After \w+.*which violates/ms);
 });

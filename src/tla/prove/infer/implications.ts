@@ -117,7 +117,8 @@ const joinCases = (a: Implication, b: Implication): Implication | undefined => {
 const joinConclusions = (a: Implication, b: Implication): Implication | undefined => {
   const conclusions = [...a.conclusions, ...b.conclusions];
   const sharesSomething = a.premises.length > 0 || a.lemmas[0]?.shape.domains.some(({ sort }) => sort === undefined);
-  const isShort = textsOf(a, conclusions).length < 110;
+  const isTitled = [a, b].some(({ lemmas }) => lemmas[0]?.literals.some(({ atom }) => atom.title !== undefined));
+  const isShort = !isTitled && textsOf(a, conclusions).length < 110;
   return sharesSomething && isShort && textsOf(a, a.premises) === textsOf(b, b.premises)
     ? { ...a, conclusions }
     : undefined;

@@ -7,7 +7,7 @@ import type { TlaProofResult } from '../api.js';
 import { verdictFor } from '../prove.js';
 import { section } from '../report.js';
 import { Inference } from './inference.js';
-import { OutOfTime } from './model/deadline.js';
+import { OutOfPatience, OutOfTime } from './model/deadline.js';
 import { fingerprintOf } from './model/sample.js';
 import { valuesIn, violationOf } from './model/trace.js';
 import { faultOf, Violated } from './model/walks.js';
@@ -20,6 +20,8 @@ import { type ProofOptions, Subject } from './subject.js';
 
 export interface InferOptions extends ProofOptions {
   readonly seed: number;
+  /** Without a time limit, the CPU time after which the search gives up. */
+  readonly patienceSeconds?: number;
   readonly onProgress?: (describe: () => string) => void;
 }
 
@@ -116,7 +118,9 @@ const stoppedResult = (subject: Subject, inference: Inference, error: Stuck | Ou
   const reason =
     error instanceof Stuck
       ? 'no lemma was found that excludes a counterexample to induction'
-      : 'the time limit was reached; raise --time-limit';
+      : error instanceof OutOfPatience
+        ? 'the search does not converge; write a lemma, or pass --time-limit to search for longer'
+        : 'the time limit was reached; raise --time-limit';
   return unfinishedResult(subject, lemmas, reason, details);
 };
 
@@ -147,11 +151,16 @@ const resultOf = (subject: Subject, { lemmas, proof }: Verdict): InferResult => 
 
 const infer = async (
   path: string,
-  { seed, onProgress = () => undefined, ...options }: InferOptions,
+  { seed, patienceSeconds = 150, onProgress = () => undefined, ...options }: InferOptions,
 ): Promise<InferResult> => {
   const endMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const subject = new Subject(path, options);
-  const inference = new Inference(subject, { seed, endMs, onProgress });
+  const inference = new Inference(subject, {
+    seed,
+    endMs,
+    onProgress,
+    patienceSeconds: Number.isFinite(endMs) ? Number.POSITIVE_INFINITY : patienceSeconds,
+  });
   try {
     return resultOf(subject, await inference.run());
   } catch (error) {

@@ -2,17 +2,23 @@
 import { Random } from '../../../platform/random.js';
 import { TlaError } from '../../syntax/source.js';
 import type { TlaProofCounterexample, TlaProofOptions } from '../api.js';
+import { ifEncodable } from './bounded/circuit.js';
+import { Finder } from './bounded/finder.js';
+import { searchBounded } from './bounded/unrolling.js';
+import { Derivation } from './derive/derivation.js';
 import { partsOf } from './language/formula.js';
 import { Language } from './language/language.js';
 import { keyOf } from './language/print.js';
-import { checkDeadline } from './model/deadline.js';
+import { walkByBallots } from './model/ballot-walks.js';
+import { checkDeadline, Patience } from './model/deadline.js';
 import { ifDefined } from './model/expressions.js';
 import { Sample } from './model/sample.js';
 import { searchBreadthFirst, Walker } from './model/walks.js';
 import type { World } from './model/world.js';
 import { proveLemmas, sceneOf, type Verdict } from './prover.js';
-import { Learner, Stuck, type Transition } from './search/learner.js';
+import { type Grammar, Learner, Stuck, type Transition } from './search/learner.js';
 import type { Lemma } from './search/lemma.js';
+import { Pool } from './search/pool.js';
 import type { Limits } from './search/separator.js';
 import type { Subject } from './subject.js';
 
@@ -20,6 +26,8 @@ export interface InferenceOptions {
   readonly seed: number;
   /** In the clock of `performance.now`. */
   readonly endMs: number;
+  /** The CPU time after which it gives up. */
+  readonly patienceSeconds: number;
   /** Called often. `describe` says what is going on. */
   readonly onProgress: (describe: () => string) => void;
 }
@@ -34,9 +42,20 @@ const levels: readonly Limits[] = [
 /** Most attempts fail on a lemma that is false or useless, and the prover spends its whole effort on such a lemma. */
 const trialEffort = 0.25;
 
-/** These end a search that does not converge, even without a time limit. */
+/** These end an attempt that does not converge. */
 const roundsMax = 60;
 const undecidedMax = 4;
+
+const otherFindersMax = 3;
+
+/** About what the solver spends on an obligation at full effort. */
+const obligationSeconds = { proved: 0.2, counterexample: 6, unknown: 20, skipped: 0 } as const;
+
+/** One attempt. If it is stuck, `hunt` looks for a violation, also with the constants of its last counterexample. */
+interface Stage {
+  readonly grammars: readonly Grammar[];
+  readonly hunt?: (suspect: World) => void;
+}
 
 const hasQuantifier = ({ literals }: Lemma): boolean =>
   literals.some(({ atom }) =>
@@ -64,6 +83,7 @@ export class Inference {
   readonly #options: InferenceOptions;
   readonly #language: Language;
   readonly #random: Random;
+  readonly #patience: Patience;
   readonly #worlds: readonly [World, ...World[]];
   /** The world of the prover's last counterexample. */
   #recent: World | undefined;
@@ -72,6 +92,9 @@ export class Inference {
   readonly #history: Transition[] = [];
 
   #learner: Learner | undefined;
+  #finder: Finder | undefined;
+  /** For the constants of the prover's counterexamples. */
+  readonly #otherFinders = new Set<Finder>();
   #rounds = 0;
   /** The verdicts in which the prover could not decide a given claim. */
   readonly #undecided: Verdict[] = [];
@@ -83,6 +106,7 @@ export class Inference {
     this.#subject = subject;
     this.#options = options;
     this.#random = new Random(options.seed);
+    this.#patience = new Patience(options.patienceSeconds);
     this.#worlds = worldsFor(subject);
     this.#language = new Language(subject.claim, (formula) => this.#worlds[0].constant(keyOf(formula)));
   }
@@ -102,23 +126,50 @@ export class Inference {
     for (const state of searchBreadthFirst(main, { effort: 3_000, tick: this.#tick }))
       this.#reachable.push(new Sample(main, state));
     for (const world of this.#worlds) this.#explore(world, world === main ? 60_000 : 30_000);
-    for (let level = 0; ; level++)
+    const stages = this.#stages();
+    for (let stage = 0; ; stage++) {
+      const { grammars, hunt } = stages[stage] as Stage;
       try {
-        return await this.#runWithin(levels[level] as Limits);
+        return await this.#runWithin(grammars);
       } catch (error) {
         if (!(error instanceof Stuck)) throw error;
         // No invariant may exist because the claim is false in a state that the first walks missed.
         this.#activity = 'looking for a violation';
-        for (const world of new Set([...this.#worlds, error.transition.before.world])) this.#explore(world, 200_000);
-        searchBreadthFirst(main, { effort: 300_000, tick: this.#tick });
-        if (this.#undecided[0] !== undefined) return this.#undecided[0];
-        if (level === levels.length - 1) throw error;
+        hunt?.(error.transition.before.world);
+        if (this.#undecided[0] !== undefined && hunt !== undefined) return this.#undecided[0];
+        if (stage === stages.length - 1) throw error;
       }
+    }
+  }
+
+  /** A module with ballots starts with the derived lemmas alone. */
+  #stages(): Stage[] {
+    const [main] = this.#worlds;
+    const language = this.#language;
+    const tick = this.#tick;
+    const hunt = (suspect: World): void => {
+      for (const world of new Set([...this.#worlds, suspect])) this.#explore(world, 200_000);
+      searchBreadthFirst(main, { effort: 300_000, tick });
+    };
+    const general = (first: readonly Grammar[]): Stage[] =>
+      levels.map((limits) => ({ grammars: [...first, { ...limits, shapes: language.shapes }], hunt }));
+    const derivation = new Derivation(language, main);
+    if (derivation.hasBallots) this.#finder = ifEncodable(() => new Finder(main, language, tick));
+    if (this.#finder === undefined) return general([]);
+    for (const state of walkByBallots(main, this.#random, { effort: 200_000, tick }))
+      this.#reachable.push(new Sample(main, state));
+    const derived = derivation.grammars(new Pool(this.#reachable.filter(({ world }) => world === main)), tick);
+    const huntDeeply = (suspect: World): void => {
+      if (suspect !== main) walkByBallots(suspect, this.#random, { effort: 200_000, tick });
+      ifEncodable(() => searchBounded(suspect, language.vocabulary, tick));
+    };
+    return [{ grammars: derived.slice(0, 1) }, { grammars: derived, hunt: huntDeeply }, ...general(derived)];
   }
 
   readonly #tick = (): void => {
     if (this.#ticks++ % 4 !== 0) return;
     checkDeadline(this.#options.endMs);
+    if (this.#ticks % 64 === 1 && this.latest !== undefined) this.#patience.check();
     this.#options.onProgress(
       () => `${this.#activity}: ${this.lemmas.length} lemmas, ${this.#history.length} counterexamples to induction`,
     );
@@ -133,10 +184,10 @@ export class Inference {
     return samples;
   }
 
-  async #runWithin(limits: Limits): Promise<Verdict> {
+  async #runWithin(grammars: readonly Grammar[]): Promise<Verdict> {
     const learner = new Learner({
       language: this.#language,
-      limits,
+      grammars,
       reachable: this.#reachable,
       history: this.#history,
       random: this.#random,
@@ -146,13 +197,34 @@ export class Inference {
     let last: Verdict | undefined;
     for (let round = 1; ; round++) {
       // Each failed proof shows that mutation gave up too early, and it costs far less than the prover.
-      this.#wander(learner, 8_000 * Math.min(round, 6));
+      if (!this.#converge(learner)) this.#wander(learner, 8_000 * Math.min(round, 6));
       last = (await this.#retry(last)) ?? (await this.#prove(trialEffort));
-      if (last.proof.result === 'unknown' && round < roundsMax && this.#wander(learner, 60_000)) continue;
+      if (last.proof.result === 'unknown' && round < roundsMax && !this.#finder && this.#wander(learner, 60_000))
+        continue;
       if (last.proof.result === 'unknown') last = await this.#prove(1);
       if (last.proof.result === 'proved' || round >= roundsMax) return last;
       if (!this.#learnFrom(learner, last) && !this.#ban(learner, last)) return this.#undecided[0] ?? last;
     }
+  }
+
+  #findInOthers(lemmas: readonly Lemma[]): Transition | undefined {
+    for (const finder of this.#otherFinders) {
+      const found = ifEncodable(() => ({ transition: finder.find(lemmas) }));
+      if (found === undefined) this.#otherFinders.delete(finder);
+      else if (found.transition !== undefined) return found.transition;
+    }
+    return undefined;
+  }
+
+  /** Returns false if there is no circuit for the module, so that mutation must find the counterexamples. */
+  #converge(learner: Learner): boolean {
+    const finder = this.#finder;
+    this.#activity = 'searching';
+    this.#finder = ifEncodable(() => {
+      if (finder !== undefined) learner.converge((lemmas) => finder.find(lemmas) ?? this.#findInOthers(lemmas));
+      return finder;
+    });
+    return this.#finder !== undefined;
   }
 
   /**
@@ -184,6 +256,9 @@ export class Inference {
         onProgress(() => `proving ${this.lemmas.length} lemmas: ${done} of ${total} obligations`),
     });
     if (verdict.proof.result !== 'proved') checkDeadline(endMs);
+    this.#patience.charge(
+      verdict.proof.obligations.reduce((sum, { result }) => sum + share * obligationSeconds[result], 0),
+    );
     return verdict;
   }
 
@@ -205,6 +280,8 @@ export class Inference {
     // A lemma may hold only for the constants so far, so it is also tried on walks with the counterexample's constants.
     learner.accept(this.#explore(world, 15_000));
     this.#recent = world;
+    if (this.#finder !== undefined && this.#otherFinders.size < otherFindersMax)
+      ifEncodable(() => this.#otherFinders.add(new Finder(world, this.#language, this.#tick)));
     if (before && after) {
       const cause = `${example.action} ${suspects[0]?.key ?? example.conjunct}`;
       learner.add({ before, after, isUnsafe: suspects.length === 0, cause }, 1);

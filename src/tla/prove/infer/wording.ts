@@ -1,10 +1,9 @@
-/** Names lemmas after the variables that they relate, and their bound variables after their sets. */
+/** Writes lemmas as definitions, with names that the module does not use. */
 import type { Scope } from '../../modules/scope.js';
 import { keywords } from '../../syntax/operators.js';
-import { formulaOf, type Implication, implicationsOf } from './implications.js';
-import { applies, conjunctsOf, partOf, partsOf, readBy } from './language/formula.js';
+import { formulaOf, implicationsOf } from './implications.js';
 import { keyOf, type Naming, print } from './language/print.js';
-import type { Formula } from './language/tree.js';
+import { titleOf } from './names.js';
 import type { Lemma } from './search/lemma.js';
 
 /** A definition to add to the module, and the lemmas that it states. */
@@ -13,37 +12,6 @@ export interface Definition {
   readonly body: string;
   readonly lemmas: readonly Lemma[];
 }
-
-const capitalized = (name: string): string =>
-  name.replace(/(?:^|_+)([A-Za-z\d])/g, (_, letter: string) => letter.toUpperCase()).replaceAll('_', '');
-
-/** The first definition or variable that the formulas mention. */
-const topicOf = (formulas: readonly Formula[], except = ''): string | undefined =>
-  formulas
-    .flatMap(partsOf)
-    .filter((part) => part.kind === 'variable' || (part.kind === 'defined' && readBy(part).length > 0))
-    .map(({ name }) => capitalized(name))
-    .find((name) => name !== except);
-
-const titleOf = ({ lemmas: [lemma], premises, conclusions }: Implication): string => {
-  const { quantifiers } = (lemma as Lemma).shape;
-  const sets = quantifiers.flatMap(({ ranges }) => ranges.map(({ set }) => set));
-  const tag = quantifiers.flatMap(({ tests }) =>
-    tests.map((test) => /^"(\w+)"$/.exec(partOf(test, 1).name)?.[1] ?? ''),
-  )[0];
-  const topic = topicOf([...sets, ...premises, ...conclusions]) ?? 'Constants';
-  const subject = topic + capitalized(tag ?? '');
-  const object = topicOf([...conclusions, ...premises, ...sets], topic);
-  const first = conjunctsOf(conclusions[0] as Formula).at(-1) as Formula;
-  if (partsOf(first).some((part) => applies(part, '+')) && premises.length === 0) return `${subject}Sum`;
-  if (applies(first, '=') && readBy(first).length === 0 && first.args.every(({ kind }) => kind !== 'literal'))
-    return `Unique${subject}`;
-  const isBound = applies(first, '<', '<=', '>', '>=');
-  const isDenial = applies(first, '~', '#', '\\notin');
-  const isPair = new Set((lemma as Lemma).shape.domains).size < quantifiers.length;
-  if (object === undefined) return isDenial && isPair ? `Unique${subject}` : `${subject}${isBound ? 'Bound' : 'Shape'}`;
-  return `${subject}${isDenial ? 'Excludes' : isBound ? 'Bounds' : 'Implies'}${object}`;
-};
 
 /** The first of `stem`, `stem2` and so on that `isFree`. */
 const numbered = (stem: string, isFree: (name: string) => boolean): string => {
@@ -60,7 +28,13 @@ const namingIn =
     const initial = /[A-Za-z]/.exec(keyOf(sort?.set ?? domain))?.[0]?.toLowerCase() ?? 'x';
     const isNumber = sort?.isInteger === true && sort.set.kind === 'builtin';
     const stem =
-      type.kind === 'structure' || type.kind === 'union' ? 'm' : isNumber ? 'i' : sort?.members ? 'Q' : initial;
+      type.kind === 'structure' || type.kind === 'union'
+        ? 'm'
+        : isNumber
+          ? 'i'
+          : sort?.members || type.kind === 'set'
+            ? 'Q'
+            : initial;
     return numbered(stem, (name) => isFree(name) && ![...names.values()].includes(name));
   };
 
@@ -80,7 +54,10 @@ export class Wording {
   definitionsOf(lemmas: readonly Lemma[]): Definition[] {
     const taken = new Set<string>();
     return implicationsOf(lemmas).map((implication) => {
-      const name = numbered(titleOf(implication), (one) => this.#isFree(one) && !taken.has(one));
+      const name = numbered(
+        titleOf(implication).replace(/^(?![A-Z])/, 'Lemma'),
+        (one) => this.#isFree(one) && !taken.has(one),
+      );
       taken.add(name);
       return {
         name,

@@ -19,7 +19,11 @@ import type { Bound, Formula, Scalar, Type } from './tree.js';
 import { includesValue, isBoolean, isNumeral, overlaps, scalarOf } from './types.js';
 import type { Typing } from './typing.js';
 
-export type Atom = Omit<Pattern, 'holes' | 'weight'> & { readonly weight: number };
+export type Atom = Omit<Pattern, 'holes' | 'weight'> & {
+  readonly weight: number;
+  /** The name of a lemma that concludes it. */
+  readonly title?: string;
+};
 
 /** A term without holes. */
 interface Operand extends Omit<Place, 'holes'> {
@@ -80,7 +84,7 @@ export class AtomMaker {
     const globals = this.#places.filter(({ holes, type }) => holes.length === 0 && type.kind === 'scalar');
     const keys = [...given, ...globals.map((place) => ({ ...place, weight: 0.5 }))];
     const ofState = this.#places.flatMap((place) =>
-      this.#fillings(place, keys).map(({ fill, needs, weight }) => ({
+      this.fillings(place, keys).map(({ fill, needs, weight }) => ({
         formula: fill(place.formula),
         type: place.type,
         needs: [...needs, ...place.needs.map(fill)],
@@ -100,7 +104,7 @@ export class AtomMaker {
     const fillers = [...given, ...ofState.filter(isOfOneNode).map((term) => ({ ...term, weight: term.weight + 0.4 }))];
     for (const pattern of this.#patterns) {
       const isPlain = (pattern.weight as number) < 1 && !applies(pattern.formula, '=', '<', '<=');
-      for (const { fill, needs, weight } of this.#fillings(pattern, isPlain ? fillers : keys))
+      for (const { fill, needs, weight } of this.fillings(pattern, isPlain ? fillers : keys))
         atoms.push({
           formula: allOf([...needs, fill(pattern.formula)]),
           weight: (pattern.weight as number) + weight,
@@ -129,14 +133,16 @@ export class AtomMaker {
     return [{ ...operand, needs: [...operand.needs, ...tests] }];
   }
 
-  #fillings(
+  /** The ways to fill the holes. An operand must have a hole's type, and pass `isLike`. */
+  fillings(
     { formula: pattern, holes }: Pick<Pattern, 'formula' | 'holes'>,
     operands: readonly Operand[],
+    isLike: (operand: Type, hole: Type) => boolean = () => true,
   ): { readonly fill: (formula: Formula) => Formula; readonly needs: Formula[]; readonly weight: number }[] {
     const lists = holes
       .map((hole) => ({ type: hole.type, isStrict: isStrictIn(pattern, hole) }))
       .map(({ type, isStrict }) => [
-        ...operands.flatMap((operand) => this.#fitted(operand, type, isStrict)),
+        ...operands.flatMap((operand) => (isLike(operand.type, type) ? this.#fitted(operand, type, isStrict) : [])),
         ...(type.kind === 'scalar' ? type.values : []).map(
           (formula): Operand => ({
             formula,

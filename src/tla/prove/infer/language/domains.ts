@@ -29,7 +29,7 @@ export interface Domain extends Quantifier {
 const termOf = (formula: Formula, type: Type): Place => ({ formula, type, holes: [], needs: [] });
 
 /** A copy of the domain with variables of its own. */
-export const quantifierOver = ({ ranges, tests, terms }: Domain): Quantifier => {
+export const quantifierOver = ({ ranges, tests, terms }: Quantifier): Quantifier => {
   const copies = new Map(ranges.map(({ bound }) => [bound, boundTo({ ...bound })]));
   const copy = (formula: Formula): Formula => substituted(formula, copies);
   return {

@@ -55,6 +55,16 @@ export const negated = (formula: Formula): Formula => {
 /** The formula and all its parts, outermost first. */
 export const partsOf = (formula: Formula): Formula[] => [formula, ...formula.args.flatMap(partsOf)];
 
+const bodies = new WeakMap<Formula, Formula>();
+
+/** The body of a definition. It is the same object each time, so its bound variables keep their types. */
+export const bodyOf = (call: Formula): Formula =>
+  bodies.getOrInsertComputed(call, () => (call.expand as NonNullable<Formula['expand']>)(call.args));
+
+/** A name or a string as a part of a lemma's name. */
+export const capitalized = (name: string): string =>
+  (name.match(/[A-Za-z\d]+/g) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
+
 /** Replaces each outermost part for which `replace` returns a formula. */
 export const rewritten = (formula: Formula, replace: (part: Formula) => Formula | undefined): Formula =>
   replace(formula) ??

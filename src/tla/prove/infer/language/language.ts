@@ -6,7 +6,7 @@ import { applies, conjunctsOf, freeIn, readBy } from './formula.js';
 import { keyOf } from './print.js';
 import type { Bound, Formula, Type } from './tree.js';
 import type { ConstantValue } from './typing.js';
-import { vocabularyOf } from './vocabulary.js';
+import { type Vocabulary, vocabularyOf } from './vocabulary.js';
 
 /** An atom apart from its shape. All shapes share its compiled code, and its truth table in a state. */
 export interface Template {
@@ -54,18 +54,38 @@ export class Language {
   readonly shapes: readonly Shape[];
   /** The type of each variable, in the order of a state. */
   readonly types: readonly Type[];
+  readonly vocabulary: Vocabulary;
+  readonly maker: AtomMaker;
   readonly #variables: readonly string[];
-  readonly #maker: AtomMaker;
+  #domainCount: number;
   readonly #templates = new Map<string, Template>();
 
   /** Throws a `TlaError` if the invariant gives a variable no type. */
   constructor(claim: Claim, constantOf: ConstantValue) {
-    const { typing, patterns } = vocabularyOf(claim, constantOf);
+    this.vocabulary = vocabularyOf(claim, constantOf);
+    const { typing, patterns } = this.vocabulary;
     this.#variables = claim.modules.variables.map(({ name }) => name);
     this.types = this.#variables.map((name) => typing.variables.get(name) as Type);
     this.domains = domainsOf(patterns);
-    this.#maker = new AtomMaker(typing, patterns);
+    this.#domainCount = this.domains.length;
+    this.maker = new AtomMaker(typing, patterns);
     this.shapes = this.#shapesFrom([], 0).sort((a, b) => a.weight - b.weight);
+  }
+
+  /** A shape with one quantifier and atoms of its own. */
+  shapeOver(quantifier: Quantifier, atomsOf: () => Atom[]): Shape {
+    const domain: Domain = { ...quantifier, id: this.#domainCount++, sort: undefined };
+    let atoms: readonly ShapeAtom[] | undefined;
+    return {
+      domains: [domain],
+      quantifiers: [domain],
+      weight: 0.01 * domain.ranges.length,
+      slots: this.#slotsOf(domain.ranges.map(({ set }) => set)),
+      atoms: () => {
+        atoms ??= this.#atomsOver([domain], [domain], atomsOf());
+        return atoms;
+      },
+    };
   }
 
   /** The places in a state of the variables that the formulas read. */
@@ -87,7 +107,7 @@ export class Language {
       ),
       slots: this.#slotsOf(domains.flatMap(({ ranges }) => ranges.map(({ set }) => set))),
       atoms: () => {
-        atoms ??= this.#atomsOver(domains, quantifiers);
+        atoms ??= this.#atomsOver(domains, quantifiers, this.maker.atomsOver(quantifiers));
         return atoms;
       },
     };
@@ -99,10 +119,10 @@ export class Language {
     return [shape, ...longer];
   }
 
-  #atomsOver(domains: readonly Domain[], quantifiers: readonly Quantifier[]): ShapeAtom[] {
+  #atomsOver(domains: readonly Domain[], quantifiers: readonly Quantifier[], all: Atom[]): ShapeAtom[] {
     const bounds = boundsOf(quantifiers);
     const atoms = new Map<string, Atom>();
-    for (const atom of this.#maker.atomsOver(quantifiers).sort((a, b) => a.weight - b.weight)) {
+    for (const atom of all.sort((a, b) => a.weight - b.weight)) {
       const key = atomKeyOf(atom.formula, bounds);
       if (!atoms.has(key) && atoms.size < atomsMax) atoms.set(key, atom);
     }

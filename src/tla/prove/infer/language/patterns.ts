@@ -208,9 +208,9 @@ export class Patterns {
    * A consensus protocol must remember what can no longer be chosen: each member of some quorum has voted, or may still
    * vote because its counter has not passed the ballot. That is "choosable" in Padon et al., Paxos Made EPR.
    */
-  #addPossibleQuorums({ formula, holes, denialWeight }: Pattern): void {
-    if (denialWeight === 0 || !applies(partOf(formula, 1), '\\A')) return;
+  #addPossibleQuorums({ formula, holes }: Pattern): void {
     const all = partOf(formula, 1);
+    if (!applies(formula, '\\E') || !applies(all, '\\A') || partOf(all, 0).bound !== formula.bound) return;
     const member = all.bound as Bound;
     if (!applies(partOf(all, 1), '\\in') || readBy(partOf(partOf(all, 1), 0)).length > 0) return;
     for (const counter of this.places) {

@@ -3,9 +3,9 @@ import { Analysis, levels } from '../../../modules/facts.js';
 import { callOf, localTerm } from '../../../modules/terms.js';
 import { TlaError } from '../../../syntax/source.js';
 import { type Claim, type Conjunct, termsBehind, termsOf } from '../../claim.js';
-import { applies, partOf } from './formula.js';
+import { allOf, applies, partOf } from './formula.js';
 import { GuardReader } from './guards.js';
-import { Patterns } from './patterns.js';
+import { type Pattern, Patterns } from './patterns.js';
 import { Reader } from './reader.js';
 import type { Formula } from './tree.js';
 import { type ConstantValue, Typing } from './typing.js';
@@ -46,8 +46,18 @@ const readDefinitions = (claim: Claim, reader: Reader, guards: GuardReader): voi
 const isTypeConjunct = (formula: Formula): boolean =>
   applies(formula, '\\in', '\\subseteq') && partOf(formula, 0).kind === 'variable';
 
+export interface Vocabulary {
+  readonly typing: Typing;
+  readonly patterns: Patterns;
+  /** The patterns that the module states itself. */
+  readonly guards: readonly Pattern[];
+  /** The conjuncts of the given claims. */
+  readonly goals: readonly Formula[];
+  readonly next: Formula;
+}
+
 /** Throws a `TlaError` if the invariant gives a variable no type. */
-export const vocabularyOf = (claim: Claim, constantOf: ConstantValue): { typing: Typing; patterns: Patterns } => {
+export const vocabularyOf = (claim: Claim, constantOf: ConstantValue): Vocabulary => {
   const reader = new Reader(claim.modules.scope);
   const read = (conjuncts: readonly Conjunct[]): Formula[] => conjuncts.map(({ term }) => reader.read(term));
   const assumptions = read(claim.assumptions);
@@ -65,12 +75,14 @@ export const vocabularyOf = (claim: Claim, constantOf: ConstantValue): { typing:
   for (const [name, type] of typing.constants)
     if (type.kind === 'function')
       patterns.addTerm({ formula: { kind: 'constant', name, args: [] }, type, holes: [], needs: [] });
+  const ofTypes = new Set(patterns.all);
   const guards = new GuardReader(typing, patterns);
   for (const formula of [...next, ...goals.filter((goal) => !isTypeConjunct(goal))]) guards.read(formula);
   readDefinitions(claim, reader, guards);
   for (const term of termsBehind(termsOf([...claim.spec.init, ...claim.safety])))
     if (term.kind === 'value' && typeof term.value === 'number' && term.value > 0)
       patterns.totals.add(String(term.value));
+  const stated = patterns.all.filter((pattern) => !ofTypes.has(pattern));
   patterns.addQuantified(typing.quorumSorts);
-  return { typing, patterns };
+  return { typing, patterns, guards: stated, goals, next: allOf(next) };
 };

@@ -27,6 +27,13 @@ const quorumsOf = (nodes: SetValue): Value[] => {
   return sizes.map((size) => setOf([...itemsOf(subsetsOfSize(nodes, size))]));
 };
 
+/** Two quorum systems of three nodes. Each quorum meets those of the other system. */
+const skewedQuorumsOf = (nodes: SetValue): Value[] => {
+  const [a, b, c, more] = itemsOf(nodes);
+  if (a === undefined || b === undefined || c === undefined || more !== undefined) return [];
+  return [setOf([setOf([a, b]), setOf([a, c])]), setOf([setOf([a]), setOf([b, c])])];
+};
+
 export class ConstantChooser {
   readonly #claim: Claim;
   readonly #shapes: Shapes;
@@ -34,6 +41,8 @@ export class ConstantChooser {
   readonly #open: readonly Operator[];
   readonly #values = new Map<Operator, Value>();
   #tries = 0;
+  /** Two quorum systems that must meet each other, and so can differ. */
+  #skewed: readonly Operator[] = [];
   /** The assumption that failed last. */
   #obstacle: Term | undefined;
 
@@ -62,6 +71,17 @@ export class ConstantChooser {
     for (const { parameters, span, name } of this.#open)
       if (parameters.length > 0)
         throw new TlaError(span, `inference cannot choose the constant operator ${name}; ${advice}`);
+    // If two quorum systems were the same majorities, a lemma about the wrong one would seem to hold.
+    const isFamily = (constant: Operator): boolean => {
+      const definition = this.#definitionOf(constant);
+      if (definition === undefined) return (this.#shapes.get(constant.name)?.depth ?? 0) > 1;
+      return builtinOf(definition) === '\\subseteq' && builtinOf(unfolded(argOf(definition, 1))) === 'SUBSET';
+    };
+    const pairs = termsOf(this.#claim.assumptions).map((term) => this.#constantsIn(term).filter(isFamily));
+    this.#skewed = (this.#growth === 0 && pairs.find(({ length }) => length === 2)) || [];
+    if (this.#skewed.length > 0 && this.#chooseFrom(0)) return;
+    this.#skewed = [];
+    this.#tries = 0;
     if (!this.#chooseFrom(0))
       throw new TlaError(this.#obstacle?.span, `inference found no small constants for this assumption; ${advice}`);
   }
@@ -117,14 +137,22 @@ export class ConstantChooser {
   /** Quorums need three nodes. Two of anything else are enough for a conflict. */
   #sizesFor(constant: Operator): number[] {
     const isFirst = [...this.#values.values()].every((value) => !(value instanceof SetValue));
-    const hasQuorums = this.#claim.terms.some(
-      (term) => builtinOf(term) === 'SUBSET' && isUseOf(argOf(term, 0), constant) && this.#isAssumed(term),
-    );
-    return [Math.max(2, (isFirst || hasQuorums ? 3 : 2) + this.#growth), 4, 3, 5, 1];
+    const voters = this.#claim.constants.filter((one) => this.#hasQuorums(one));
+    const isNodes = voters.length > 0 ? voters.includes(constant) : isFirst;
+    return [Math.max(2, (isNodes ? 3 : 2) + this.#growth), 4, 3, 5, 1];
   }
 
-  #isAssumed(term: Term): boolean {
-    return termsBehind(termsOf(this.#claim.assumptions)).has(term);
+  /** Whether the module counts the set, or has a constant family of its subsets. */
+  #hasQuorums(constant: Operator): boolean {
+    const assumed = termsBehind(termsOf(this.#claim.assumptions));
+    const isOn = (term: Term, name: string, at = 0): boolean =>
+      builtinOf(term) === name && isUseOf(argOf(term, at), constant);
+    return this.#claim.terms.some(
+      (term) =>
+        isOn(term, 'Cardinality') ||
+        (assumed.has(term) &&
+          (isOn(term, 'SUBSET') || (isOn(term, '\\subseteq', 1) && argOf(term, 0).kind === 'local'))),
+    );
   }
 
   #membersOf(term: Term): Value[] | undefined {
@@ -133,13 +161,15 @@ export class ConstantChooser {
     if (inner.kind === 'functionSet') {
       const [domain, values] = [this.#evaluate(argOf(inner, 0)), this.#membersOf(argOf(inner, 1))];
       if (!isSmall(domain) || values === undefined || values.length === 0) return undefined;
-      const inTurn = (shift: number): Value =>
+      const inTurn = (shift: number, period = values.length): Value =>
         functionFrom(
           domain,
-          itemsOf(domain).map((_, i) => values[(i + shift) % values.length] as Value),
+          itemsOf(domain).map((_, i) => values[(i + shift) % period] as Value),
         );
+      // Some node should own two of the few ballots, or a lemma could count on each having one.
+      const hasBallots = has(domain, 0) && values.length > 2 && itemsOf(domain).length > values.length;
       // The identity would make each node its own successor.
-      return [inTurn(1), inTurn(0), ...(isSmall(set) ? itemsOf(set) : [])];
+      return [...(hasBallots ? [inTurn(1, 2)] : []), inTurn(1), inTurn(0), ...(isSmall(set) ? itemsOf(set) : [])];
     }
     if (builtinOf(inner) === 'SUBSET') return this.#subsetsOf(argOf(inner, 0));
     if (!(set instanceof SetValue)) return undefined;
@@ -169,6 +199,9 @@ export class ConstantChooser {
   }
 
   #candidatesFor(constant: Operator): readonly Value[] {
+    const sets = [...this.#values.values()].filter(isSmall).filter((set) => itemsOf(set)[0] instanceof Atom);
+    if (this.#skewed.includes(constant))
+      return sets.flatMap((nodes) => skewedQuorumsOf(nodes)[this.#skewed.indexOf(constant)] ?? []);
     const definition = this.#definitionOf(constant);
     if (definition !== undefined) {
       const [relation, right] = [builtinOf(definition), argOf(definition, 1)];
@@ -183,7 +216,6 @@ export class ConstantChooser {
       if (values !== undefined && values.length > 0) return isTaken ? values.toReversed() : values;
     }
     const { depth = 0, sort = 'Any' } = this.#shapes.get(constant.name) ?? {};
-    const sets = [...this.#values.values()].filter(isSmall).filter((set) => itemsOf(set)[0] instanceof Atom);
     if (depth > 1) return sets.flatMap(quorumsOf);
     if (depth === 1)
       return this.#sizesFor(constant).map((size) =>

@@ -38,7 +38,13 @@ const cutIntegers = (claim: Claim, least: number, allowsLargeNumbers = false): v
     term.kind === 'binder' ? term.args.slice(0, -1) : [],
   );
   const terms = [...termsBehind([...termsOf([...spec.init, ...spec.next]), ...domains])];
-  const numbers = terms.flatMap((term) => (term.kind === 'value' ? integersIn(term.value) : []));
+  // The 4 in `m[4]` is a position in a tuple, and no reason for another ballot.
+  const positions = new Set(
+    terms.flatMap((term) => (term.kind === 'index' && argOf(term, 0).kind === 'local' ? term.args.slice(1) : [])),
+  );
+  const numbers = terms.flatMap((term) =>
+    term.kind === 'value' && !positions.has(term) ? integersIn(term.value) : [],
+  );
   const top = Math.max(least, ...numbers.filter((n) => n <= 12));
   // A guard such as `m.token > last` needs numbers above a large initial value.
   const last = Math.max(...numbers);

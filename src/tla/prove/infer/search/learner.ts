@@ -4,7 +4,8 @@
  */
 import type { Random } from '../../../../platform/random.js';
 import type { State } from '../../../compiler/emitter.js';
-import type { Language } from '../language/language.js';
+import { applies, partsOf } from '../language/formula.js';
+import type { Language, Shape } from '../language/language.js';
 import { Sample } from '../model/sample.js';
 import { Bias, faultOf } from '../model/walks.js';
 import type { Step, World } from '../model/world.js';
@@ -52,12 +53,22 @@ const counterexampleAmong = (
 
 /** A search with more lemmas than this has lost its way. */
 const lemmasMax = 100;
+const counterexamplesMax = 400;
+
+/** Pruning earlier would only make the search find the same lemmas again. */
+const crowdedCount = 70;
 
 const commonLimits: Limits = { costMax: 6.5, literalsMax: 3 };
 
+/** A set of lemmas to search. */
+export interface Grammar extends Limits {
+  readonly shapes: readonly Shape[];
+}
+
 export interface LearnerOptions {
   readonly language: Language;
-  readonly limits: Limits;
+  /** A later one is searched only if the earlier ones have no lemma against a counterexample. */
+  readonly grammars: readonly Grammar[];
   readonly reachable: readonly Sample[];
   /** The counterexamples so far. The learner adds to them. */
   readonly history: Transition[];
@@ -79,7 +90,7 @@ export class Learner {
   constructor(options: LearnerOptions) {
     this.#options = options;
     this.#pool = new Pool(options.reachable);
-    this.#separator = new Separator(options.language, this.#pool, options.tick);
+    this.#separator = new Separator(this.#pool, options.tick);
   }
 
   /** Drops the lemmas that are false in one of these states, and never finds them again. */
@@ -103,7 +114,8 @@ export class Learner {
     const alike = history.filter(({ cause }) => cause === transition.cause).map(({ before }) => before);
     history.push(transition);
     if (alike.length === 0 || (alike.length + 1) % period !== 0) return;
-    const lemma = this.#separator.separate(transition.before, commonLimits, alike.slice(-2));
+    const { shapes } = this.#options.grammars[0] as Grammar;
+    const lemma = this.#separator.separate(transition.before, shapes, commonLimits, alike.slice(-2));
     if (lemma === undefined || this.#known.some(({ key }) => key === lemma.key)) return;
     this.#known = [...this.#known, lemma];
     this.lemmas = [...this.lemmas, lemma];
@@ -114,7 +126,7 @@ export class Learner {
     for (;;) {
       this.#options.tick();
       this.#keep((lemma) => !lemma.isBroken);
-      const transition = this.#options.history.find((one) => this.#applies(one, this.lemmas));
+      const transition = this.#openIn(this.lemmas);
       if (transition === undefined) return;
       this.#learn(transition);
     }
@@ -122,26 +134,39 @@ export class Learner {
 
   /** Keeps only the lemmas that the given claims need, as far as the counterexamples so far show. */
   prune(): void {
-    const { history } = this.#options;
-
-    const openIn = (lemmas: readonly Lemma[]): Transition | undefined =>
-      history.find((one) => this.#applies(one, lemmas));
     let kept: Lemma[] = [];
-    for (let open = openIn(kept); open !== undefined; open = openIn(kept)) {
+    for (let open = this.#openIn(kept); open !== undefined; open = this.#openIn(kept)) {
       const lemma = this.#bestAgainst(open, kept, this.lemmas);
       if (lemma === undefined) return;
       kept.push(lemma);
     }
-    for (const lemma of kept.toSorted((a, b) => b.cost - a.cost)) {
-      // Without this lemma, the lemmas that only it needed can go too.
-      let rest = kept.filter((other) => other !== lemma);
-      for (let open = openIn(rest); open !== undefined && !open.isUnsafe; open = openIn(rest)) {
-        const { after } = open;
-        rest = rest.filter((other) => this.#holds(other, after));
-      }
-      if (openIn(rest) === undefined) kept = rest;
-    }
+    for (const lemma of kept.toSorted((a, b) => b.cost - a.cost)) kept = this.#without(lemma, kept) ?? kept;
     this.lemmas = kept;
+  }
+
+  /** Adds lemmas until `find` has no counterexample to them, and keeps as few as it can. Throws `Stuck`. */
+  converge(find: (lemmas: readonly Lemma[]) => Transition | undefined): void {
+    const { history } = this.#options;
+    const isInductive = (lemmas: readonly Lemma[]): boolean => {
+      const transition = find(lemmas);
+      if (transition !== undefined) history.push(transition);
+      return transition === undefined;
+    };
+    const end = history.length + counterexamplesMax;
+    for (this.settle(); !isInductive(this.lemmas); this.settle()) {
+      if (history.length > end)
+        throw new Stuck(history.findLast(({ isUnsafe }) => isUnsafe) ?? (history.at(-1) as Transition));
+      if (this.lemmas.length > crowdedCount) this.prune();
+    }
+    // The solver struggles with witnesses, so the lemmas that have them go first.
+    const burdenOf = ({ formula, cost }: Lemma): number =>
+      cost + 10 * partsOf(formula).filter((part) => applies(part, '\\E')).length;
+    for (const lemma of this.lemmas.toSorted((a, b) => burdenOf(b) - burdenOf(a))) {
+      if (!this.lemmas.includes(lemma)) continue;
+      let rest = this.#without(lemma, this.lemmas);
+      while (rest !== undefined && !isInductive(rest)) rest = this.#without(lemma, rest);
+      this.lemmas = rest ?? this.lemmas;
+    }
   }
 
   /**
@@ -196,6 +221,21 @@ export class Learner {
     return history.length > known;
   }
 
+  #openIn(lemmas: readonly Lemma[]): Transition | undefined {
+    return this.#options.history.find((one) => this.#applies(one, lemmas));
+  }
+
+  /** The lemmas without this one and those that depend on it, unless a given claim is known to need them. */
+  #without(lemma: Lemma, lemmas: readonly Lemma[]): Lemma[] | undefined {
+    let rest = lemmas.filter((other) => other !== lemma);
+    for (let open = this.#openIn(rest); open !== undefined; open = this.#openIn(rest)) {
+      const { after, isUnsafe } = open;
+      if (isUnsafe) return undefined;
+      rest = rest.filter((other) => this.#holds(other, after));
+    }
+    return rest;
+  }
+
   #allows(sample: Sample): boolean {
     const { world, state } = sample;
     return (
@@ -230,12 +270,20 @@ export class Learner {
     return candidates.filter((lemma) => !this.#holds(lemma, before)).sort((a, b) => worth(b) - worth(a))[0];
   }
 
+  #separate(sample: Sample): Lemma | undefined {
+    for (const grammar of this.#options.grammars) {
+      const lemma = this.#separator.separate(sample, grammar.shapes, grammar);
+      if (lemma !== undefined) return lemma;
+    }
+    return undefined;
+  }
+
   #learn(transition: Transition): void {
     const { before, after, isUnsafe } = transition;
     this.latest = transition;
     if (this.lemmas.length >= lemmasMax) throw new Stuck(transition);
     const old = this.#bestAgainst(transition, this.lemmas, this.#known);
-    const lemma = old ?? this.#separator.separate(before, this.#options.limits);
+    const lemma = old ?? this.#separate(before);
     if (lemma !== undefined) {
       this.lemmas = [...this.lemmas, lemma];
       if (old === undefined) this.#known = [...this.#known, lemma];

@@ -1,6 +1,8 @@
 /** A lemma is a clause under the quantifiers of a shape. */
 import type { Value } from '../../../values/value.js';
+import { binder, builtin, negated } from '../language/formula.js';
 import type { Shape, ShapeAtom } from '../language/language.js';
+import type { Formula } from '../language/tree.js';
 import { type Binding, evaluatorOf, type Sample } from '../model/sample.js';
 
 /** The clause is true where the atom has this truth value. */
@@ -19,6 +21,7 @@ export class Lemma {
   readonly key: string;
   /** The literals that can be tested once the first `n` quantifiers are bound, by `n`. */
   readonly #stages: readonly (readonly Literal[])[];
+  #formula: Formula | undefined;
 
   constructor(shape: Shape, literals: readonly Literal[], cost: number) {
     this.shape = shape;
@@ -38,6 +41,19 @@ export class Lemma {
   /** Whether one of its atoms has turned out to have no value in some state. */
   get isBroken(): boolean {
     return this.literals.some(({ atom }) => atom.template.isBroken);
+  }
+
+  /** The lemma as one closed formula. */
+  get formula(): Formula {
+    const { quantifiers } = this.shape;
+    const exemptions = quantifiers.flatMap(({ tests }) => tests).map(negated);
+    const clause = this.literals.map(({ atom, isPositive }) =>
+      isPositive ? atom.formula : builtin('~', atom.formula),
+    );
+    this.#formula ??= quantifiers
+      .flatMap(({ ranges }) => ranges)
+      .reduceRight((body, { bound, set }) => binder('\\A', bound, set, body), builtin('\\/', ...exemptions, ...clause));
+    return this.#formula;
   }
 
   holdsIn(sample: Sample): boolean {

@@ -2,7 +2,7 @@
  * Finds the cheapest lemma that is false in a given state and true in the whole pool. For one row of that state, this
  * is a cheapest set of atoms in which every good row differs from it. Good rows are gathered only as candidates fail.
  */
-import type { Language, Shape, ShapeAtom } from '../language/language.js';
+import type { Shape, ShapeAtom } from '../language/language.js';
 import type { Sample } from '../model/sample.js';
 import { Lemma } from './lemma.js';
 import type { Pool } from './pool.js';
@@ -138,23 +138,26 @@ class RowSearch {
 export class Separator {
   /** The keys of lemmas that the prover cannot use. */
   readonly banned = new Set<string>();
-  readonly #language: Language;
   readonly #pool: Pool;
   readonly #tick: () => void;
   readonly #good = new Map<Shape, Rows>();
 
-  constructor(language: Language, pool: Pool, tick: () => void) {
-    this.#language = language;
+  constructor(pool: Pool, tick: () => void) {
     this.#pool = pool;
     this.#tick = tick;
   }
 
   /** The lemma is false in the `others` too. Low bounds are tried first, because the search grows steeply with them. */
-  separate(sample: Sample, { costMax, literalsMax }: Limits, others: readonly Sample[] = []): Lemma | undefined {
+  separate(
+    sample: Sample,
+    shapes: readonly Shape[],
+    { costMax, literalsMax }: Limits,
+    others: readonly Sample[] = [],
+  ): Lemma | undefined {
     const own = new Map<Shape, Rows>();
     let best: Lemma | undefined;
     for (let bound = 4.5; best === undefined && bound < costMax + 1.5; bound += 1.5)
-      for (const shape of this.#language.shapes) {
+      for (const shape of shapes) {
         const limit: number = best?.cost ?? Math.min(bound, costMax);
         if (shape.weight + Math.max(1, shape.domains.length - 1) >= limit) continue;
         if ([sample, ...others].some((one) => shape.domains.some((domain) => one.bindingsOf(domain).length === 0)))
