@@ -96,11 +96,17 @@ const manifestOf = (name: string, directory: string): string | undefined => {
   return dirname(directory) === directory ? undefined : manifestOf(name, dirname(directory));
 };
 
+/** A file's contents, or the version of an installed package. */
+export interface ModuleInput {
+  readonly file?: string;
+  readonly bytes: Buffer;
+}
+
 /**
  * The contents of `entry`, its plants and every file that they name, and the versions of the installed packages that
  * they import. A linked package changes without a new version, so its sources count too.
  */
-export function* moduleContents(entry: string): Generator<string> {
+export function* moduleInputs(entry: string): Generator<ModuleInput> {
   const beside = entry.endsWith('.tla')
     ? ['cluster.yaml']
     : ['plants', 'checks/plants/plants'].map((name) => name + extname(entry));
@@ -109,17 +115,24 @@ export function* moduleContents(entry: string): Generator<string> {
   for (const file of files) {
     const bytes = readFileSync(file);
     const text = bytes.toString();
-    // Decoding as UTF-8 would hide differences between binary files.
-    yield bytes.toString('latin1');
+    yield { file, bytes };
     for (const named of namedBy(file, text)) files.add(named);
     for (const [, name = ''] of script.test(file) ? text.matchAll(packageImport) : []) {
       const manifest = name === 'ironkeel' ? undefined : manifestOf(name, dirname(file));
       if (manifest === undefined) continue;
       if (manifest.split(sep).includes('node_modules'))
-        yield String((JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version?: unknown }).version);
+        yield {
+          bytes: Buffer.from(
+            String((JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version?: unknown }).version),
+          ),
+        };
       else
         for (const own of [manifest, ...filesBelow(dirname(manifest)).filter((one) => script.test(one))])
           files.add(own);
     }
   }
 }
+
+/** `moduleInputs` as texts. Decoding as UTF-8 would hide differences between binary files. */
+export const moduleContents = (entry: string): Iterable<string> =>
+  moduleInputs(entry).map(({ bytes }) => bytes.toString('latin1'));

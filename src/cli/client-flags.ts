@@ -32,8 +32,11 @@ const warningOfNames = ({ config: { nodes } }: LoadedCluster): NameOptions => {
 };
 
 /** Loads the cluster configuration with the client's secret key. */
-export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): Promise<LoadedCluster> => {
-  const described = await loadCluster(file);
+export const loadAsClient = async (flags: ClientClusterFlags): Promise<LoadedCluster> =>
+  asClient(await loadCluster(flags.config), flags);
+
+/** Like `loadAsClient`, for a configuration that has been loaded. */
+export const asClient = (described: LoadedCluster, { config: file, key }: ClientClusterFlags): LoadedCluster => {
   const loaded = { ...described, config: { ...described.config, names: warningOfNames(described) } };
   const { keys } = loaded.config;
   if (keys === undefined && key !== undefined) throw noKeys(file);

@@ -25,6 +25,7 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
   'Get started:': {
     demo: async () => (await import('./commands/demo.js')).registerDemo,
     new: async () => (await import('./commands/new.js')).registerNew,
+    dev: async () => (await import('./commands/dev.js')).registerDev,
     completion: async () => (await import('./commands/completion.js')).registerCompletion,
   },
   'Operate a cluster:': {

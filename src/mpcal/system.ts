@@ -15,7 +15,7 @@ import { nodeProtocol } from './protocol/protocol.js';
 import { clusterModelOf, hostedBy, type NodeTypes } from './refinement.js';
 import { nodeSchema } from './shared/messages.js';
 import { storedForm } from './stored.js';
-import { specPartsOf } from './versions.js';
+import { agreedDigestsOf, specPartsOf } from './versions.js';
 
 const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> => {
   const { deployment } = compilation;
@@ -52,7 +52,7 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     stored: storedForm,
     ...(deployment.section.at('clients').at('sessions').value === 'node' && { versions: sessionVersions }),
     varying: ['processes', 'variables', 'resources'],
-    agreed: () => Object.fromEntries(Array.from(specPartsOf(deployment), ([name, { digest }]) => [name, digest])),
+    agreed: () => agreedDigestsOf(deployment),
     host: async () =>
       hostedBy(
         await compilation.hostCode(),

@@ -137,3 +137,21 @@ export const specPartsOf = (deployment: Deployment): ReadonlyMap<string, SpecPar
   known.set(deployment, parts);
   return parts;
 };
+
+let allowsEdits = false;
+
+/**
+ * Lets this process's node keep its data across edits of the spec. Only `ironkeel dev` calls it, because it stops all
+ * nodes cleanly before an edit, and compares the variables and labels itself. `serve` refuses such a data directory.
+ */
+export const allowSpecEdits = (): void => {
+  allowsEdits = true;
+};
+
+/** The digests that a node's peers and its data directory must have too. */
+export const agreedDigestsOf = (deployment: Deployment): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    [...specPartsOf(deployment)]
+      .filter(([name]) => !(allowsEdits && name.startsWith('spec:')))
+      .map(([name, { digest }]) => [name, digest]),
+  );

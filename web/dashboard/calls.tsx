@@ -44,7 +44,6 @@ const send = async (name: string, words: readonly string[]): Promise<ActionResul
 };
 
 const Replies = ({ calls }: { readonly calls: readonly Call[] }): VNode => (
-  // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls must be reachable by keyboard.
   <div class="replies" role="log" aria-label="Replies" tabIndex={calls.length === 0 ? undefined : 0}>
     {calls.map(({ id, request, result }) => (
       <div key={id}>

@@ -17,11 +17,12 @@ interface ClientFlags extends ClientClusterFlags {
   readonly json?: boolean;
 }
 
-const runOperation = async (
+/** Runs one operation on the words of the command line. Throws a `UsageError`. */
+export const runOperation = async (
   loaded: LoadedCluster,
   name: string,
   args: readonly string[],
-  { timeout, absent = false, hex = false }: ClientFlags,
+  { timeout, absent = false, hex = false }: Pick<ClientFlags, 'timeout' | 'absent' | 'hex'>,
 ): Promise<ToolResult> => {
   // Raw bytes need no declaration, so this operation works even if the application's module cannot be loaded here.
   const api = name === 'request' ? undefined : await serviceOf(loaded);

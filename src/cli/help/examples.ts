@@ -34,6 +34,12 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Afterwards, break the clusters yourself from a dashboard',
     'ironkeel demo --seconds 5 --keep',
   ],
+  'ironkeel dev': [
+    '# Run a replicated store, with a Redis gateway',
+    'ironkeel dev examples/three-replicas.yaml --resp 6379',
+    '# Run a service on three nodes, and reload it on every save',
+    'ironkeel dev examples/jobs/jobs-v1.ts',
+  ],
   'ironkeel init': [`ironkeel init ${replicas}`],
   'ironkeel serve': [
     '# Start three replicas on this machine; node a also serves Redis clients',

@@ -65,6 +65,8 @@ export interface NodeProcessOptions {
   readonly execArgv?: readonly string[];
   /** The bug to inject, if any. */
   readonly planted?: PlantedNode | undefined;
+  /** Gets every message of the process, including those of a module that `execArgv` preloads. */
+  readonly onMessage?: (message: unknown) => void;
 }
 
 /** A node with an injected bug. After a violation, the protocol takes over from its host. */
@@ -134,6 +136,7 @@ export class NodeProcess {
     closeSync(log);
     const child = this.#child;
     alive.add(child);
+    if (options.onMessage !== undefined) child.on('message', options.onMessage);
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {
         alive.delete(child);
@@ -187,6 +190,11 @@ export class NodeProcess {
     return this.#stats;
   }
 
+  /** Sends a message to a preloaded module. It is lost if the process has exited. */
+  send(message: object): void {
+    this.#child.send(message, () => undefined);
+  }
+
   /**
    * Stops the process where it stands (SIGSTOP); its socket goes on collecting datagrams. A paused process answers
    * nothing, not even `stats` and SIGTERM.
@@ -236,6 +244,7 @@ export class NodeProcess {
       ready();
       return;
     }
+    if (message.tag !== 'stats' && message.tag !== 'stopped') return;
     this.#stats = message.stats ?? this.#stats;
     this.#answerStats();
   }

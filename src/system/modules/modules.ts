@@ -51,9 +51,13 @@ export const packageFile = (folder: string, name: string): string | undefined =>
 };
 
 /** Formats a load error as one line, with its location if that is in the user's code. */
-export const whyOf = (error: unknown): string => {
+export const whyOf = (error: unknown, entry?: string): string => {
   if (!(error instanceof Error)) return String(error);
-  const line = (error.message.split('\n')[0] ?? '').replace(/^Error transforming \S+: /, '');
+  const [line = ''] = error.message.split('\n');
+  const [, source, mistake = ''] = /^Error transforming (.+?\.m?ts): (.*)/.exec(line) ?? [];
+  // The position alone would seem to be in the entry, also if the mistake is in one of its imports.
+  if (source !== undefined)
+    return source === entry ? mistake : mistake.replace(/\((\d+:\d+)\)$/, (_, at) => `(${source}:${at})`);
   // Remove the message first, because a path in it could be mistaken for a stack frame.
   const stack = error.stack?.replace(error.message, '') ?? '';
   const [, file = '', at] = /(?:file:\/\/|\(|at )(\/[^\s()?:]+)(?:\?[^\s():]*)?:(\d+)/.exec(stack) ?? [];
@@ -75,7 +79,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
     if (copy === '') imported.set(file, exports);
     return E.right(exports);
   } catch (error) {
-    return E.left(`${file} cannot be loaded: ${whyOf(error)}`);
+    return E.left(`${file} cannot be loaded: ${whyOf(error, realpathSync(file))}`);
   }
 };
 

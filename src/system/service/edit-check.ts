@@ -15,7 +15,8 @@ type Key = string | number;
 const absent = 'absent';
 const record = 'an object';
 
-const typeName = (value: unknown): string => {
+/** The kind of a stored value, with its article. */
+export const typeName = (value: unknown): string => {
   if (value === undefined) return absent;
   if (value === null) return 'null';
   if (typeof value !== 'object') return `a ${typeof value}`;

@@ -1,0 +1,90 @@
+/** The dashboard of `ironkeel dev`, with the buttons and the call form. It outlasts the builds. */
+import * as t from 'io-ts';
+import { E } from '../../spec/prelude.js';
+import { jsonReply, type Reply, type Routes, textReply } from '../../web/server.js';
+import { Feed } from '../dashboard/feed.js';
+import type { DashboardState } from '../dashboard/model.js';
+import { dashboardRoutes } from '../dashboard/routes.js';
+import type { Build } from './builds.js';
+import type { DevNodes } from './dev-nodes.js';
+import { type Action, LiveCluster } from './live-cluster.js';
+import { controlRoutes } from './routes.js';
+import type { Session } from './session.js';
+
+export class DevDashboard {
+  readonly #session: Session;
+  readonly #nodes: DevNodes;
+  #feed: Feed | undefined;
+  #live: LiveCluster | undefined;
+
+  constructor(session: Session, nodes: DevNodes) {
+    this.#session = session;
+    this.#nodes = nodes;
+  }
+
+  routes(title: string): Routes {
+    return {
+      ...dashboardRoutes(title, () => this.#state),
+      ...controlRoutes(() => (this.#live === undefined ? [] : [this.#live])),
+      'POST /call': (query) => this.#call(query.get('name') ?? '', query.get('words') ?? '[]'),
+    };
+  }
+
+  /** Call it once the first build serves. */
+  async start(): Promise<void> {
+    const session = this.#session;
+    const poll: Parameters<typeof Feed.start>[0]['poll'] = async (timeoutMs) => {
+      const build = session.build as Build;
+      return build.process.ask('poll', timeoutMs).catch((error: unknown) => {
+        if (session.build === build) throw error;
+        return poll(timeoutMs);
+      });
+    };
+    const feed = await Feed.start({ poll, close: async () => undefined });
+    const processes = this.#nodes;
+    const actions = (): readonly Action[] => (session.needsReset ? [this.#resetAction] : []);
+    this.#feed = feed;
+    this.#live = new LiveCluster({
+      processes,
+      partitions: processes.partitions,
+      feed,
+      actions,
+      isBusy: () => session.isBusy,
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#feed?.close();
+  }
+
+  get #resetAction(): Action {
+    return {
+      action: 'reset',
+      label: 'Delete the data',
+      isEnabled: true,
+      hint: 'Delete the data of all nodes, and run the saved code',
+      run: async () => {
+        this.#session.reset();
+        return { ok: true, text: 'The data is being deleted.' };
+      },
+    };
+  }
+
+  get #state(): DashboardState {
+    const { build, notice } = this.#session;
+    if (this.#live === undefined || build === undefined) return { clusters: [] };
+    const development = { requests: build.requests, notice };
+    return { clusters: [{ ...this.#live.panel, development }], problem: this.#feed?.problem };
+  }
+
+  async #call(name: string, json: string): Promise<Reply> {
+    const words = E.tryCatch((): unknown => JSON.parse(json), String);
+    if (E.isLeft(words) || !t.array(t.string).is(words.right))
+      return textReply(400, '"words" must be a JSON array of strings.');
+    const { build } = this.#session;
+    if (build === undefined) return jsonReply({ ok: false, text: 'No node is running.' });
+    return jsonReply(
+      await build.process.ask('call', name, words.right).catch(({ message }: Error) => ({ ok: false, text: message })),
+    );
+  }
+}

@@ -1,0 +1,239 @@
+/** The node processes of `ironkeel dev`. Each starts as a spare, and gets its build later. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeProcess } from '../../harness/processes/node-process.js';
+import type { GatewayAddress } from '../../ports/address.js';
+import { addressOf, joinAddress, portOf } from '../../spec/endpoint.js';
+import { UsageError } from '../../system/define/tools/outcome.js';
+import type { NodeEvent } from '../../system/monitoring/events.js';
+import type { Build } from './builds.js';
+import type { NodeSet } from './live-cluster.js';
+import { type DevLog, eventText } from './log.js';
+import type { NodeNews, StartOrder } from './node-hook.js';
+import { NodeLog } from './node-log.js';
+import { Partitions } from './partitions.js';
+import { assertFree, type NeededPort } from './ports.js';
+import type { Scratch } from './scratch.js';
+import type { Workspace } from './workspace.js';
+
+/** The addresses of the first nodes' gateways. */
+export type Gateways = Readonly<Partial<Record<'resp' | 'etcd', readonly GatewayAddress[]>>>;
+
+export interface NodeParts {
+  readonly workspace: Workspace;
+  readonly scratch: Scratch;
+  readonly gateways: Gateways;
+  readonly log: DevLog;
+}
+
+/** The nodes did not start, or did not switch to their build. */
+export class Refusal extends UsageError {}
+
+const startMsMax = 90_000;
+const stopMsMax = 8_000;
+
+/** Longer than the nodes of a killed command can last. */
+const portWaitMs = 4_000;
+
+const gatewayNames = ['resp', 'etcd'] as const;
+
+export class DevNodes implements NodeSet {
+  readonly partitions: Partitions;
+  nodes: readonly NodeProcess[] = [];
+  readonly #parts: NodeParts;
+  readonly #nodeLog: NodeLog;
+  #spares: NodeProcess[] = [];
+  #running: { readonly build: Build; readonly isForced: boolean } | undefined;
+  #isChanging = false;
+  #portWaitMs: number;
+  /** The last error that each process has logged. */
+  readonly #errors = new WeakMap<NodeProcess, string>();
+  /** The processes that have not switched to their build, and the outcome that they are awaited for. */
+  readonly #switches = new WeakMap<NodeProcess, PromiseWithResolvers<void>>();
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts;
+    this.#nodeLog = new NodeLog(parts.log);
+    this.partitions = new Partitions(parts.scratch.directory);
+    this.#portWaitMs = parts.workspace.wasKilled ? portWaitMs : 0;
+  }
+
+  /** The build that the nodes run. */
+  get build(): Build | undefined {
+    return this.#running?.build;
+  }
+
+  /**
+   * Starts all nodes, and resolves once the build's code answers. Otherwise it stops them, and throws a `UsageError`.
+   * With `isForced`, they accept changed code at once.
+   */
+  async start(build: Build, isForced: boolean, signal: AbortSignal): Promise<void> {
+    await assertFree(this.#portsOf(build), this.#portWaitMs);
+    this.#portWaitMs = 0;
+    for (const { id } of build.nodes) this.#parts.workspace.claim(id);
+    this.#isChanging = true;
+    this.#running = { build, isForced };
+    this.#nodeLog.restart();
+    this.nodes = build.nodes.map((_, i) => this.#launch(i));
+    try {
+      await this.#started(this.nodes, build, signal);
+      this.#isChanging = false;
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
+  }
+
+  async restart(node: NodeProcess): Promise<void> {
+    const index = this.nodes.indexOf(node);
+    if (index < 0) throw new UsageError(`Node ${node.id} has already been restarted.`);
+    const again = this.#launch(index);
+    this.nodes = this.nodes.with(index, again);
+    await again.ready.catch(() => {
+      throw new Refusal(this.#parts.log.plain(this.#lastWords(again)));
+    });
+  }
+
+  /** Brings back the nodes that are down. A node that crashed would replay its WAL with the next build's code. */
+  async recover(signal: AbortSignal): Promise<void> {
+    if (this.#running === undefined || !this.nodes.some(({ gone }) => gone)) return;
+    this.#isChanging = true;
+    this.partitions.reconnectAll();
+    const restarts = Promise.allSettled(this.nodes.filter(({ gone }) => gone).map((node) => this.restart(node)));
+    await Promise.race([restarts, sleep(startMsMax, undefined, { signal, ref: false }).catch(() => undefined)]);
+  }
+
+  async stop(): Promise<void> {
+    this.#isChanging = true;
+    await Promise.all(this.nodes.map((node) => node.end('SIGTERM', stopMsMax)));
+    this.partitions.reconnectAll();
+    this.#running = undefined;
+    this.nodes = [];
+  }
+
+  /** Starts the processes for the next build, which will probably have the same nodes. */
+  prepareSpares({ nodes }: Build): void {
+    const isWanted = (spare: NodeProcess): boolean => !spare.gone && nodes.some((node) => isFor(spare, node));
+    for (const spare of this.#spares) if (!isWanted(spare)) void spare.end('SIGKILL');
+    this.#spares = nodes.map(
+      (node) => this.#spares.find((spare) => isFor(spare, node) && !spare.gone) ?? this.#spawn(node),
+    );
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.stop(), ...this.#spares.map((spare) => spare.end('SIGKILL'))]);
+  }
+
+  /** The gateways of the node at `index`. */
+  gatewaysOf(index: number): readonly (readonly [name: 'resp' | 'etcd', address: GatewayAddress])[] {
+    return gatewayNames.flatMap((name) => {
+      const address = this.#parts.gateways[name]?.[index];
+      return address === undefined ? [] : [[name, address] as const];
+    });
+  }
+
+  #portsOf({ nodes }: Build): readonly NeededPort[] {
+    const surplus = this.gatewaysOf(nodes.length)[0];
+    if (surplus !== undefined)
+      throw new UsageError(`--${surplus[0]} names more ports than the cluster has nodes (${nodes.length}).`);
+    return nodes.flatMap(({ id, address }, i): readonly NeededPort[] => [
+      { protocol: 'UDP', host: addressOf(address), port: portOf(address), user: `node ${id}`, flag: '--port' },
+      ...this.gatewaysOf(i).map(
+        ([name, place]) =>
+          ({ protocol: 'TCP', ...place, user: `the gateway of node ${id}`, flag: `--${name}` }) as const,
+      ),
+    ]);
+  }
+
+  #spawn({ id, address }: Build['nodes'][number]): NodeProcess {
+    const { workspace, scratch } = this.#parts;
+    const hook = new URL(`./node-hook.js?${new URLSearchParams({ directory: scratch.directory })}`, import.meta.url);
+    const node: NodeProcess = new NodeProcess({
+      id,
+      address,
+      // The start order replaces it.
+      configFile: workspace.configFile,
+      check: 'inline',
+      dataDir: workspace.dataDir(id),
+      logFile: workspace.logFile(id),
+      traceDir: workspace.traceDir,
+      execArgv: [...this.partitions.execArgv, '--import', hook.href],
+      onMessage: (news) => this.#receive(node, news as NodeNews),
+    });
+    scratch.adopt(node.pid, node.exited);
+    return node;
+  }
+
+  #launch(index: number): NodeProcess {
+    const place = this.#running?.build.nodes[index];
+    if (this.#running === undefined || place === undefined) throw new UsageError('The cluster has stopped.');
+    const { build, isForced } = this.#running;
+    const node = this.#spares.find((spare) => isFor(spare, place) && !spare.gone) ?? this.#spawn(place);
+    this.#spares = this.#spares.filter((spare) => spare !== node);
+    const flags = [
+      `--config=${build.configFile}`,
+      ...this.gatewaysOf(index).map(([name, { host, port }]) => `--${name}=${joinAddress(host, port)}`),
+      ...(isForced ? ['--accept-changed-code'] : []),
+    ];
+    node.send({ flags, isSpec: build.kind === 'spec' } satisfies StartOrder);
+    void node.exited.then(({ code, signal }) => {
+      if (this.#isChanging) return;
+      const why = code === 0 || signal !== null || this.#errors.has(node) ? '' : ` ${this.#lastWords(node)}`;
+      const text = `The node ended (${signal ?? `exit code ${code}`}).${why} Restart it from the dashboard, or save a change.`;
+      this.#parts.log.print(node.id, this.#parts.log.plain(text), 'warn');
+    });
+    return node;
+  }
+
+  async #started(nodes: readonly NodeProcess[], { kind }: Build, signal: AbortSignal): Promise<void> {
+    const switches =
+      kind === 'service' ? nodes.map((node) => this.#switchOf(node)) : [];
+    const ready = Promise.all(nodes.map((node) => node.ready.catch(() => Promise.reject(this.#refusalBy(node)))));
+    const ended = nodes.map(async (node) => {
+      await node.exited;
+      throw this.#refusalBy(node);
+    });
+    const late = sleep(startMsMax, undefined, { signal, ref: false }).then(() => {
+      throw new Refusal(
+        `The nodes were not ready within ${startMsMax / 1000} s. See their logs in ${this.#parts.workspace.directory}.`,
+      );
+    });
+    await Promise.race([Promise.all([ready, ...switches]), ...ended, late]);
+  }
+
+  #switchOf(node: NodeProcess): Promise<void> {
+    const outcome = Promise.withResolvers<void>();
+    this.#switches.set(node, outcome);
+    return outcome.promise;
+  }
+
+  #refusalBy(node: NodeProcess): Refusal {
+    return new Refusal(this.#lastWords(node));
+  }
+
+  /** Why a process has exited. A mistake in its flags or its data directory is plain text at the end of its log. */
+  #lastWords(node: NodeProcess): string {
+    const tail = node.logTail(40).split('\n');
+    const plain = tail.slice(tail.findLastIndex((line) => line.startsWith('{')) + 1).join('\n');
+    const last = plain.slice(Math.max(0, plain.lastIndexOf('ironkeel: '))).replace('ironkeel: ', '');
+    return this.#errors.get(node) ?? (last || `Node ${node.id} ended (${node.exit?.signal ?? node.exit?.code}).`);
+  }
+
+  #receive(node: NodeProcess, news: NodeNews): void {
+    if (news.tag === 'event') this.#noteEvent(node, news.event);
+    else if (news.tag !== 'output') return;
+    this.#nodeLog.add(node.id, news, {
+      isChanging: this.#isChanging,
+      isWhole: this.partitions.isolated.size === 0 && this.nodes.every(({ gone }) => !gone),
+      isReplicated: this.build?.isReplicated === true,
+    });
+  }
+
+  #noteEvent(node: NodeProcess, event: NodeEvent): void {
+    if (event.event === 'serviceVersion') this.#switches.get(node)?.resolve();
+    if (event.event === 'serviceBlocked') this.#switches.get(node)?.reject(new Refusal(`${event.fields.message}.`));
+    if (['excluded', 'internal', 'violation'].includes(event.event)) this.#errors.set(node, eventText(event));
+  }
+}
+
+const isFor = (spare: NodeProcess, { id, address }: Build['nodes'][number]): boolean =>
+  spare.id === id && spare.address === address;

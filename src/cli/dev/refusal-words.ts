@@ -1,0 +1,46 @@
+/** What `ironkeel dev` says about an edit that a real deployment could not take as it is. */
+import type { BuildFacts } from './loaded-build.js';
+
+type Kind = BuildFacts['kind'];
+
+const newCluster = 'a new cluster';
+
+/** Completes "A real deployment would need". */
+const needs: Readonly<Record<Kind, string>> = {
+  'built in': `${newCluster}, or "ironkeel member" to change its nodes (docs/guides/change-members.md)`,
+  service: 'a new version of the service, with "upgrade: { from, migrate }" (docs/guides/evolve-a-service.md)',
+  spec: `${newCluster} (docs/pluscal-deployment.md)`,
+  system: 'a new protocol version that migrates the state (docs/guides/evolve-a-system.md)',
+};
+
+const override = /\.? To override this check, use --accept-changed-code\.?/;
+
+/** Whether the nodes would accept the edit with `--accept-changed-code`. */
+export const canOverride = (refusal: string): boolean => override.test(refusal);
+
+/** A node's refusal, without its advice about flags of `serve`. */
+export const reasonIn = (refusal: string): string => {
+  const reason = refusal
+    .replace(/^The node "[^"]*" cannot start: (its )?/, (_, its) => (its ? 'the ' : ''))
+    .replace(override, '')
+    .replace(
+      /,? or start a new cluster in another directory with --data-dir| Choose another directory with --data-dir/,
+      '',
+    )
+    .replace(/\.*$/, '.');
+  return reason.charAt(0).toUpperCase() + reason.slice(1);
+};
+
+/** The explanation of an edit that does not fit the stored data. */
+export const misfitText = (kind: Kind, refusal: string): string => {
+  const isOfConfig = /created with different values|belongs to the/.test(refusal);
+  const need = isOfConfig && kind !== 'spec' ? needs['built in'] : needs[kind];
+  return `The saved code cannot keep the data. ${reasonIn(refusal)}\nA real deployment would need ${need}.`;
+};
+
+/** Said once, after the first edit that only `ironkeel dev` applies to existing data. */
+export const editNotes: Readonly<Partial<Record<Kind, string>>> = {
+  spec: 'A real deployment would need a new cluster for an edit of the algorithm (docs/pluscal-deployment.md).',
+  system:
+    'All nodes changed their code at once. A real deployment needs more care (docs/code-changes.md#without-stored-builds).',
+};

@@ -1,0 +1,225 @@
+/** The loop of `ironkeel dev`. It handles one save or reset at a time, and skips the saves that a later one replaces. */
+import { writeFileSync } from 'node:fs';
+import { UsageError } from '../../system/define/tools/outcome.js';
+import { type Build, type Builds, ConfigMistake } from './builds.js';
+import { shapeChange } from './data-shape.js';
+import { type DevNodes, Refusal } from './dev-nodes.js';
+import type { DevLog } from './log.js';
+import { canOverride, editNotes, misfitText, reasonIn } from './refusal-words.js';
+import type { Sources } from './sources.js';
+import type { Workspace } from './workspace.js';
+
+export interface SessionParts {
+  readonly workspace: Workspace;
+  readonly builds: Builds;
+  readonly nodes: DevNodes;
+  readonly log: DevLog;
+  /** Called whenever a build has begun to serve. */
+  readonly onServing: (build: Build) => Promise<void>;
+}
+
+/** A failure of the user's code or files. Any other error is Ironkeel's own. */
+const messageOf = (error: unknown): string => {
+  if (error instanceof UsageError || (error instanceof Error && 'syscall' in error)) return error.message;
+  throw error;
+};
+
+export class Session {
+  /** Why the cluster does not run the saved code. */
+  notice: string | undefined;
+  /** Whether the nodes are being replaced or stopped. */
+  isBusy = false;
+  readonly #parts: SessionParts;
+  readonly #stop = new AbortController();
+  #wake = Promise.withResolvers<void>();
+  #saved: Sources | undefined;
+  #isResetDue = false;
+  /** The last build that has served. */
+  #good: Build | undefined;
+  /** The saved build, while it waits for a reset. */
+  #refused: Build | undefined;
+  #isFirst = true;
+  #hasNotedEdit = false;
+
+  constructor(parts: SessionParts) {
+    this.#parts = parts;
+  }
+
+  get needsReset(): boolean {
+    return this.#refused !== undefined;
+  }
+
+  /** The build whose requests clients can send. */
+  get build(): Build | undefined {
+    return this.#good;
+  }
+
+  save(sources: Sources): void {
+    this.#saved = sources;
+    this.#parts.builds.abort();
+    this.#wake.resolve();
+  }
+
+  /** Deletes the data, and starts the newest code that loads. */
+  reset(): void {
+    this.#isResetDue = true;
+    this.#wake.resolve();
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#parts.builds.abort();
+    this.#wake.resolve();
+  }
+
+  /** Runs until `stop`, and then ends all processes. Throws a `UsageError` if the first start cannot succeed. */
+  async run(): Promise<void> {
+    const { builds, nodes } = this.#parts;
+    try {
+      while (!this.#stop.signal.aborted) {
+        const saved = this.#saved;
+        this.#saved = undefined;
+        if (saved !== undefined) await this.#reload(saved);
+        else if (this.#isResetDue) await this.#reset();
+        else await this.#idle();
+      }
+    } catch (error) {
+      if (!this.#stop.signal.aborted) throw error;
+    } finally {
+      this.isBusy = true;
+      await Promise.all([nodes.close(), builds.close()]);
+      await Promise.all([this.#good?.discard(), this.#refused?.discard()]);
+    }
+  }
+
+  async #idle(): Promise<void> {
+    const { builds, nodes } = this.#parts;
+    const build = this.#good ?? this.#refused;
+    // Only the configuration of a built-in system can change, which is too rare for idle processes.
+    if (build?.kind !== 'built in') builds.prepareSpare();
+    if (build !== undefined && build.kind !== 'built in') nodes.prepareSpares(build);
+    this.#isFirst = false;
+    this.#wake = Promise.withResolvers();
+    await this.#wake.promise;
+  }
+
+  async #reload(sources: Sources): Promise<void> {
+    const startMs = performance.now();
+    const build = await this.#parts.builds.load(sources).catch((error: unknown) => {
+      if (error instanceof ConfigMistake && this.#isFirst && this.#saved === undefined) throw error;
+      return messageOf(error);
+    });
+    await this.#refused?.discard();
+    this.#refused = undefined;
+    const isReplaced = this.#saved !== undefined || this.#stop.signal.aborted;
+    if (typeof build !== 'string') await (isReplaced ? build.discard() : this.#deploy(build, startMs));
+    else if (!isReplaced) this.#report(build, 'Fix it, and save again.');
+  }
+
+  async #reset(): Promise<void> {
+    const build = this.#refused ?? this.#good;
+    if (build === undefined) this.#isResetDue = false;
+    else await this.#deploy(build, performance.now());
+  }
+
+  async #deploy(build: Build, startMs: number): Promise<void> {
+    const { workspace, nodes, log } = this.#parts;
+    const isReset = this.#isResetDue;
+    const hasData = workspace.hasData && !isReset;
+    const isReload = this.#good !== undefined;
+    this.#isResetDue = false;
+    this.isBusy = true;
+    try {
+      const { shape } = workspace;
+      const change = hasData && shape && build.shape && shapeChange(shape, build.shape);
+      if (change) throw new Refusal(change);
+      if (hasData && build.kind !== 'service') await nodes.recover(this.#stop.signal);
+      await nodes.stop();
+      if (!hasData) workspace.reset();
+      await this.#start(build, hasData);
+      await this.#adopt(build);
+      const took = `in ${((performance.now() - startMs) / 1000).toFixed(1)} s`;
+      const data = hasData ? 'with the earlier data' : 'without data';
+      log.print('dev', `${isReset ? 'Reset' : isReload ? 'Reloaded' : 'Ready'} ${took}, ${data}.`, 'good');
+      if (isReload && hasData) this.#noteEdit(build);
+    } catch (error) {
+      await this.#fallBack(build, error, hasData);
+    } finally {
+      this.isBusy = false;
+    }
+  }
+
+  /** Only a service has stored builds, which let its nodes switch as they would in a real deployment. */
+  async #start(build: Build, hasData: boolean): Promise<void> {
+    const { nodes, log } = this.#parts;
+    const { signal } = this.#stop;
+    signal.throwIfAborted();
+    const isForced = hasData && build.kind !== 'service' && build.kind !== 'built in';
+    try {
+      await nodes.start(build, isForced, signal);
+    } catch (error) {
+      if (isForced || !(error instanceof Refusal && canOverride(error.message))) throw error;
+      await nodes.start(build, true, signal);
+      log.print('dev', log.plain(`A real deployment would refuse this edit. ${reasonIn(error.message)}`), 'warn');
+    }
+  }
+
+  async #adopt(build: Build): Promise<void> {
+    const { workspace, onServing } = this.#parts;
+    const before = this.#good;
+    if (before !== build) this.notice = undefined;
+    this.#good = build;
+    this.#refused = undefined;
+    workspace.shape = build.shape;
+    if (build.clientConfig !== undefined) writeFileSync(workspace.configFile, build.clientConfig);
+    if (before !== build) await before?.discard();
+    await onServing(build);
+  }
+
+  #noteEdit({ kind }: Build): void {
+    const note = editNotes[kind];
+    if (note !== undefined && !this.#hasNotedEdit) this.#parts.log.print('dev', note);
+    this.#hasNotedEdit = true;
+  }
+
+  /** Goes back to the last good build, and says why `build` does not run. */
+  async #fallBack(build: Build, error: unknown, hasData: boolean): Promise<void> {
+    const { nodes, workspace, log } = this.#parts;
+    const isMisfit = hasData && error instanceof Refusal;
+    const good = this.#good;
+    if (isMisfit) this.#refused = build;
+    else if (build !== good) {
+      this.#refused = undefined;
+      await build.discard();
+    }
+    if (this.#stop.signal.aborted) return;
+    // A cluster that never ran has nothing to keep, and its files would bind it to this configuration.
+    if (!hasData && error instanceof Refusal) workspace.reset();
+    if (this.#isFirst && !isMisfit) throw error;
+    const message = messageOf(error);
+    if (good !== undefined && nodes.build === undefined)
+      await this.#start(good, workspace.hasData).catch((again: unknown) =>
+        log.print(
+          'dev',
+          log.plain(`The last good build does not start either. ${reasonIn(messageOf(again))}`),
+          'error',
+        ),
+      );
+    if (isMisfit)
+      this.#report(
+        misfitText(build.kind, message),
+        'Press r to delete the data and run the saved code, or undo the edit.',
+      );
+    else this.#report(message, 'Fix it, and save again.');
+  }
+
+  #report(problem: string, advice: string): void {
+    const { log, nodes } = this.#parts;
+    this.notice = log.explained(problem);
+    log.print('dev', this.notice, 'error');
+    const { build } = nodes;
+    if (build === undefined) log.print('dev', `No node is running. ${advice}`);
+    // `ironkeel client` loads the project's code too, and so fails or misreads the replies.
+    else log.print('dev', `The last good build keeps serving. ${advice}\nIts clients can use --config ${build.configFile}`);
+  }
+}

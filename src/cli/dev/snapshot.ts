@@ -1,0 +1,65 @@
+/**
+ * A copy of a project's sources, from which processes load one build. All nodes thus run the same save, and a node can
+ * restart on the last good build while the files are broken. Everything else, such as `node_modules`, is linked.
+ */
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join, parse, sep } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { E } from '../../spec/prelude.js';
+import { ownDirectory } from '../../system/modules/hooks.js';
+import type { Sources } from './sources.js';
+
+/** What Node.js looks for in the directories above a module. */
+const inherited = ['node_modules', 'package.json'];
+
+const ancestorsOf = (path: string): readonly string[] =>
+  dirname(path) === path ? [] : [dirname(path), ...ancestorsOf(dirname(path))];
+
+/** A copy of Ironkeel would have other classes, and a copy of a link would resolve its imports elsewhere. */
+const isCopied = (file: string): boolean =>
+  !file.startsWith(fileURLToPath(ownDirectory)) && existsSync(file) && realpathSync(file) === file;
+
+export class Snapshot {
+  readonly #root: string;
+
+  /** Writes the copy to the new directory `root`, which must be outside the project, or its tests would be found twice. */
+  constructor(root: string, { files }: Sources) {
+    this.#root = root;
+    const paths = [...files.keys()];
+    const copied = paths.filter(isCopied);
+    const directories = new Set(copied.flatMap(ancestorsOf));
+    for (const directory of directories) mkdirSync(this.pathOf(directory), { recursive: true });
+    for (const file of copied) writeFileSync(this.pathOf(file), files.get(file) as Buffer);
+    const common = ancestorsOf(paths[0] as string).find((one) =>
+      paths.every((path) => ancestorsOf(path).includes(one)),
+    );
+    const above = ancestorsOf(common ?? sep);
+    for (const directory of directories) this.#link(directory, above.includes(directory));
+  }
+
+  /** Where the copy has the absolute `path`. */
+  pathOf(path: string): string {
+    return join(this.#root, path.slice(parse(path).root.length));
+  }
+
+  remove(): void {
+    rmSync(this.#root, { recursive: true, force: true });
+  }
+
+  #link(directory: string, isAbove: boolean): void {
+    for (const name of isAbove ? inherited : readdirSync(directory)) {
+      const original = join(directory, name);
+      const link = this.pathOf(original);
+      // Windows lets only administrators link a file. Code that needs that file reports it as missing.
+      if (existsSync(original) && !existsSync(link)) E.tryCatch(() => symlinkSync(original, link, 'junction'), String);
+    }
+  }
+}
+
+/** `text` with the paths of the project in place of those of its snapshots in `parent`, relative where possible. */
+export const withProjectPaths = (text: string, parent: string): string => {
+  const asUrl = new RegExp(`${RegExp.escape(pathToFileURL(parent).href)}/\\d+(/[^\\s?:)]*)(?:\\?[^\\s:)]*)?`, 'g');
+  const asPath = new RegExp(`(?:(?:\\.\\.[\\\\/])*\\.\\.)?${RegExp.escape(parent + sep)}\\d+`, 'g');
+  const plain = text.replace(asUrl, (_, path: string) => decodeURIComponent(path)).replace(asPath, '');
+  return process.cwd() === sep ? plain : plain.replaceAll(process.cwd() + sep, '');
+};
