@@ -3,6 +3,7 @@
 import type { ClientKeys } from '../network/encryption/key-ring.js';
 import type { NameOptions } from '../network/names/options.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
+import { clientConfigFor } from '../registry/last-good-config.js';
 import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
 import { unlistedClientAdvice } from '../system/config/client-config.js';
 import { isReachableByAll, readersOf } from '../system/config/key-file.js';
@@ -33,7 +34,7 @@ const warningOfNames = ({ config: { nodes } }: LoadedCluster): NameOptions => {
 
 /** Loads the cluster configuration with the client's secret key. */
 export const loadAsClient = async (flags: ClientClusterFlags): Promise<LoadedCluster> =>
-  asClient(await loadCluster(flags.config), flags);
+  asClient(await loadCluster(clientConfigFor(flags.config)), flags);
 
 /** Like `loadAsClient`, for a configuration that has been loaded. */
 export const asClient = (described: LoadedCluster, { config: file, key }: ClientClusterFlags): LoadedCluster => {

@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { timeoutProblem } from '../client/failure.js';
-import { clusterFrom, configText, type LoadedCluster } from '../registry/cluster-config.js';
+import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
+import { clientConfigFor } from '../registry/last-good-config.js';
 import { operationsOf, serviceOf } from '../registry/operations.js';
 import { isBundled } from '../spec/bundled.js';
 import { E } from '../spec/prelude.js';
@@ -37,7 +38,7 @@ const orThrow = <A>(result: E.Either<string, A>): A => {
 const load = async (path: string, { system, keyFile }: ConnectOptions): Promise<LoadedCluster> => {
   try {
     if (system !== undefined) return { system, config: orThrow(readClusterConfig(path, system, keyFile)) };
-    const loaded = await clusterFrom(configText(path), path);
+    const loaded = await loadCluster(clientConfigFor(path));
     return { ...loaded, config: orThrow(withClientKey(loaded.config, path, keyFile)) };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;

@@ -1,4 +1,4 @@
-# Three nodes on this machine. Run "ironkeel init" once, and start each with "ironkeel serve".
+# Three nodes on this machine. "npm run dev" starts them.
 cluster: NAME
 system: ./Counter.tla
 nodes:

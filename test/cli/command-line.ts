@@ -33,6 +33,8 @@ export interface RunOptions {
   /** The executable of Node.js. */
   readonly node?: string;
   readonly cwd?: string;
+  /** Whether the test writes to the command's standard input. */
+  readonly hasInput?: boolean;
 }
 
 /** A command under way. */
@@ -48,7 +50,7 @@ export class Running {
     const [command = process.execPath, ...words] = [...under, node, ...execArgv, program, ...args];
     this.child = spawn(command, words, {
       cwd,
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: [options.hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env },
     });
     this.child.stdout?.on('data', (data: Buffer) => this.#add('stdout', data));

@@ -5,6 +5,7 @@
  * - An `sh` block runs as a whole. Its output is not compared.
  * - A block after a line that ends in "as `NAME`:" is saved as the file NAME.
  * - `<!-- not run: REASON -->` above a block skips it.
+ * - `<!-- own terminal -->` above an `sh` block with `ironkeel dev` runs it in the background, until it is ready.
  * - `<!-- output varies -->` above a block ignores numbers, their units, yes/no values and which node leads.
  */
 import { blocksIn } from '../package/read-document.js';
@@ -30,6 +31,9 @@ const commandsIn = (text: string): readonly Pick<Step, 'command' | 'output'>[] =
     });
 };
 
+const inOwnTerminal = (command: string): string =>
+  `${command} >dev.log 2>&1 &\nuntil grep -qs 'Ready in' dev.log; do kill -0 $!; sleep 0.2; done`;
+
 export const stepsIn = (page: string, markdown: string): readonly Step[] =>
   blocksIn(markdown).flatMap(({ heading, language, text, before }): readonly Step[] => {
     if (/^<!-- not run: .+ -->$/.test(before)) return [];
@@ -37,6 +41,7 @@ export const stepsIn = (page: string, markdown: string): readonly Step[] =>
     const file = /as `([\w.-]+)`:$/.exec(before)?.[1];
     if (file !== undefined) return [{ ...common, command: `cat >${file} <<'END_OF_FILE'\n${text}\nEND_OF_FILE` }];
     if (language === 'console') return commandsIn(text).map((command) => ({ ...common, ...command }));
+    if (before === '<!-- own terminal -->') return [{ ...common, command: inOwnTerminal(text) }];
     if (language === 'sh') return [{ ...common, command: text }];
     if (language === '') throw new Error(`${common.place}: give the block a language, such as sh, console or text`);
     return [];

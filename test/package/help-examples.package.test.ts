@@ -23,6 +23,7 @@ const examples = new Map(withDescendants(await loadProgram()).map((command) => [
 /** The commands that run until Ctrl-C, and what each prints once it works. */
 const untilInterrupted: readonly (readonly [RegExp, string])[] = [
   [/ (dashboard .*|demo .*--keep|view [^ ]+)$/, 'http://127.0.0.1:'],
+  [/^ironkeel dev /, 'Ready in'],
   [/ campaign work( --.*)?$/, 'Waiting for campaigns'],
 ];
 
@@ -33,7 +34,7 @@ const findsViolation = / (simulate lockserv|explore lockserv|replay two-holders)
 const changesMembers = /^ironkeel (member (add|remove|replace)|group remove)$/;
 
 /** These take 10 to 40 s each, so only a campaign runs them. */
-const isLong = /^ironkeel( demo| new| plants| bench| bench compare| campaign watch)?$/;
+const isLong = /^ironkeel( demo| dev| new| plants| bench| bench compare| campaign watch)?$/;
 
 /** One reader's directory and processes. A line that has run there already is skipped, because its effect remains. */
 class Reader {
@@ -73,7 +74,7 @@ class Reader {
   }
 
   async #run(line: string): Promise<void> {
-    const command = await this.#onFreePorts(line.replace(/ &$/, ''), /(?<=--(resp|listen) )\d+/g, true);
+    const command = await this.#onFreePorts(line.replace(/ &$/, ''), /(?<=--(resp|listen|port) )\d+/g, true);
     const options = { program: this.program, cwd: this.bench.folder, env: this.env };
     const running = this.bench.startWith(options, wordsOf(command).slice(1));
     const [, sign] = untilInterrupted.find(([pattern]) => pattern.test(line)) ?? [];

@@ -18,14 +18,19 @@ export interface Ended {
   readonly said: string;
 }
 
-/** A node in a terminal of its own. */
+const isDev = (line: string): boolean => /^(npm run|npx ironkeel) dev\b/.test(line);
+
+/** A node, or `ironkeel dev`, in a terminal of its own. */
 class Terminal {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
+  readonly #isDev: boolean;
   #said = '';
 
   constructor(line: string, cwd: string, env: NodeJS.ProcessEnv) {
-    this.#child = spawn('sh', ['-c', withoutNpx(line, cwd)], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.#isDev = isDev(line);
+    const command = `${withoutNpx(line, cwd)} >&2`;
+    this.#child = spawn('sh', ['-c', command], { cwd, env, stdio: ['pipe', 'ignore', 'pipe'] });
     this.#child.stderr?.on('data', (data: Buffer) => {
       this.#said += data.toString();
     });
@@ -33,7 +38,7 @@ class Terminal {
   }
 
   async ready(): Promise<void> {
-    while (!this.#said.includes('"event":"ready"')) {
+    while (!this.#said.includes(this.#isDev ? 'Ready in' : '"event":"ready"')) {
       const { exitCode, signalCode } = this.#child;
       if (exitCode !== null || signalCode !== null) throw new Error(`ended before it was ready: ${this.#said}`);
       await Promise.race([this.#ended, new Promise((resolve) => this.#child.stderr?.once('data', resolve))]);
@@ -43,7 +48,8 @@ class Terminal {
   /** Ctrl-C, for the node itself: `npx` and a shell stand between. */
   async interrupt(): Promise<void> {
     const pid = Number(/"pid":(\d+)/.exec(this.#said)?.[1]);
-    if (Number.isNaN(pid)) this.#child.kill();
+    if (this.#isDev) this.#child.stdin?.on('error', () => undefined).end('q');
+    else if (Number.isNaN(pid)) this.#child.kill();
     else process.kill(pid, 'SIGINT');
     await this.#ended;
   }
@@ -110,7 +116,7 @@ export class Outside {
     folder: string,
     then: () => Promise<void> = async () => undefined,
   ): Promise<readonly Ended[]> {
-    const isNode = (line: string): boolean => line.includes(' serve ');
+    const isNode = (line: string): boolean => line.includes(' serve ') || isDev(line);
     const isInit = (line: string): boolean => line.includes('ironkeel init ');
     for (const line of lines.filter(isInit)) {
       const { code, said } = await this.run(line, folder);

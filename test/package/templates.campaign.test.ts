@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { binFile } from '../../src/system/modules/package-root.js';
+import { expectReloads } from './develop.js';
 import { Outside } from './outside.js';
 import { applyDiff, blocksIn } from './read-document.js';
 import { createBeside, dependenciesOf, expectAnswers, expectSuccess, otherTemplates } from './templates.js';
@@ -47,6 +48,23 @@ describe.each([
       code: 1,
       said: expect.stringMatching(/^FAILED/),
     });
+  });
+});
+
+describe('under npm run dev, from a tarball', () => {
+  let outside: Outside;
+  beforeAll(async () => {
+    outside = await Outside.make();
+  });
+  afterAll(() => outside.clean());
+
+  it.each(['layers', ...otherTemplates] as const)('%s takes edits, and survives broken ones', async (template) => {
+    await expectSuccess(
+      outside,
+      `npx --package=${outside.packageFile} ironkeel new ${template} --template ${template}`,
+    );
+    await expectSuccess(outside, 'npm install --omit=dev', template);
+    await expectReloads(outside, template);
   });
 });
 

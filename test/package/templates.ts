@@ -40,10 +40,6 @@ export const createBeside = async (outside: Outside, installed: string, template
 export const expectAnswers = async (outside: Outside, template: Template): Promise<void> => {
   const ports = await freePorts(3);
   outside.usePorts(join(outside.folder, template, 'cluster.yaml'), ports);
-  const nodes = ['a', 'b', 'c'].map((id) => `node_modules/.bin/ironkeel serve --config cluster.yaml --node ${id}`);
-  const init = 'node_modules/.bin/ironkeel init --config cluster.yaml';
-  const [called] = await outside
-    .follow([init, ...nodes, 'node client.js'], template)
-    .finally(() => releasePorts(ports));
+  const [called] = await outside.follow(['npm run dev', 'node client.js'], template).finally(() => releasePorts(ports));
   expect(called).toEqual({ code: 0, said: answers[template] });
 };

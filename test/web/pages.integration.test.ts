@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vitest';
 import { Bench } from '../cli/command-line.js';
 import { chromiumPath, Pages } from './browser.js';
+import { callCases } from './call-cases.js';
 import { dashboardCases } from './dashboard-cases.js';
 import { navigationCases } from './navigation-cases.js';
 import { outageCases } from './outage-cases.js';
@@ -32,6 +33,7 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
   describe('for a model checker, the viewer', () => specCases(fixture));
   describe('moving through a trace', () => navigationCases(fixture));
   describe('for every system, the viewer', () => systemCases(fixture));
+  describe('the form of ironkeel dev', () => callCases(fixture));
   describe('the dashboard', () => dashboardCases(fixture));
   describe('in an outage, the dashboard', () => outageCases(fixture));
 });

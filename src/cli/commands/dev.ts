@@ -1,6 +1,7 @@
 /** `ironkeel dev`: runs a whole cluster on this machine, and reloads it whenever its code is saved. */
 import type { Command } from 'commander';
 import { type GatewayAddress, gatewayAddressOf } from '../../ports/address.js';
+import { runHelp, runnerOf } from '../../server/run-flag.js';
 import { isLoopback } from '../../spec/endpoint.js';
 import { UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import type { DevFlags } from '../dev/run-dev.js';
@@ -40,6 +41,7 @@ export const registerDev = (program: Command): void => {
     )
     .option('--resp <ports>', `serve the Redis protocol ${gatewayHelp}`, gatewayFlag('--resp'))
     .option('--etcd <ports>', `serve etcd's v3 API ${gatewayHelp}`, gatewayFlag('--etcd'))
+    .option('--run <who>', runHelp, (text) => runnerOf(text))
     .option('--reset', 'delete the data of the last run first')
     .option('--key <file>', 'secret key of the dashboard and its form, if the cluster uses keys');
   withWebFlags(command).action(async (file: string | undefined, flags: DevFlags) => {

@@ -70,6 +70,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
     type: 'module',
     engines: own.engines,
     scripts: {
+      dev: 'ironkeel dev',
       test: `tsc && ${isProved ? `ironkeel prove ${system} && ` : ''}vitest run`,
       check: `ironkeel check ${system}`,
       simulate: `ironkeel simulate ${system}`,
@@ -101,7 +102,7 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
   const json = flags.json === true;
   if (!json)
     process.stdout.write(
-      `Created ${name}. Next, run: cd ${name} && npm install && npm test\nThen read its README.md.\n`,
+      `Created ${name}. Next, run: cd ${name} && npm install && npm test\nThen start its cluster with npm run dev, and read its README.md.\n`,
     );
   conclude({
     command: 'new',

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeProcess } from '../../harness/processes/node-process.js';
 import type { GatewayAddress } from '../../ports/address.js';
 import { addressOf, joinAddress, portOf } from '../../spec/endpoint.js';
+import type { Runner } from '../../system/define/define-system.js';
 import { UsageError } from '../../system/define/tools/outcome.js';
 import type { NodeEvent } from '../../system/monitoring/events.js';
 import type { Build } from './builds.js';
@@ -22,6 +23,7 @@ export interface NodeParts {
   readonly workspace: Workspace;
   readonly scratch: Scratch;
   readonly gateways: Gateways;
+  readonly run: Runner | undefined;
   readonly log: DevLog;
 }
 
@@ -153,6 +155,7 @@ export class DevNodes implements NodeSet {
       // The start order replaces it.
       configFile: workspace.configFile,
       check: 'inline',
+      run: this.#parts.run,
       dataDir: workspace.dataDir(id),
       logFile: workspace.logFile(id),
       traceDir: workspace.traceDir,
@@ -185,8 +188,7 @@ export class DevNodes implements NodeSet {
   }
 
   async #started(nodes: readonly NodeProcess[], { kind }: Build, signal: AbortSignal): Promise<void> {
-    const switches =
-      kind === 'service' ? nodes.map((node) => this.#switchOf(node)) : [];
+    const switches = kind === 'service' ? nodes.map((node) => this.#switchOf(node)) : [];
     const ready = Promise.all(nodes.map((node) => node.ready.catch(() => Promise.reject(this.#refusalBy(node)))));
     const ended = nodes.map(async (node) => {
       await node.exited;

@@ -62,7 +62,9 @@ export class DevLog {
   print(source: string, text: string, tone: Tone = 'plain'): void {
     const prefix = `${new Date().toTimeString().slice(0, 8)} ${source.padEnd(3)} `;
     const lines = printableLines(text.replace(/\n$/, '').replaceAll('\t', '  ')).split('\n');
-    const body = lines.map((line) => (tone === 'plain' ? line : styleText(colors[tone], line))).join(`\n${' '.repeat(prefix.length)}`);
+    const body = lines
+      .map((line) => (tone === 'plain' ? line : styleText(colors[tone], line)))
+      .join(`\n${' '.repeat(prefix.length)}`);
     this.#write(`${styleText('dim', prefix)}${body}\n`);
   }
 }

@@ -23,6 +23,7 @@ export const reasonIn = (refusal: string): string => {
   const reason = refusal
     .replace(/^The node "[^"]*" cannot start: (its )?/, (_, its) => (its ? 'the ' : ''))
     .replace(override, '')
+    .replace(/ A change of the state's shape needs a new version.*/, '')
     .replace(
       /,? or start a new cluster in another directory with --data-dir| Choose another directory with --data-dir/,
       '',

@@ -1,6 +1,7 @@
 /** Puts the parts of `ironkeel dev` together, and runs them until a signal or a key stops them. */
 import { relative } from 'node:path';
 import { joinAddress } from '../../spec/endpoint.js';
+import type { Runner } from '../../system/define/define-system.js';
 import { type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 import { shellWord } from '../../text/quote.js';
 import { onInterrupt } from '../output/interrupt.js';
@@ -8,16 +9,17 @@ import { listen, type WebFlags } from '../web-port.js';
 import { type Build, type BuildSettings, Builds } from './builds.js';
 import { DevDashboard } from './dev-dashboard.js';
 import { DevNodes, type Gateways } from './dev-nodes.js';
-import { readKeys } from './keys.js';
 import { DevLog } from './log.js';
 import { type Project, projectIn } from './project.js';
 import { Scratch } from './scratch.js';
 import { Session } from './session.js';
 import { readSources, type Sources, watchSources } from './sources.js';
+import { onLauncherGone, readKeys } from './terminal.js';
 import { Workspace } from './workspace.js';
 
 export interface DevFlags extends WebFlags, BuildSettings, Gateways {
   readonly reset?: boolean;
+  readonly run?: Runner;
 }
 
 const gatewayLabels = { resp: 'Redis', etcd: 'etcd' } as const;
@@ -47,6 +49,7 @@ const stopRequested = (): PromiseWithResolvers<ExitCode> => {
   onInterrupt(() => stopped.resolve(exitCodes.interrupted));
   for (const signal of ['SIGTERM', 'SIGHUP']) process.once(signal, () => stopped.resolve(exitCodes.ok));
   process.stdout.on('error', () => stopped.resolve(exitCodes.ok));
+  onLauncherGone(() => stopped.resolve(exitCodes.ok));
   return stopped;
 };
 
@@ -58,17 +61,17 @@ const develop = async (
   scratch: Scratch,
 ): Promise<ExitCode> => {
   const log = new DevLog(scratch.directory, (text) => process.stdout.write(text));
-  const nodes = new DevNodes({ workspace, scratch, gateways: flags, log });
+  const nodes = new DevNodes({ workspace, scratch, gateways: flags, run: flags.run, log });
   const builds = new Builds(project, flags, scratch, (text) => log.print('log', log.plain(text)));
   let introduced: string | undefined;
   const onServing = async (build: Build): Promise<void> => {
-    const config = build.clientConfig === undefined ? project.entry : workspace.configFile;
+    const config = session.clientConfigOf(build);
     const place = JSON.stringify(build.nodes);
     if (introduced === undefined) await dashboard.start();
     if (introduced !== place) log.print('dev', introduction(build, nodes, config, server.url));
     introduced = place;
   };
-  const session = new Session({ workspace, builds, nodes, log, onServing });
+  const session = new Session({ entry: project.entry, workspace, builds, nodes, log, onServing });
   const dashboard = new DevDashboard(session, nodes);
   // The page shows stored data, and its form changes it.
   const server = await listen(flags, { isPrivate: true, routes: dashboard.routes(project.name) });

@@ -10,6 +10,8 @@ import type { Sources } from './sources.js';
 import type { Workspace } from './workspace.js';
 
 export interface SessionParts {
+  /** The project's configuration or module. */
+  readonly entry: string;
   readonly workspace: Workspace;
   readonly builds: Builds;
   readonly nodes: DevNodes;
@@ -52,6 +54,11 @@ export class Session {
   /** The build whose requests clients can send. */
   get build(): Build | undefined {
     return this.#good;
+  }
+
+  /** The configuration that the user's clients name. */
+  clientConfigOf({ clientConfig }: Build): string {
+    return clientConfig === undefined ? this.#parts.entry : this.#parts.workspace.configFile;
   }
 
   save(sources: Sources): void {
@@ -167,7 +174,10 @@ export class Session {
   async #adopt(build: Build): Promise<void> {
     const { workspace, onServing } = this.#parts;
     const before = this.#good;
-    if (before !== build) this.notice = undefined;
+    if (before !== build) {
+      this.notice = undefined;
+      workspace.releaseClients();
+    }
     this.#good = build;
     this.#refused = undefined;
     workspace.shape = build.shape;
@@ -218,8 +228,7 @@ export class Session {
     this.notice = log.explained(problem);
     log.print('dev', this.notice, 'error');
     const { build } = nodes;
-    if (build === undefined) log.print('dev', `No node is running. ${advice}`);
-    // `ironkeel client` loads the project's code too, and so fails or misreads the replies.
-    else log.print('dev', `The last good build keeps serving. ${advice}\nIts clients can use --config ${build.configFile}`);
+    if (build !== undefined) this.#parts.workspace.sendClients(this.clientConfigOf(build), build.configFile);
+    log.print('dev', `${build === undefined ? 'No node is running' : 'The last good build keeps serving'}. ${advice}`);
   }
 }

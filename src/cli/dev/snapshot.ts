@@ -26,7 +26,7 @@ export class Snapshot {
   constructor(root: string, { files }: Sources) {
     this.#root = root;
     const paths = [...files.keys()];
-    const copied = paths.filter(isCopied);
+    const copied = paths.filter((path, i) => i === 0 || isCopied(path));
     const directories = new Set(copied.flatMap(ancestorsOf));
     for (const directory of directories) mkdirSync(this.pathOf(directory), { recursive: true });
     for (const file of copied) writeFileSync(this.pathOf(file), files.get(file) as Buffer);

@@ -6,7 +6,7 @@ import { moduleInputs } from '../../campaign/module-files.js';
 
 /** The project at one moment. */
 export interface Sources {
-  /** By absolute path. */
+  /** By absolute path. The entry comes first. */
   readonly files: ReadonlyMap<string, Buffer>;
   readonly digest: string;
 }

@@ -4,11 +4,15 @@
  */
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
+import { pathToFileURL } from 'node:url';
 import { ownDirectory } from '../../system/modules/hooks.js';
+import { binFile } from '../../system/modules/package-root.js';
 
 /** The frames that differ between the runs of one call. */
 const repeating = ['src/protocol/purity/', 'src/refinement/host/'].map((path) => ownDirectory + path);
 const rehearsing = `${ownDirectory}src/node/rehearsals.js`;
+
+const binUrl = pathToFileURL(binFile).href;
 
 /** Bound now, because a stored build runs with other functions. */
 const later = setImmediate;
@@ -22,9 +26,10 @@ const callers = (): readonly string[] => {
   return String(stack).match(/(?:file:|\/).*:\d+:\d+/g) ?? [];
 };
 
-const isUsers = (frame: string): boolean => frame.startsWith('file:') && !frame.startsWith(ownDirectory);
+const isUsers = (frame: string): boolean =>
+  frame.startsWith('file:') && !frame.startsWith(ownDirectory) && !frame.startsWith(binUrl);
 
-/** Calls `print` with the text and the callers of each write to the console or to standard output. */
+/** Calls `print` with the text and the callers of each write of a user's code to the console or a standard stream. */
 const capture = (print: (text: string, frames: readonly string[]) => void): void => {
   const sink = new Writable({
     write: (chunk: Buffer, _, done) => {
@@ -33,13 +38,18 @@ const capture = (print: (text: string, frames: readonly string[]) => void): void
     },
   });
   Object.assign(console, new Console({ stdout: sink, stderr: sink, colorMode: false }));
-  // The command line waits for the callback of an empty write before it exits.
-  process.stdout.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
-    if (chunk.length > 0) print(Buffer.from(chunk).toString(), callers());
-    const done = rest.at(-1);
-    if (typeof done === 'function') later(done as () => void);
-    return true;
-  };
+  for (const stream of [process.stdout, process.stderr]) {
+    const write = stream.write.bind(stream) as (...args: unknown[]) => boolean;
+    stream.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
+      const frames = callers();
+      // Libraries such as commander are among the callers of Ironkeel's own writes.
+      if (!frames.some((frame) => isUsers(frame) && !frame.includes('/node_modules/'))) return write(chunk, ...rest);
+      print(Buffer.from(chunk).toString(), frames);
+      const done = rest.at(-1);
+      if (typeof done === 'function') later(done as () => void);
+      return true;
+    };
+  }
 };
 
 /** Captures the output of modules' top levels. `service` also tries its requests then, which is left out. */

@@ -1,8 +1,9 @@
 /** The directory `.ironkeel/dev/NAME`: the data, logs and traces of one cluster. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { directoryProblem } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
+import { lastGoodNote } from '../../registry/last-good-config.js';
 import { E } from '../../spec/prelude.js';
 import { DirectoryLock } from '../../storage/directory-lock.js';
 import { hasIdentity } from '../../storage/identity.js';
@@ -19,6 +20,7 @@ export class Workspace {
   /** Whether the last command was killed, so that its nodes may still be stopping. */
   readonly wasKilled: boolean;
   readonly #lock = new DirectoryLock();
+  #note: string | undefined;
 
   /** Locks the directory. Throws a `UsageError`. */
   constructor(name: string) {
@@ -96,7 +98,23 @@ export class Workspace {
     this.shape = undefined;
   }
 
+  /** Lets the clients of `config` load `lastGood` instead. They only fail as usual if that cannot be noted. */
+  sendClients(config: string, lastGood: string): void {
+    const note = lastGoodNote(config);
+    E.tryCatch(() => {
+      mkdirSync(dirname(note), { recursive: true });
+      writeFileSync(note, lastGood);
+      this.#note = note;
+    }, String);
+  }
+
+  releaseClients(): void {
+    if (this.#note !== undefined) rmSync(this.#note, { force: true });
+    this.#note = undefined;
+  }
+
   close(): void {
+    this.releaseClients();
     rmSync(this.#file('running'), { force: true });
     this.#lock.release();
   }

@@ -38,7 +38,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Run a replicated store, with a Redis gateway',
     'ironkeel dev examples/three-replicas.yaml --resp 6379',
     '# Run a service on three nodes, and reload it on every save',
-    'ironkeel dev examples/jobs/jobs-v1.ts',
+    'ironkeel dev examples/jobs/jobs-v1.ts --port 7601',
   ],
   'ironkeel init': [`ironkeel init ${replicas}`],
   'ironkeel serve': [

@@ -1,0 +1,127 @@
+/** `ironkeel dev` on real nodes. test/package/templates.campaign.test.ts runs it on every template. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { lastGoodNote } from '../../../src/registry/last-good-config.js';
+import { isCampaign, sized } from '../../campaign-size.js';
+import { Bench, type Ended } from '../command-line.js';
+import { counterProject, Developer, patiently, stillAlive } from './developer.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const linesWith = (log: string, text: string): number => log.split('\n').filter((line) => line.includes(text)).length;
+
+it('keeps the data across saves, broken code and SIGKILL, and resets it on a key', { timeout: 600_000 }, async () => {
+  await counterProject(bench, sized(1, 3));
+  const dev = Developer.start(bench);
+  expect(linesWith(await dev.read('Ready in'), 'loading the counter')).toBe(1);
+  expect([await dev.call('add'), await dev.call('add')]).toEqual(['1', '2']);
+  expect(await dev.call('echo', 'throw')).toContain('as asked');
+  const log = await dev.read('13 | ');
+  expect(linesWith(log, 'log adding')).toBe(4);
+  expect(log).toMatch(/at counter\.ts:13\n +13 \| if \(text === 'throw'\)/);
+
+  for (let step = 2; step <= 21; step++) {
+    bench.file('step.ts', `export const step: number = ${step};\nconsole.log('step ${step}');\n`);
+    await sleep(step % 5 === 0 ? 150 : 10);
+  }
+  await dev.read('step 21');
+  await dev.read('Reloaded in');
+  expect(await dev.call('add')).toBe('23');
+  // Each node, the build's process and a spare of each, and the reaper.
+  await expect.poll(() => dev.descendants.length, patiently).toBe(2 * (sized(1, 3) + 1) + 1);
+
+  dev.edit('step.ts', '= 21', '= ');
+  expect(await dev.read('keeps serving')).toMatch(/Unexpected token \(step\.ts:1:\d+\)\.\n +1 \| export const step/);
+  const restart = { cluster: 'test', action: 'restart', node: 'a' };
+  expect(await dev.request('POST', 'action', restart)).toMatchObject({ ok: true });
+  await expect.poll(() => dev.call('echo', 'up'), patiently).toBe('up');
+  const config = join(bench.folder, 'cluster.yaml');
+  expect((await bench.start('client', '--config', config, 'add').ended).stdout).toMatch(/^44$/m);
+  const snapshot = readFileSync(lastGoodNote(config), 'utf8');
+
+  dev.edit('counter.ts', '{ total: 0 }', '{ total: 0, more: 0 }');
+  dev.edit('step.ts', '= ;', '= 100;');
+  expect(await dev.read('Press r')).toMatch(/state\.more, which the stored data lacks.*upgrade: \{ from, migrate \}/s);
+  expect(await dev.call('add')).toBe('65');
+  dev.press('r');
+  await dev.read('Reset in');
+  expect(await dev.call('add')).toBe('100');
+
+  expect(existsSync(lastGoodNote(config))).toBe(false);
+
+  dev.edit('step.ts', "console.log('step 21');", "console.log('hanging'); for (;;);");
+  await dev.read('hanging');
+  const children = dev.descendants;
+  dev.command.child.kill('SIGKILL');
+  dev.edit('step.ts', 'for (;;);', '');
+  const next = Developer.start(bench);
+  await next.read('with the earlier data');
+  await expect.poll(() => stillAlive(children), patiently).toEqual([]);
+  expect(existsSync(snapshot.replace(/(ironkeel-dev-\w+).*/, '$1'))).toBe(false);
+  expect(await next.call('add')).toBe('200');
+
+  const second = await Developer.start(bench).command.ended;
+  expect(second).toMatchObject({ code: 2, stderr: expect.stringContaining('Another ironkeel dev') });
+  const last = next.descendants;
+  next.press('q');
+  expect(await next.command.ended).toMatchObject({ code: 0, stderr: '' });
+  expect(stillAlive(last)).toEqual([]);
+});
+
+it.runIf(isCampaign)('runs a module without a configuration, and writes one for clients', async () => {
+  await counterProject(bench, 1);
+  bench.file('cluster.yaml', 'cluster: other\n');
+  const [port = 0] = await bench.ports(1);
+  const dev = Developer.start(bench, 'counter.ts', '--port', String(port));
+  expect(await dev.read('Ready in')).toContain(`c 127.0.0.1:${port + 2}`);
+  const config = join(bench.folder, '.ironkeel/dev/counter/cluster.yaml');
+  expect((await bench.start('client', '--config', config, 'add').ended).stdout).toMatch(/^1$/m);
+});
+
+describe('it refuses', () => {
+  const refusal = async (...args: readonly string[]): Promise<string> => {
+    const { code, stderr }: Ended = await Developer.start(bench, ...args).command.ended;
+    expect(code, stderr).toBe(2);
+    return stderr;
+  };
+
+  it('a missing file, and a gateway outside loopback', async () => {
+    expect((await bench.run('dev', join(bench.folder, 'none.ts'))).stderr).toContain('none.ts does not exist');
+    expect((await bench.run('dev', '--resp', '0.0.0.0:6379')).stderr).toContain('--resp takes a port on loopback');
+  });
+
+  it('an address outside loopback', async () => {
+    bench.file('cluster.yaml', 'cluster: far\nsystem: ironkv\nnodes: [{ id: a, address: 192.0.2.1:7001 }]\n');
+    expect(await refusal()).toContain('cluster.yaml: node a has the address 192.0.2.1:7001');
+  });
+
+  it('a port in use, and names its flag', async () => {
+    const config = await bench.cluster(1);
+    const { port: udp } = await bench.socket();
+    expect(await refusal('--port', String(udp))).toMatch(/of node a is in use\. Choose another port with --port/);
+    // A reserved port is in use for TCP.
+    const tcp = /:(\d+)/.exec(readFileSync(config, 'utf8'))?.[1] as string;
+    expect(await refusal('--resp', tcp)).toMatch(/is in use\. Choose another port with --resp/);
+  });
+
+  it('to open or reset a data directory of serve', async () => {
+    const config = await bench.cluster(1);
+    const served = join(bench.folder, 'served');
+    const node = bench.start('serve', '--config', config, '--node', 'a', '--data-dir', served);
+    await bench.run('init', '--config', config, '--data-dir', served);
+    await node.printed('"event":"ready"');
+    node.child.kill();
+    await node.ended;
+    const files = readdirSync(served);
+    mkdirSync(join(bench.folder, '.ironkeel/dev/test/data'), { recursive: true });
+    symlinkSync(served, join(bench.folder, '.ironkeel/dev/test/data/a'));
+    expect(await refusal('--reset')).toContain('was not created by ironkeel dev');
+    expect(readdirSync(served)).toEqual(files);
+  });
+});
