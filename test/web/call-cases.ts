@@ -34,6 +34,7 @@ export const callCases = (fixture: Fixture): void => {
 
     dev.edit('step.ts', '= 1', '= ');
     await page.getByRole('alert').getByText('step.ts:1').waitFor();
+    expect(await page.getByRole('alert').locator('samp').innerText()).toContain('\n  1 | export const step');
     await form.getByLabel('text').fill('ab');
     await form.getByLabel('times').fill('2');
     await form.getByLabel('times').press('Enter');

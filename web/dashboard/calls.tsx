@@ -1,8 +1,7 @@
 /** The form of `ironkeel dev` that calls a request, and its notice about code that does not run. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import type { ActionResult } from '../../src/cli/dashboard/model.js';
-import type { Development, RequestForm } from '../../src/cli/dev/model.js';
+import type { CallReply, Development, RequestForm } from '../../src/cli/dev/model.js';
 import { addressOf, classes, fetchJson } from '../shared/page.js';
 import './calls.css';
 
@@ -10,7 +9,7 @@ interface Call {
   readonly id: number;
   readonly request: string;
   /** Absent until the reply arrives. */
-  readonly result?: ActionResult;
+  readonly result?: CallReply;
 }
 
 const callsMax = 20;
@@ -36,11 +35,11 @@ const wordsOf = ({ args }: RequestForm, values: readonly string[]): readonly str
   });
 };
 
-const send = async (name: string, words: readonly string[]): Promise<ActionResult> => {
+const send = async (name: string, words: readonly string[]): Promise<CallReply> => {
   const address = addressOf('call', { name, words: JSON.stringify(words) });
   if (address.length > addressLengthMax)
-    return { ok: false, text: 'The arguments are too long for this form. Use ironkeel client.' };
-  return fetchJson<ActionResult>(address, 'POST').catch(({ message }: Error) => ({ ok: false, text: message }));
+    return { ok: false, lines: ['The arguments are too long for this form. Use ironkeel client.'] };
+  return fetchJson<CallReply>(address, 'POST').catch(({ message }: Error) => ({ ok: false, lines: [message] }));
 };
 
 const Replies = ({ calls }: { readonly calls: readonly Call[] }): VNode => (
@@ -48,7 +47,9 @@ const Replies = ({ calls }: { readonly calls: readonly Call[] }): VNode => (
     {calls.map(({ id, request, result }) => (
       <div key={id}>
         <code class="muted">{request}</code>
-        <samp class={classes(result?.ok === false && 'failed')}>{result?.text ?? 'Waiting for the reply…'}</samp>
+        <samp class={classes(result?.ok === false && 'failed')}>
+          {result?.lines.join('\n') ?? 'Waiting for the reply…'}
+        </samp>
       </div>
     ))}
   </div>
@@ -110,7 +111,7 @@ export const Calls = ({ development: { requests, notice } }: { readonly developm
     {notice !== undefined && (
       <section class="banner warn unsaved" role="alert">
         <h2>The cluster does not run the saved code</h2>
-        <samp>{notice}</samp>
+        <samp>{notice.join('\n')}</samp>
       </section>
     )}
     <CallForm requests={requests} />

@@ -1,4 +1,4 @@
-/** One of the dashboard demo's clusters: a live cluster in a temporary directory, with a load and buttons of its own. */
+/** One of the dashboard demo's clusters: a live cluster in a temporary directory, with its own load and buttons. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

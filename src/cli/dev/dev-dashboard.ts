@@ -8,6 +8,7 @@ import { dashboardRoutes } from '../dashboard/routes.js';
 import type { Build } from './builds.js';
 import type { DevNodes } from './dev-nodes.js';
 import { type Action, LiveCluster } from './live-cluster.js';
+import type { CallReply } from './model.js';
 import { controlRoutes } from './routes.js';
 import type { Session } from './session.js';
 
@@ -73,7 +74,7 @@ export class DevDashboard {
   get #state(): DashboardState {
     const { build, notice } = this.#session;
     if (this.#live === undefined || build === undefined) return { clusters: [] };
-    const development = { requests: build.requests, notice };
+    const development = { requests: build.requests, notice: notice?.split('\n') };
     return { clusters: [{ ...this.#live.panel, development }], problem: this.#feed?.problem };
   }
 
@@ -82,9 +83,8 @@ export class DevDashboard {
     if (E.isLeft(words) || !t.array(t.string).is(words.right))
       return textReply(400, '"words" must be a JSON array of strings.');
     const { build } = this.#session;
-    if (build === undefined) return jsonReply({ ok: false, text: 'No node is running.' });
-    return jsonReply(
-      await build.process.ask('call', name, words.right).catch(({ message }: Error) => ({ ok: false, text: message })),
-    );
+    const calling = build?.process.ask('call', name, words.right) ?? Promise.reject(new Error('No node is running.'));
+    const { ok, text } = await calling.catch(({ message }: Error) => ({ ok: false, text: message }));
+    return jsonReply({ ok, lines: text.split('\n') } satisfies CallReply);
   }
 }

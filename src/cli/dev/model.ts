@@ -9,6 +9,12 @@ export interface RequestForm {
 /** What only `ironkeel dev` adds to a cluster's panel. */
 export interface Development {
   readonly requests: readonly RequestForm[];
-  /** Why the cluster does not run the saved code, if it does not. */
-  readonly notice?: string | undefined;
+  /** The lines that say why the cluster does not run the saved code, if it does not. */
+  readonly notice?: readonly string[] | undefined;
+}
+
+/** The reply to a call. It comes in lines, because the server escapes the line breaks within a text. */
+export interface CallReply {
+  readonly ok: boolean;
+  readonly lines: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * Preloaded (`node --import`) into the nodes of `ironkeel dev` and the demo, to partition them without privileges. A node
- * drops what it would send across the partition. Clients and the dashboard still reach every node.
+ * Preloaded (`node --import`) into the nodes of `ironkeel dev` and the demo, to partition them without privileges. A
+ * node drops what it would send across the partition. Clients and the dashboard still reach every node.
  */
 import { readFileSync, watchFile } from 'node:fs';
 import { Sockets } from '../../network/sockets.js';

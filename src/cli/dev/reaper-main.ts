@@ -1,6 +1,7 @@
 /**
  * The process that cleans up after `ironkeel dev` is killed. A node stops by itself when its parent is gone, but not
- * while it hangs in a user's code. The argument is the temporary directory, and each line of input lists the live processes.
+ * while it hangs in a user's code. The argument is the temporary directory, and each line of input lists the
+ * live processes.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** The loop of `ironkeel dev`. It handles one save or reset at a time, and skips the saves that a later one replaces. */
+/** The loop of `ironkeel dev`. It handles one save or reset at a time, and skips the saves that are outdated. */
 import { writeFileSync } from 'node:fs';
 import { UsageError } from '../../system/define/tools/outcome.js';
 import { type Build, type Builds, ConfigMistake } from './builds.js';

@@ -22,7 +22,7 @@ const isCopied = (file: string): boolean =>
 export class Snapshot {
   readonly #root: string;
 
-  /** Writes the copy to the new directory `root`, which must be outside the project, or its tests would be found twice. */
+  /** Writes the copy to the new directory `root`. Inside the project, a test runner would find its tests twice. */
   constructor(root: string, { files }: Sources) {
     this.#root = root;
     const paths = [...files.keys()];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { ActionResult, DashboardState } from '../../../src/cli/dashboard/model.js';
+import type { CallReply } from '../../../src/cli/dev/model.js';
 import type { Bench, Running } from '../command-line.js';
 
 /** Options for `expect.poll`. They only end a test that hangs. */
@@ -96,11 +96,7 @@ export class Developer {
 
   /** The reply that the dashboard's form would show. */
   async call(name: string, ...words: readonly string[]): Promise<string> {
-    return (await this.request<ActionResult>('POST', 'call', { name, words: JSON.stringify(words) })).text;
-  }
-
-  state(): Promise<DashboardState> {
-    return this.request('GET', 'state', {});
+    return (await this.request<CallReply>('POST', 'call', { name, words: JSON.stringify(words) })).lines.join('\n');
   }
 
   async request<A>(method: string, path: string, query: Readonly<Record<string, string>>): Promise<A> {
