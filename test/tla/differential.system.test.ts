@@ -1,16 +1,15 @@
 /** The compiled evaluator agrees with a plain interpreter on random expressions and actions. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../src/platform/random.js';
+import { StateCodec } from '../../src/tla/model/state-codec.js';
 import { Cursor } from '../../src/tla/syntax/cursor.js';
 import { ExpressionParser } from '../../src/tla/syntax/expressions.js';
 import { tokenize } from '../../src/tla/syntax/lexer.js';
 import { Source } from '../../src/tla/syntax/source.js';
 import type { Expression } from '../../src/tla/syntax/tree.js';
-import { Atoms } from '../../src/tla/values/atoms.js';
 import { asFunction } from '../../src/tla/values/expect.js';
 import { entriesOf } from '../../src/tla/values/functions.js';
 import { hashA, hashB } from '../../src/tla/values/hash.js';
-import { pack, unpack } from '../../src/tla/values/plain.js';
 import { Atom, itemsOf, SetValue, type Value } from '../../src/tla/values/value.js';
 import { sized } from '../campaign-size.js';
 import { interpret, NoValue, type Plain, textOf } from './interpreter.js';
@@ -63,7 +62,8 @@ describe('the compiled evaluator', { timeout: 300_000 }, () => {
         }, where).not.toThrow();
         expect(textOf(plainOf(value)), where).toBe(textOf(expected));
         // A hash that was updated step by step equals one that is computed from scratch.
-        const copy = unpack(pack(value), new Atoms());
+        const codec = new StateCodec();
+        const copy = codec.decode(codec.encode([[value]]))[0]?.[0] as Value;
         expect([hashA(value), hashB(value)], where).toEqual([hashA(copy), hashB(copy)]);
         compared++;
       }

@@ -97,8 +97,9 @@ const writeNative = (emitter: Emitter, term: TermOf<'call'>, place: Place, then:
   }
   const cell = `${assignedState(place).name}[${variable.slot}]`;
   const right = emitter.value(argOf(term, 1), place);
+  const settle = emitter.results?.intern ?? settled;
   if (relation === '=') {
-    const value = code.call(span, settled, right);
+    const value = code.call(span, settle, right);
     assign(emitter, cell, value, (old) => code.at(span, `${code.use(equal)}(${old}, ${value})`), then);
     return;
   }
@@ -106,7 +107,7 @@ const writeNative = (emitter: Emitter, term: TermOf<'call'>, place: Place, then:
   const old = code.define(cell);
   const choices = `${old} === undefined ? ${code.use(elementsOf)}(${set}) : ${code.use(isMember)}(${old}, ${set}) ? [${old}] : []`;
   loopOver(emitter, code.define(code.at(span, choices)), (element) => {
-    code.line(`${cell} = ${code.call(span, settled, element)};`);
+    code.line(`${cell} = ${code.call(span, settle, element)};`);
     then.write();
   });
   code.line(`${cell} = ${old};`);

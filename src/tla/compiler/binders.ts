@@ -8,6 +8,7 @@ import { indexOfKey, mapped, recursiveFunction, tableAround, updated } from '../
 import { cartesianProduct } from '../values/products.js';
 import { collect, filtered, setOf, streamOf } from '../values/sets.js';
 import { type Emitter, type Place, withLocals } from './emitter.js';
+import { countStep } from './remembered.js';
 import { noChoice, warnOfMissingField } from './support.js';
 
 type Binder = TermOf<'binder'>;
@@ -34,9 +35,12 @@ export const bindPattern = (
 ): Place => bindValues(place, locals, isTuple ? componentsOf(emitter, element, locals.length, span) : [element]);
 
 /** Writes a loop over the iterable `items`. */
-export const loopOver = ({ code }: Emitter, items: string, body: (element: string) => void): void => {
-  const element = code.fresh('v');
-  code.nest(`for (const ${element} of ${items}) {`, () => body(element));
+export const loopOver = (emitter: Emitter, items: string, body: (element: string) => void): void => {
+  const element = emitter.code.fresh('v');
+  emitter.code.nest(`for (const ${element} of ${items}) {`, () => {
+    countStep(emitter);
+    body(element);
+  });
 };
 
 /** Writes one loop for each of the binder's domains. `body` also gets the innermost element. */
@@ -81,10 +85,15 @@ export const bindJointly = (emitter: Emitter, term: Binder, element: string, pla
   );
 };
 
-const closure = ({ code }: Emitter, parameterCount: number, body: (parameters: string[]) => string): string => {
+const closure = (emitter: Emitter, parameterCount: number, body: (parameters: string[]) => string): string => {
+  const { code } = emitter;
   const name = code.fresh('v');
   const parameters = Array.from({ length: parameterCount }, () => code.fresh('p'));
-  code.nest(`const ${name} = (${parameters.join(', ')}) => {`, () => code.line(`return ${body(parameters)};`), '};');
+  const fill = (): void => {
+    countStep(emitter);
+    code.line(`return ${body(parameters)};`);
+  };
+  code.nest(`const ${name} = (${parameters.join(', ')}) => {`, fill, '};');
   return name;
 };
 

@@ -2,17 +2,19 @@
 import { coreOperators } from '../library/core.js';
 import { levels } from '../modules/facts.js';
 import type { Operator, Term } from '../modules/terms.js';
-import type { Value } from '../values/value.js';
+import { evaluation, type Value } from '../values/value.js';
 import { constantFrame, type Emitter, type Home, type Place, type Shared, topPlace } from './emitter.js';
 
 /** The value of a constant. Its random draws and its reads of a log do not belong to the step that first needs it. */
-const constantValue = ({ constants, runtime }: Shared, key: Term | Operator, compute: () => Value): Value => {
+const constantValue = ({ constants, runtime, results }: Shared, key: Term | Operator, compute: () => Value): Value => {
   const known = constants.get(key);
   if (known !== undefined) return known;
   const { draws, state, inputs } = runtime;
   const { furthest } = inputs;
+  const { numbersSets } = evaluation;
   runtime.draws = Math.imul(key.span.start, 0x9e3779b1);
   runtime.state = [];
+  evaluation.numbersSets = results !== undefined;
   try {
     const value = compute();
     constants.set(key, value);
@@ -21,6 +23,7 @@ const constantValue = ({ constants, runtime }: Shared, key: Term | Operator, com
     runtime.draws = draws;
     runtime.state = state;
     inputs.furthest = furthest;
+    evaluation.numbersSets = numbersSets;
   }
 };
 

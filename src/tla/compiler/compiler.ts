@@ -91,7 +91,7 @@ export class Compiler {
     analysis: Analysis,
     runtime: Runtime,
     variables: readonly Variable[],
-    layout: Pick<Shared, 'slotCount' | 'levelSlot' | 'readsFiles'>,
+    layout: Pick<Shared, 'slotCount' | 'levelSlot' | 'readsFiles' | 'results'>,
   ) {
     this.#variables = variables;
     const probe = { index: 0, disjunct: '', instance: 0, isTracing: false, args: [] };

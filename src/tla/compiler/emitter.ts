@@ -2,6 +2,7 @@
 
 import type { Analysis } from '../modules/facts.js';
 import type { InstanceId, Local, Operator, Term } from '../modules/terms.js';
+import type { Results } from '../runtime/results.js';
 import type { Runtime } from '../runtime/runtime.js';
 import type { Span } from '../syntax/source.js';
 import type { Value } from '../values/value.js';
@@ -85,6 +86,8 @@ export interface Shared {
   readonly levelSlot: number | undefined;
   /** Whether the spec reads files, so that its accesses to them are followed. */
   readonly readsFiles: boolean;
+  /** Where costly expressions keep their results, if they do. */
+  readonly results?: Results | undefined;
   readonly constants: Map<Term | Operator, Value>;
   readonly actions: Omit<StepName, 'args'>[];
   readonly probe: ActionProbe;

@@ -13,6 +13,7 @@ import { binderValue, mappedList } from './binders.js';
 import { cachedConstant } from './caches.js';
 import { type Emitter, type LocalBinding, newState, type Place, primedPlace, writeLevel } from './emitter.js';
 import { callValue, enterLet, lazyArgument } from './operators.js';
+import { remembered } from './remembered.js';
 import { fail, warnOfForeignMember } from './support.js';
 import { testUnchanged } from './variables.js';
 
@@ -159,7 +160,7 @@ export const writeValue = (emitter: Emitter, term: Term, place: Place): string =
   const isOperator = term.kind === 'binder' && term.form === 'lambda';
   const isWorthCaching = term.args.length > 0 || term.kind === 'tuple' || term.kind === 'set';
   if (level > levels.constant || free.size > 0 || isImpure || isOperator || !isWorthCaching || place.runsOnce)
-    return computeValue(emitter, term, place);
+    return remembered(emitter, term, place, () => computeValue(emitter, term, place));
   return cachedConstant(emitter, term, (top) => computeValue(emitter, term, top));
 };
 

@@ -32,7 +32,7 @@ export const sequences: BuiltInModule = {
       Seq: sequenceSet,
       Len: lengthOf,
       '\\o': concatenation,
-      Append: (s, item) => sequenceOf([...asSequence(s), item]),
+      Append: (s, item) => sequenceOf(asSequence(s).toSpliced(Number.MAX_SAFE_INTEGER, 0, item)),
       Head: (s) => asSequence(s)[0] ?? notEmpty(s),
       Tail: (s) => (lengthOf(s) === 0 ? notEmpty(s) : subsequence(s, 2, lengthOf(s))),
       SubSeq: subsequence,

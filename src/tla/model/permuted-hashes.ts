@@ -17,14 +17,17 @@ export class PermutedHashes {
   readonly #group: readonly Permutation[];
   /** By the first lane of the value's own hash. `words` has two lanes per permutation. */
   readonly #cache = new Map<number, { readonly hashB: number; readonly words: readonly number[] }>();
+  readonly #sums: Int32Array;
 
   constructor(group: readonly Permutation[]) {
     this.#group = group;
+    this.#sums = new Int32Array(2 * group.length);
   }
 
   /** Writes into `result` a fingerprint of the list that no permutation changes: the sum over its distinct images. */
   fingerprint(values: readonly Value[], result: Int32Array): void {
-    const sums = this.#zeros();
+    const sums = this.#sums;
+    for (let i = 0; i < sums.length; i++) sums[i] = 0;
     for (const value of values) {
       const words = this.#of(value);
       // Without mixing after each value the hash would be a polynomial, in which certain changes cancel in both lanes.
@@ -46,10 +49,6 @@ export class PermutedHashes {
     result[1] = b / repeats;
   }
 
-  #zeros(): number[] {
-    return new Array<number>(2 * this.#group.length).fill(0);
-  }
-
   #of(value: Value): readonly number[] {
     const known = this.#cache.get(hashA(value));
     if (known?.hashB === hashB(value)) return known.words;
@@ -64,7 +63,7 @@ export class PermutedHashes {
       return this.#group
         .map((permutation) => permutation.get(value) ?? value)
         .flatMap((image) => [hashA(image), hashB(image)]);
-    const sums = this.#zeros();
+    const sums = new Array<number>(this.#sums.length).fill(0);
     const add = (key: readonly number[], item: readonly number[]): void => {
       for (let i = 0; i < sums.length; i += 2) {
         sums[i] = ((sums[i] as number) + mixA((Math.imul(key[i] as number, 0x9e3779b1) + (item[i] as number)) | 0)) | 0;

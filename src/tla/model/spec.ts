@@ -13,6 +13,7 @@ import { counted } from '../modules/references.js';
 import { type TranslationOptions, translationUseOf } from '../modules/stored-translations.js';
 import { callOf, type Term } from '../modules/terms.js';
 import type { Weakenings } from '../pluscal/program/weaken.js';
+import { Results } from '../runtime/results.js';
 import { newRuntime, type RuntimeOptions } from '../runtime/runtime.js';
 import { isStackOverflow, placeOf, Source, type Span, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
@@ -40,6 +41,8 @@ export interface Spec {
   /** The name of the module. */
   readonly name: string;
   readonly config: Config;
+  /** The texts of the configuration and of the spec's own modules. */
+  readonly texts: readonly string[];
   readonly modules: LinkedModules;
   readonly analysis: Analysis;
   readonly compiler: Compiler;
@@ -98,7 +101,8 @@ const warningsAbout = (
 const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec => {
   const files = new ModuleFiles(source, options.libraries ?? [], translationUseOf(options), options.weakenings);
   const atoms = new Atoms();
-  const config = parseConfig(configSourceOf(source.path, options), atoms);
+  const configSource = configSourceOf(source.path, options);
+  const config = parseConfig(configSource, atoms);
   const modules = new LinkedModules(files, atoms);
   for (const { error, isOfVariable } of modules.hidings) if (isOfVariable || options.isLenient !== true) throw error;
   if (options.weakenings !== undefined && !files.isWeakened)
@@ -136,10 +140,13 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     seed: String(runtime.seed),
   };
   const slotCount = variables.length + substitutedVariables.length;
-  const compiler = new Compiler(analysis, runtime, variables, { slotCount, levelSlot, readsFiles });
+  // A node's states do not recur, so it would only keep old ones alive. A remembered result would hide its reads of a log.
+  const results = options.isLenient === true || readsFiles ? undefined : new Results();
+  const compiler = new Compiler(analysis, runtime, variables, { slotCount, levelSlot, readsFiles, results });
   return {
     name: files.root.name.text,
     config: options.deadlock === false ? { ...config, checksDeadlock: false } : config,
+    texts: [configSource.text, ...Array.from(files.inReadingOrder(), ({ name }) => name.span.source.text)],
     modules,
     analysis,
     compiler,

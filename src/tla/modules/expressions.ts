@@ -3,7 +3,6 @@ import { objectWords, reserve } from '../heap.js';
 import { type Span, TlaError } from '../syntax/source.js';
 import type { Expression, Field, Update } from '../syntax/tree.js';
 import { compare } from '../values/compare.js';
-import { sortedSet } from '../values/sets.js';
 import { Definitions, resolveBounds } from './definitions.js';
 import { resolveReference } from './references.js';
 import type { Resolver, Scope } from './scope.js';
@@ -82,7 +81,7 @@ const resolveFields = (form: Form, fields: readonly Field[], span: Span, scope: 
     .sort(([a], [b]) => compare(a, b));
   return formOf(
     form,
-    [valueTerm(sortedSet(sorted.map(([name]) => name)), span), ...sorted.map(([, value]) => value)],
+    [valueTerm(scope.linker.atoms.domain(sorted.map(([name]) => name)), span), ...sorted.map(([, value]) => value)],
     span,
   );
 };

@@ -1,14 +1,17 @@
 /** The strings and model values of one spec. */
 import { mixA, mixB } from './hash.js';
-import { Atom, reserveValue, type StringTable } from './value.js';
+import { Atom, reserveValue, SetValue, type StringTable } from './value.js';
 
 /** The rank of every string that does not appear in the spec. */
 const computedRank = 2 ** 30;
+
+const domainsMax = 4_096;
 
 export class Atoms implements StringTable {
   readonly #ranks: Map<string, number>;
   readonly #strings = new Map<string, Atom>();
   readonly #modelValues = new Map<string, Atom>();
+  readonly #domains = new Map<string, SetValue>();
 
   /** A table with the order of `ordered`, if given. It can be dropped, so that computed strings do not pile up. */
   constructor(ordered?: Atoms) {
@@ -38,6 +41,14 @@ export class Atoms implements StringTable {
   /** A model value that gets no place in the order, because threads may compute such values at different times. */
   computedModelValue(name: string): Atom {
     return this.#modelValues.get(name) ?? this.#add(this.#modelValues, name, true);
+  }
+
+  /** The set of these sorted atoms. Functions are compared faster if they share their domain, so it is made once. */
+  domain(keys: readonly Atom[]): SetValue {
+    const name = JSON.stringify(keys.map(({ text, isModelValue }) => (isModelValue ? [text] : text)));
+    const domain = this.#domains.get(name) ?? new SetValue(keys);
+    if (this.#domains.size < domainsMax) this.#domains.set(name, domain);
+    return domain;
   }
 
   /** The strings that have been used so far, in their order. */

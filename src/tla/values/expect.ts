@@ -1,6 +1,6 @@
 /** Narrows a value to the kind that an operator needs, or throws a `ValueError`. */
 import { brief } from './show.js';
-import { Atom, FunctionValue, itemsOf, LazyFunction, SetValue, tableOf, type Value, ValueError } from './value.js';
+import { type Atom, type FunctionValue, itemsOf, type SetValue, tableOf, type Value, ValueError } from './value.js';
 
 export const mismatch = (value: Value, expected: string): never => {
   throw new ValueError(`found ${brief(value)}; expected ${expected}`);
@@ -12,20 +12,22 @@ export const asBoolean = (value: Value): boolean =>
 export const asInteger = (value: Value): number => (typeof value === 'number' ? value : mismatch(value, 'an integer'));
 
 export const isString = (value: Value): value is Atom & { readonly isModelValue: false } =>
-  value instanceof Atom && !value.isModelValue;
+  typeof value === 'object' && value.tag === 'atom' && !value.isModelValue;
 
 /** The characters of a string. */
 export const asText = (value: Value): string => (isString(value) ? value.text : mismatch(value, 'a string'));
 
-export const asSet = (value: Value): SetValue => (value instanceof SetValue ? value : mismatch(value, 'a set'));
+export const asSet = (value: Value): SetValue =>
+  typeof value === 'object' && value.tag === 'set' ? value : mismatch(value, 'a set');
 
 /** The elements of a set, in ascending order. */
 export const elementsOf = (value: Value): readonly Value[] => itemsOf(asSet(value));
 
 /** `undefined` if `value` is no function. */
 export const toFunction = (value: Value): FunctionValue | undefined => {
-  if (value instanceof FunctionValue) return value;
-  return value instanceof LazyFunction ? tableOf(value) : undefined;
+  if (typeof value !== 'object') return undefined;
+  if (value.tag === 'function') return value;
+  return value.tag === 'lazy' ? tableOf(value) : undefined;
 };
 
 export const asFunction = (value: Value): FunctionValue => toFunction(value) ?? mismatch(value, 'a function');

@@ -56,16 +56,18 @@ const outsideDomain = (f: Value, key: Value): never => {
 
 /** `f[key]`. */
 export const apply = (f: Value, key: Value): Value => {
-  if (f instanceof FunctionValue) {
-    const index = indexOfKey(f, key);
-    return index < 0 ? outsideDomain(f, key) : (f.values[index] as Value);
-  }
+  if (typeof f !== 'object' || f.tag !== 'function') return applyLazy(f, key);
+  const index = indexOfKey(f, key);
+  return index < 0 ? outsideDomain(f, key) : (f.values[index] as Value);
+};
+
+const applyLazy = (f: Value, key: Value): Value => {
   if (!(f instanceof LazyFunction)) return mismatch(f, 'a function, a sequence or a record');
   if (f.table !== undefined) return apply(f.table, key);
   return has(f.domain, key) ? f.at(key) : outsideDomain(f, key);
 };
 
-export const domainOf = (f: Value): SetValue => (f instanceof LazyFunction ? f : asFunction(f)).domain;
+export const domainOf = (f: Value): SetValue => (typeof f === 'object' && f.tag === 'lazy' ? f : asFunction(f)).domain;
 
 /** `f @@ key :> value`, which is how a message joins a bag. */
 export const extended = (f: FunctionValue, key: Value, value: Value): FunctionValue => {
@@ -94,7 +96,7 @@ const isPartial = (f: Value): f is LazyFunction => f instanceof LazyFunction && 
  * The table in which EXCEPT looks for `key`. Of a partial function it has only that key, with its value if `needsOld`.
  */
 export const tableAround = (f: Value, key: Value, needsOld: boolean): FunctionValue => {
-  if (f instanceof FunctionValue) return f;
+  if (typeof f === 'object' && f.tag === 'function') return f;
   if (!isPartial(f)) return asFunction(f);
   return functionOfEntries(has(f.domain, key) ? [[key, needsOld && f.at(key)]] : []);
 };
@@ -115,17 +117,19 @@ const eagerSizeMax = 1_024;
 export const mapped = (domain: Value, at: (key: Value) => Value, site: () => Span | undefined): Value => {
   const set = asSet(domain);
   if (set.items === undefined && sizeMaxOf(set) > eagerSizeMax) return new LazyFunction(set, (key) => at(key));
-  const values: Value[] = [];
   const keys = itemsOf(set);
+  // An array that grows by `push` has spare room, which every queued state would keep.
+  const values = keys.slice();
+  let count = 0;
   try {
-    for (const key of keys) values.push(at(key));
+    for (; count < keys.length; count++) values[count] = at(keys[count] as Value);
   } catch (error) {
     if (!(error instanceof ValueError)) throw error;
     error.span ??= site();
     const onDemand = (key: Value): Value => {
       const index = indexIn(keys, key);
-      if (index === values.length) throw error;
-      return values[index] ?? at(key);
+      if (index === count) throw error;
+      return index >= 0 && index < count ? (values[index] as Value) : at(key);
     };
     return new LazyFunction(set, onDemand, true);
   }

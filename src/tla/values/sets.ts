@@ -1,5 +1,5 @@
 /** The operations of set theory. They enumerate a lazy set only if the answer needs it. */
-import { compare, indexIn, search } from './compare.js';
+import { compare, equalIn, indexIn, search } from './compare.js';
 import { asSet, elementsOf } from './expect.js';
 import { hashAdded } from './hash.js';
 import { brief } from './show.js';
@@ -50,8 +50,22 @@ export const setOf = (items: Value[]): SetValue => (items.length === 0 ? emptySe
 /** The set of `items`, which are sorted and distinct. */
 export const sortedSet = (items: readonly Value[]): SetValue => (items.length === 0 ? emptySet : new SetValue(items));
 
-export const has = ({ items, rule }: SetValue, value: Value): boolean =>
-  items === undefined ? (rule as SetRule).has(value) : indexIn(items, value) >= 0;
+const contains = ({ items, rule, weight }: SetValue, value: Value): boolean => {
+  if (items === undefined) return (rule as SetRule).has(value);
+  // The elements of a hashed set are hashed, so a value that was just built is not among them.
+  const isNew = weight > 0 && typeof value === 'object' && value.weight === 0;
+  return (isNew ? equalIn(items, value) : indexIn(items, value)) >= 0;
+};
+
+/** A state shares most parts with its predecessor, so a type invariant need only look at the parts that are new. */
+export const has = (set: SetValue, value: Value): boolean => {
+  if (set.id === 0 || typeof value !== 'object' || value.tag === 'atom' || value.tag === 'lazy')
+    return contains(set, value);
+  if (value.memberOf === set.id) return true;
+  if (!contains(set, value)) return false;
+  value.memberOf = set.id;
+  return true;
+};
 
 /** Larger lazy sets are visited without being kept. */
 const listedSizeMax = 2 ** 18;
@@ -76,6 +90,10 @@ function* boundedStream(rule: SetRule): Generator<Value> {
 /** The elements in ascending order, for loops that may end early. The result can be iterated more than once. */
 export const streamOf = (value: Value): Iterable<Value> => {
   const set = asSet(value);
+  return set.items ?? streamOfLazy(set);
+};
+
+const streamOfLazy = (set: SetValue): Iterable<Value> => {
   const { rule } = set;
   if (rule?.stream === undefined || rule.sizeMax <= listedSizeMax || !Number.isFinite(rule.sizeMax))
     return itemsOf(set);

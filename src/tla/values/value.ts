@@ -20,7 +20,16 @@ export class ValueError extends Error {
  * `strict`, so is comparing values of different kinds, as in TLC. Fingerprints and nodes need an order that never
  * fails.
  */
-export const evaluation: { mode: 'idle' | 'lenient' | 'strict' } = { mode: 'idle' };
+export const evaluation: {
+  mode: 'idle' | 'lenient' | 'strict';
+  /** Whether new sets get an `id`. */
+  numbersSets: boolean;
+} = { mode: 'idle', numbersSets: false };
+
+/** The largest integer that V8 stores without boxing on every platform. */
+export const smallIntegerMax = 2 ** 30 - 1;
+
+let lastSetId = 0;
 
 /** Announces a value with this many elements. */
 export const reserveValue = (length: number): void => {
@@ -45,6 +54,8 @@ export interface AtomParts {
 }
 
 export class Atom implements AtomParts {
+  declare readonly tag: 'atom';
+  readonly weight: number = 1;
   readonly hashA: number;
   readonly hashB: number;
   readonly text: string;
@@ -81,31 +92,52 @@ export interface SetRule {
 
 /** It has either `items`, sorted and without duplicates, or a `rule`. */
 export class SetValue {
-  hashA = 0;
-  hashB = 0;
-  isHashed = false;
-  items: readonly Value[] | undefined;
-  rule: SetRule | undefined;
+  declare readonly tag: 'set';
+  /** Roughly the 8-byte words that the value would take if it shared no parts. It is 0 until the value is hashed. */
+  declare weight: number;
+  declare hashA: number;
+  declare hashB: number;
+  /** The `id` of the last set that was found to contain this value, or 0. */
+  declare memberOf: number;
+  declare isInterned: boolean;
+  declare items: readonly Value[] | undefined;
+  declare rule: SetRule | undefined;
+  /** Unique for a set that is part of a constant, such as the type of a variable. It is 0 for other sets. */
+  declare readonly id: number;
 
   constructor(items: readonly Value[] | undefined, rule: SetRule | undefined = undefined) {
     reserveValue(items?.length ?? 0);
+    this.weight = 0;
+    this.hashA = 0;
+    this.hashB = 0;
+    this.memberOf = 0;
+    this.isInterned = false;
     this.items = items;
     this.rule = rule;
+    this.id = evaluation.numbersSets && lastSetId < smallIntegerMax ? ++lastSetId : 0;
   }
 }
 
-/** `values` follows the order of the domain's elements. */
+/** `values` follows the order of the domain's elements. The cached fields are those of a set. */
 export class FunctionValue {
-  hashA = 0;
-  hashB = 0;
-  isHashed = false;
-  readonly domain: SetValue;
-  readonly values: readonly Value[];
+  declare readonly tag: 'function';
+  declare weight: number;
+  declare hashA: number;
+  declare hashB: number;
+  declare memberOf: number;
+  declare isInterned: boolean;
+  declare domain: SetValue;
+  declare readonly values: readonly Value[];
   /** Whether the domain is `1..n`, for some n >= 0. */
-  readonly isSequence: boolean;
+  declare readonly isSequence: boolean;
 
   constructor(domain: SetValue, values: readonly Value[], isSequence: boolean) {
     reserveValue(values.length);
+    this.weight = 0;
+    this.hashA = 0;
+    this.hashB = 0;
+    this.memberOf = 0;
+    this.isInterned = false;
     this.domain = domain;
     this.values = values;
     this.isSequence = isSequence;
@@ -114,6 +146,9 @@ export class FunctionValue {
 
 /** A function whose values are computed on demand, because it is recursive or its domain may be huge. */
 export class LazyFunction {
+  declare readonly tag: 'lazy';
+  /** Only its table is ever hashed. */
+  readonly weight: number = 0;
   readonly domain: SetValue;
   /** The value for an element of the domain. */
   readonly at: (key: Value) => Value;
@@ -128,6 +163,12 @@ export class LazyFunction {
     this.at = at;
   }
 }
+
+// Reading a tag is faster than `instanceof`. On the prototype, it takes no room in each value.
+Object.assign(Atom.prototype, { tag: 'atom' });
+Object.assign(SetValue.prototype, { tag: 'set' });
+Object.assign(FunctionValue.prototype, { tag: 'function' });
+Object.assign(LazyFunction.prototype, { tag: 'lazy' });
 
 export const emptySet = new SetValue([]);
 

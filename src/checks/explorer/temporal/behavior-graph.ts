@@ -9,24 +9,50 @@ import type { Emission } from '../steps.js';
 import { walking } from '../walk.js';
 import { type Atom, atomsOf, type Formula, type TemporalSpec } from './formula.js';
 
+/** The characters of a letter. */
+const zero = 0x30;
+const one = 0x31;
+
 /** A state's first edge is its stuttering step. An edge's label is the index of its letter. */
 export interface BehaviorGraph<S> extends Graph {
   /** The position of each atom in a letter. */
   readonly positions: ReadonlyMap<Atom<S>, number>;
   /** A letter has a "1" for each atom that is true of the step or of its first state, and a "0" for the others. */
   readonly letters: readonly string[];
+  /** For each letter, 1 if the atom is true in it. */
+  readonly truthOf: (atom: Atom<S>) => Uint8Array;
   /** The letter of a step from `state`, which is numbered `id`. Throws an `AtomFault`. */
   readonly letterOf: (id: number, state: S, next: S) => string;
 }
 
-/** For each letter, 1 if it satisfies `formula`, which has no temporal operator. */
-export const truthByLetter = <S>({ letters, positions }: BehaviorGraph<S>, formula: Formula<S>): Uint8Array => {
-  const holds = (part: Formula<S>, letter: string): boolean => {
-    if ('holds' in part) return letter[positions.get(part) as number] === '1';
-    if ('operand' in part) return !holds(part.operand, letter);
-    return part.operands[part.kind === 'and' ? 'every' : 'some']((operand) => holds(operand, letter));
+/** For each letter, 1 if it satisfies `formula`, which has no temporal operator. Do not change the result. */
+export const truthByLetter = <S>(graph: BehaviorGraph<S>, formula: Formula<S>): Uint8Array => {
+  if ('holds' in formula) return graph.truthOf(formula);
+  if ('operand' in formula) return truthByLetter(graph, formula.operand).map((truth) => truth ^ 1);
+  const neutral = formula.kind === 'and' ? 1 : 0;
+  const whole = new Uint8Array(graph.letters.length).fill(neutral);
+  for (const operand of formula.operands) {
+    const truth = truthByLetter(graph, operand);
+    for (let i = 0; i < whole.length; i++) if (truth[i] !== neutral) whole[i] = neutral ^ 1;
+  }
+  return whole;
+};
+
+/** Reads each atom's truth out of the letters once, because every search asks for the fairness conditions again. */
+const truthsIn = <S>(
+  letters: readonly string[],
+  positions: ReadonlyMap<Atom<S>, number>,
+): ((atom: Atom<S>) => Uint8Array) => {
+  const truths = new Map<Atom<S>, Uint8Array>();
+  return (atom) => {
+    const known = truths.get(atom);
+    if (known !== undefined) return known;
+    const position = positions.get(atom) as number;
+    const truth = new Uint8Array(letters.length);
+    for (let i = 0; i < truth.length; i++) truth[i] = (letters[i] as string)[position] === '1' ? 1 : 0;
+    truths.set(atom, truth);
+    return truth;
   };
-  return Uint8Array.from(letters, (letter) => (holds(formula, letter) ? 1 : 0));
 };
 
 /** An atom threw in the state `id`, or in a step from it. */
@@ -59,15 +85,18 @@ export function* behaviorGraph<S, A extends ActionValue>(
   const [targets, labels] = [new IntList(), new IntList()];
   const letters = new Map<string, number>();
   const key = new StateKey(model, false);
+  const digits = Buffer.alloc(atoms.length);
 
   const lettersOf = (id: number, state: S, successors: readonly S[]): string[] => {
     try {
-      const ofState = stateAtoms.map(({ holds }) => (holds(state) ? '1' : '0')).join('');
+      for (let i = 0; i < stateAtoms.length; i++) digits[i] = stateAtoms[i]?.holds(state) ? one : zero;
       return successors.map((next) => {
-        let letter = ofState;
-        for (const [i, { holds }] of stepAtoms.entries())
-          letter += ofState[required[i] as number] !== '0' && holds(state, next) ? '1' : '0';
-        return letter;
+        for (let i = 0; i < stepAtoms.length; i++) {
+          const position = required[i] as number;
+          const mayHold = position < 0 || digits[position] === one;
+          digits[stateAtoms.length + i] = mayHold && stepAtoms[i]?.holds(state, next) ? one : zero;
+        }
+        return digits.toString('latin1');
       });
     } catch (error) {
       throw new AtomFault(id, error);
@@ -108,6 +137,7 @@ export function* behaviorGraph<S, A extends ActionValue>(
     labels: labels.view(),
     positions,
     letters: [...letters.keys()],
+    truthOf: truthsIn([...letters.keys()], positions),
     letterOf: (id, state, next) => lettersOf(id, state, [next])[0] as string,
   };
 }
