@@ -25,3 +25,22 @@ it.each([
   expect(stdout + stderr).toContain('does not fit a heap of 64 MB');
   expect(status).toBe(2);
 });
+
+it('a search ends with its counts if the heap of a worker thread fills', { timeout: 120_000 }, () => {
+  // The queue leaves a full heap, so the model itself must fill it. The main thread is slow, and hoards nothing.
+  const cwd = directoryWith({
+    'hoard.mjs': `import { isMainThread } from 'node:worker_threads';
+const [hoard, sleeper] = [[], new Int32Array(new SharedArrayBuffer(4))];
+const next = (n, digit) => {
+  if (isMainThread) Atomics.wait(sleeper, 0, 0, 1);
+  else hoard.push(new Array(200).fill(n));
+  return 2 * n + digit;
+};
+export const model = { name: 'hoard', init: () => [1], actions: () => [0, 1], next, properties: [] };`,
+  });
+  const words = ['--max-old-space-size=100', program, 'explore', './hoard.mjs', '--workers', '2', '--json'];
+  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8', timeout: 100_000 });
+  expect(stdout).toContain('incomplete: out of memory');
+  expect(JSON.parse(stdout.trim().split('\n').at(-1) as string).distinct).toBeGreaterThan(10_000);
+  expect(status).toBe(4);
+});

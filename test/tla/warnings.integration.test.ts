@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { checkTla } from '../../src/tla/index.js';
+import { digestOf } from '../../src/tla/model/compiled-spec.js';
+import { loadSpec } from '../../src/tla/model/spec.js';
 import { withThreadWarnings } from '../../src/tla/model/thread-warnings.js';
 import { expectProved, expectTla } from '../../src/vitest/tla.js';
 import { Bench, lastJson } from '../cli/command-line.js';
@@ -54,8 +56,10 @@ it('receives a warning that only a worker thread has seen', async () => {
     import(module).then(({ workerModel }) => workerModel(...args));`;
   const module = new URL('../../dist/src/tla/model/compiled-spec.js', import.meta.url).href;
   const warn = vi.fn();
+  const path = uploadFile();
+  const digest = digestOf(loadSpec(path));
   await withThreadWarnings(warn, (channel) =>
-    once(new Worker(script, { eval: true, workerData: { module, args: [uploadFile(), '{}', channel] } }), 'exit'),
+    once(new Worker(script, { eval: true, workerData: { module, args: [path, '{}', channel, digest] } }), 'exit'),
   );
   expect(warn.mock.calls).toEqual([[expect.stringContaining('Unused')]]);
 });

@@ -129,7 +129,7 @@ interface ModelParts<S, A> {
   readonly checksBeyondBounds?: boolean;
   /** Temporal formulas, with their own fairness conditions. They do not use `fair`. */
   readonly temporal?: TemporalSpec<S>;
-  /** Converts states that are not plain data, so that they can be sent to another thread. */
+  /** Copies a state to another thread, as plain data. Without it, that thread computes the state again. */
   readonly transfer?: { readonly pack: (state: S) => unknown; readonly unpack: (packed: unknown) => S };
   /**
    * Converts blocks of states to bytes and back, in one thread. With it, a queue that outgrows the heap moves to disk.

@@ -2,17 +2,21 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { machineBytes, residentBytes } from '../../platform/memory.js';
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.js';
 import { conclude } from './conclude.js';
 import { type Exploration, type ExploreOptions, ExploreRefusal, type StopReason } from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
+import { heapBytesMax } from './heap.js';
 import { Judge } from './judge.js';
 import { canGoOn, Limits } from './limits.js';
 import type { ActionValue, StateModel } from './model.js';
 import { hasNumericStates } from './numeric-states.js';
 import type { WaitingState } from './packed-states.js';
+import { ancestorCount } from './queue/rebuilder.js';
 import { refuseMisfits } from './refuse.js';
 import { judgeAgain } from './resume.js';
+import type { Handover } from './search.js';
 import { Share } from './share.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
@@ -29,7 +33,17 @@ const pollMs = 50;
 /** The maximum number of states that one rebalancing moves. All of them are in the heap during the transfer. */
 const movedMax = 2_048;
 
-class ParallelSearch {
+/** States move without a copy only while computing them again has added less than this share to the work. */
+const rebuiltShareMax = 0.25;
+
+/** The heaps of all threads together may outgrow the machine, so the search stops at this share of its memory. */
+const residentShareMax = 0.9;
+
+const isHeapOverflow = (error: unknown): boolean =>
+  (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY';
+
+/** One search on several threads. With a `handover`, it continues a search on one. */
+export class ParallelSearch {
   readonly #model: StateModel<unknown, ActionValue>;
   readonly #options: ExploreOptions;
   readonly #limits: Limits;
@@ -45,6 +59,8 @@ class ParallelSearch {
   /** The first error from starting a thread. */
   #failure: Error | undefined;
   readonly #resumed: Checkpoint | undefined;
+  readonly #handover: Handover<unknown, ActionValue> | undefined;
+  readonly #machineBytes = machineBytes();
   /** Rechecks the checkpoint's states, and holds their counts. */
   readonly #earlier: Judge<unknown, ActionValue>;
   readonly #key: StateKey<unknown, ActionValue>;
@@ -60,39 +76,58 @@ class ParallelSearch {
   #stopped: StopReason | undefined;
   #fault: ModelFault | undefined;
   #diskFailure: string | undefined;
+  /** The expansions that moving states has cost. */
+  #rebuilt = 0;
+  /** The search's time in seconds when the first violation was noticed. */
+  #violatedAt: number | undefined;
 
-  constructor(model: StateModel<unknown, ActionValue>, source: ModelSource, workers: number, options: ExploreOptions) {
+  constructor(
+    model: StateModel<unknown, ActionValue>,
+    source: ModelSource,
+    workers: number,
+    options: ExploreOptions,
+    handover?: Handover<unknown, ActionValue>,
+  ) {
     this.#model = model;
     this.#options = options;
+    this.#handover = handover;
     this.#symmetry = options.symmetry === true;
     this.#watch = watchOver(model, options.stepMsMax);
     this.#numeric = hasNumericStates(model, this.#watch);
     const resumed = options.resume === undefined ? undefined : loadCheckpoint(options.resume, model, this.#symmetry);
     this.#resumed = resumed;
-    this.#earlier = new Judge(model, options.symmetry);
+    this.#earlier = handover?.judge ?? new Judge(model, options.symmetry);
     this.#key = new StateKey(model, this.#symmetry);
-    this.#limits = new Limits(options, resumed?.seconds ?? 0);
-    this.#memory = resumed === undefined ? tableMemory(capacityFirst, true) : asShared(resumed.memory);
-    if (resumed !== undefined) {
-      ({ head: this.#from, levelEnd: this.#to, level: this.#level, depth: this.#depth } = resumed);
+    this.#limits = handover?.limits ?? new Limits(options, resumed?.seconds ?? 0);
+    const start = handover ?? resumed;
+    this.#memory = start === undefined ? tableMemory(capacityFirst, true) : asShared(start.memory);
+    if (start !== undefined) {
+      ({ head: this.#from, levelEnd: this.#to, level: this.#level, depth: this.#depth } = start);
       this.#known = this.#size;
       if (this.#from === this.#to) this.#nextLevel();
-      addTotals(this.#earlier.totals, { ...emptyTotals(), ...resumed.counts });
     }
+    if (resumed !== undefined) addTotals(this.#earlier.totals, { ...emptyTotals(), ...resumed.counts });
     this.#progress = new Float64Array(new SharedArrayBuffer(8 * words.count * workers));
     const shared = {
       symmetry: this.#symmetry,
-      all: options.all === true,
+      all: options.all === true || handover !== undefined,
       stepMsMax: options.stepMsMax,
       queuedInHeapMax: options.queuedInHeapMax,
+      heapScale: Math.min(1, this.#machineBytes / (workers * heapBytesMax())),
       memory: this.#memory,
       control: this.#control,
       progress: this.#progress,
     };
-    this.#others = Array.from({ length: workers - 1 }, (_, i) => new OtherThread({ ...shared, source, index: i + 1 }));
+    const data = { ...shared, source, loadedAtMs: handover && performance.timeOrigin };
+    this.#others = Array.from({ length: workers - 1 }, (_, i) => new OtherThread({ ...data, index: i + 1 }));
     for (const thread of this.#others) void this.#joins(thread);
     this.#share = new Share({ ...shared, index: 0 }, model);
     this.#crew = [new OwnThread(this.#share)];
+  }
+
+  /** The number of threads that have joined the search. */
+  get workers(): number {
+    return this.#crew.length;
   }
 
   /** Adds a thread once it is ready, and pauses the others so that the level can be rebalanced. */
@@ -101,7 +136,8 @@ class ParallelSearch {
       await thread.ready;
       this.#crew.push(thread);
     } catch (error) {
-      this.#failure ??= error as Error;
+      // Nobody asked for the threads of a search that began on one, so it goes on without them.
+      if (this.#handover === undefined) this.#failure ??= error as Error;
     }
     Atomics.store(this.#control, controlWords.pause, 1);
   }
@@ -111,13 +147,13 @@ class ParallelSearch {
     try {
       await this.#explore();
       // Wait for all threads, or reporting a startup failure would depend on timing.
-      if (this.#stopped === undefined) await Promise.all(this.#others.map(({ ready }) => ready));
+      if (this.#stopped === undefined && this.#handover === undefined)
+        await Promise.all(this.#others.map(({ ready }) => ready));
     } catch (error) {
       if (error instanceof ModelFault) {
         this.#fault = error;
         this.#stopped = 'fault';
-      } else if (isOutOfMemory(error) || (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY')
-        this.#stopped = 'memory';
+      } else if (isOutOfMemory(error) || isHeapOverflow(error)) this.#stopped = 'memory';
       else throw error;
     } finally {
       clearInterval(poll);
@@ -132,11 +168,18 @@ class ParallelSearch {
 
   async #explore(): Promise<void> {
     let level: 'next' | 'given' = 'next';
-    if (this.#resumed === undefined) {
+    if (this.#handover !== undefined) {
+      this.#rests = [this.#share.adopt(this.#handover.queue, this.#to)];
+      this.#noteStops();
+      level = 'given';
+    } else if (this.#resumed === undefined) {
       do this.#rests = [await (this.#crew[0] as Explorer).rest({ tag: 'begin', memory: this.#memory })];
       while (this.#rests[0]?.why === 'full' && this.#grow());
       // A checkpoint without all of the initial states could not be resumed.
-      if (this.#rests[0]?.why === 'full') return;
+      if (this.#rests[0]?.why === 'full' || this.#rests[0]?.why === 'memory') {
+        this.#noteStops();
+        return;
+      }
       this.#to = this.#known = this.#size;
       this.#noteStops();
     } else if (await this.#goOn(this.#resumed.head)) level = 'given';
@@ -173,6 +216,8 @@ class ParallelSearch {
     for (let level: 'next' | 'given' | 'same' = first; ; level = 'same') {
       if (this.#failure !== undefined) throw this.#failure;
       Atomics.store(this.#control, controlWords.pause, 0);
+      const mayMove = this.#rebuilt <= rebuiltShareMax * this.#size;
+      Atomics.store(this.#control, controlWords.noMoves, mayMove ? 0 : 1);
       // Publish the queue lengths first, because an idle thread immediately looks for a busy one.
       if (level === 'next')
         for (const [i, { index }] of this.#crew.entries())
@@ -180,7 +225,7 @@ class ParallelSearch {
       this.#rests = await this.#all({ tag: 'explore', to: this.#to, level, memory: this.#memory });
       if (this.#noteStops() || this.#rests.every(({ why }) => why === 'done')) return;
       if (this.#rests.some(({ why }) => why === 'full') && !this.#grow()) return;
-      if (!this.#numeric) await this.#evenOut();
+      if (!this.#numeric && mayMove) await this.#evenOut();
       if (this.#noteStops()) return;
     }
   }
@@ -199,15 +244,26 @@ class ParallelSearch {
   #all(command: Command): Promise<readonly Rest[]> {
     const [own, ...others] = this.#crew as [Explorer, ...Explorer[]];
     // Command the other threads first, because this thread's own work blocks it.
-    const told = others.map((thread) => thread.rest(command));
+    const told = others.map((thread, i) => thread.rest(command).catch((error) => this.#lost(i + 1, error)));
     return Promise.all([own.rest(command), ...told]);
+  }
+
+  /** The last status of a thread whose heap overflowed within one step. Rethrows any other error. */
+  #lost(place: number, error: unknown): Rest {
+    Atomics.store(this.#control, controlWords.stop, 1);
+    if (!isHeapOverflow(error)) throw error;
+    const idle = { exact: false, explored: 0, held: 0, left: 0, diskFailure: undefined, fault: undefined };
+    return { ...idle, totals: emptyTotals(), found: [], ...this.#rests[place], why: 'memory' };
   }
 
   #noteStops(): boolean {
     this.#diskFailure ??= this.#rests.find(({ diskFailure }) => diskFailure !== undefined)?.diskFailure;
-    if (this.#diskFailure !== undefined) this.#stopped = 'memory';
+    if (this.#diskFailure !== undefined || this.#rests.some(({ why }) => why === 'memory')) this.#stopped = 'memory';
+    // Threads that nobody asked for finish the level, so that their timing does not decide which violations are found.
+    const mayEnd =
+      this.#handover === undefined || this.#stopped !== undefined || this.#rests.every(({ why }) => why === 'done');
     if (this.#rests.some(({ fault }) => fault !== undefined)) this.#stopped = 'fault';
-    else if (this.#options.all !== true && this.#rests.some(({ found }) => found.length > 0))
+    else if (this.#options.all !== true && mayEnd && this.#rests.some(({ found }) => found.length > 0))
       this.#stopped = 'violation';
     return this.#stopped !== undefined;
   }
@@ -218,18 +274,27 @@ class ParallelSearch {
     const left = crew.map((_, i) => this.#rests[i]?.left ?? 0);
     const share = Math.ceil(left.reduce((sum, n) => sum + n, 0) / left.length);
     const surplus = left.reduce((sum, n) => sum + Math.max(0, n - share), 0);
-    const scale = Math.min(1, movedMax / surplus);
-    const moved: WaitingState[] = [];
+    const scale = this.#model.transfer === undefined ? 1 : Math.min(1, movedMax / surplus);
+    let states: readonly WaitingState[] = [];
+    let ids = new Int32Array(0);
     for (const [i, thread] of crew.entries()) {
       const count = Math.floor(scale * ((left[i] as number) - share));
       if (count <= 0) continue;
       const reply = await thread.ask({ tag: 'give', count });
-      if (reply.tag === 'given') moved.push(...reply.states);
-      else this.#rests = this.#rests.with(i, reply.rest);
+      if (reply.tag === 'rest') this.#rests = this.#rests.with(i, reply.rest);
+      else {
+        states = states.concat(reply.states);
+        ids = Int32Array.from([...ids, ...reply.ids]);
+      }
     }
+    let from = 0;
     for (const [i, thread] of crew.entries()) {
       const count = Math.ceil(scale * (share - (left[i] as number)));
-      if (count > 0 && moved.length > 0) await thread.rest({ tag: 'take', states: moved.splice(0, count) });
+      if (count <= 0 || from >= states.length + ids.length) continue;
+      const moved = { states: states.slice(from, from + count), ids: ids.slice(from, from + count) };
+      from += count;
+      this.#rebuilt += ancestorCount(new StateTable(this.#memory, false), moved.ids);
+      await thread.rest({ tag: 'take', ...moved });
     }
   }
 
@@ -252,8 +317,21 @@ class ParallelSearch {
     return true;
   }
 
+  /** A level may be very long, so the search goes on after a violation for at most as long as it took to find it. */
+  #isOverdue(): boolean {
+    if (this.#options.all === true || this.#sum(words.found) === 0) return false;
+    this.#violatedAt ??= this.#limits.seconds();
+    return this.#limits.seconds() > 2 * this.#violatedAt;
+  }
+
+  #reasonToStop(): StopReason | undefined {
+    if (this.#isOverdue()) return 'violation';
+    if (residentBytes() > residentShareMax * this.#machineBytes) return 'memory';
+    return this.#limits.stop(this.#distinct());
+  }
+
   #poll(): void {
-    const stop = this.#limits.stop(this.#distinct());
+    const stop = this.#reasonToStop();
     if (stop !== undefined && this.#stopped === undefined) {
       this.#stopped = stop;
       Atomics.store(this.#control, controlWords.stop, 1);
@@ -314,7 +392,7 @@ class ParallelSearch {
       table: new StateTable(this.#memory, false),
       totals: this.#totals(),
       symmetry: this.#symmetry,
-      exact: this.#key.exact || this.#rests.some(({ exact }) => exact),
+      exact: this.#key.exact || this.#handover?.exact === true || this.#rests.some(({ exact }) => exact),
       depth: this.#depth,
       seconds: () => this.#limits.seconds(),
       stopped: this.#stopped,
@@ -342,15 +420,18 @@ const asShared = (memory: TableMemory): TableMemory => {
   return shared;
 };
 
+/** Threads load JavaScript, so they need the built package. */
+export const canStartThreads = (): boolean => existsSync(fileURLToPath(new URL('./worker.js', import.meta.url)));
+
 const requireWorkerFile = (): void => {
-  if (!existsSync(fileURLToPath(new URL('./worker.js', import.meta.url))))
+  if (!canStartThreads())
     throw new ExploreRefusal('Multiple workers need the built package: build it, or use one worker.');
 };
 
 /**
  * Like `explore`, on `workers` threads. A complete search has the same totals as on one thread, but may credit a new
- * state to another action, and report any of several equally short violations. Non-numeric states are copied between
- * threads. Checkpoints are taken between levels. Requires the built package, because threads load JavaScript.
+ * state to another action, and report any of several equally short violations. A thread computes the states that it takes over
+ * from another again, unless the model has `transfer`. Checkpoints are taken between levels. Requires the built package, because threads load JavaScript.
  */
 export const exploreInParallel = async (
   source: ModelSource,

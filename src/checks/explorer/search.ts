@@ -5,6 +5,7 @@ import { conclude } from './conclude.js';
 import { Expander } from './expander.js';
 import type { Exploration, ExploreOptions, StopReason } from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
+import type { Judge } from './judge.js';
 import { canGoOn, Limits } from './limits.js';
 import type { ActionValue, StateModel } from './model.js';
 import { hasNumericStates } from './numeric-states.js';
@@ -19,6 +20,17 @@ import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 
 /** The initial capacity of the state table. */
 const capacityFirst = 2 ** 16;
+
+/** A search that has paused between two states, so that several threads can continue it. */
+export interface Handover<S, A extends ActionValue> extends Omit<Checkpoint, 'counts' | 'seconds'> {
+  readonly judge: Judge<S, A>;
+  readonly limits: Limits;
+  readonly queue: StateQueue<S, A>;
+  readonly exact: boolean;
+}
+
+/** Asked before each slice of work. It may take the search over, and then returns the promise of its result. */
+export type Relay<S, A extends ActionValue> = (search: Handover<S, A>) => Promise<Exploration<S, A>> | undefined;
 
 class Search<S, A extends ActionValue> {
   readonly #model: StateModel<S, A>;
@@ -60,10 +72,12 @@ class Search<S, A extends ActionValue> {
     addTotals(this.#expander.judge.totals, { ...emptyTotals(), ...resumed.counts });
   }
 
-  async run(): Promise<Exploration<S, A>> {
+  async run(relay?: Relay<S, A>): Promise<Exploration<S, A>> {
     await this.#guarded(() => (this.#resumed === undefined ? this.#begin() : this.#judgeAgain(this.#resumed.head)));
     try {
       while (this.#stopped === undefined && this.#head < this.#table.size) {
+        const relayed = relay?.(this.#handover());
+        if (relayed !== undefined) return await relayed;
         await this.#guarded(() => this.#slice());
         await rest();
       }
@@ -75,6 +89,21 @@ class Search<S, A extends ActionValue> {
     // Only the liveness pass was interrupted. Save the states, so that a resumed search need not find them again.
     if (this.#stopped === undefined && canGoOn(result.stopped)) this.#save();
     return result;
+  }
+
+  #handover(): Handover<S, A> {
+    return {
+      memory: this.#table.memory,
+      symmetry: this.#symmetry,
+      head: this.#head,
+      levelEnd: this.#levelEnd,
+      level: this.#level,
+      depth: this.#depth,
+      judge: this.#expander.judge,
+      limits: this.#limits,
+      queue: this.#queue,
+      exact: this.#expander.key.exact,
+    };
   }
 
   #begin(): void {
@@ -207,7 +236,14 @@ class Search<S, A extends ActionValue> {
 export const explore = async <S, A extends ActionValue>(
   model: StateModel<S, A>,
   options: ExploreOptions = {},
+): Promise<Exploration<S, A>> => exploreWithRelay(model, options);
+
+/** Like `explore`, until `relay` takes the search over. */
+export const exploreWithRelay = async <S, A extends ActionValue>(
+  model: StateModel<S, A>,
+  options: ExploreOptions,
+  relay?: Relay<S, A>,
 ): Promise<Exploration<S, A>> => {
   refuseMisfits(model, options);
-  return new Search(model, options).run();
+  return new Search(model, options).run(relay);
 };

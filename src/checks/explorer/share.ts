@@ -1,14 +1,16 @@
 /** One thread's share of a parallel exploration: part of each level, over a table that all share. */
 
 import { Expander } from './expander.js';
-import { ModelFault } from './fault.js';
+import { isOutOfMemory, ModelFault } from './fault.js';
+import { isHeapFull } from './heap.js';
 import type { ActionValue, StateModel } from './model.js';
 import { hasNumericStates } from './numeric-states.js';
 import type { WaitingState } from './packed-states.js';
+import { Rebuilder } from './queue/rebuilder.js';
 import { SpillFailure } from './queue/spill-file.js';
 import { StateQueue } from './queue/state-queue.js';
-import { StateTable } from './state-table.js';
-import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
+import { hole, StateTable } from './state-table.js';
+import { sharedSliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, type Reply, type Rest, type ShareData, words } from './worker-protocol.js';
 
 /** Numeric states claimed at a time, and states between two progress reports. */
@@ -20,6 +22,8 @@ const reportEvery = 64;
  * expanding it.
  */
 const leftMin = 128;
+
+type Rested = Extract<Reply, { tag: 'rest' }>;
 
 /** Executes the coordinator's commands one at a time, on a worker thread or on the coordinator's own. */
 export class Share {
@@ -42,11 +46,13 @@ export class Share {
   /** The successor index at which to resume the current state after the table has grown. */
   #place = 0;
   #explored = 0;
+  /** Checks this thread's copy of the model before its first work. */
+  #agree: (() => void) | undefined;
 
   constructor(data: ShareData, model: StateModel<unknown, ActionValue>) {
     this.#data = data;
     this.#transfer = model.transfer;
-    this.#watch = watchOver(model, data.stepMsMax);
+    this.#watch = watchOver(model, data.stepMsMax, sharedSliceMs);
     this.#numeric = hasNumericStates(model, this.#watch);
     this.#table = new StateTable(data.memory, true);
     this.#current = new StateQueue(model, this.#table, data);
@@ -54,6 +60,26 @@ export class Share {
     this.#expander = new Expander(model, this.#table, data.symmetry, (id, state) => {
       if (!this.#numeric) this.#next.push(id, state);
     });
+    // A model that numbers its values as it meets them has other keys in each thread, and would lose states silently.
+    this.#agree = () => {
+      let id = this.#levelEnd - 1;
+      while (id >= 0 && this.#table.parentOf(id) === hole) id--;
+      if (data.index > 0 && id >= 0) new Rebuilder(model, this.#table, data.symmetry).stateOf(id);
+    };
+  }
+
+  /** Takes over the queue of a search on this thread, whose level ends before `levelEnd`. */
+  adopt(queue: StateQueue<unknown, ActionValue>, levelEnd: number): Rest {
+    const move = (): Rest['why'] => {
+      while (queue.length > 0) {
+        const { id, state } = queue.shift();
+        const own = id < levelEnd ? this.#current : this.#next;
+        own.push(id, state);
+        own.trim();
+      }
+      return 'done';
+    };
+    return this.#guarded(move).rest;
   }
 
   /**
@@ -83,8 +109,8 @@ export class Share {
       case 'give':
         return this.#give(command.count);
       case 'take':
-        for (const { id, state } of command.states)
-          this.#current.push(id, this.#transfer === undefined ? state : this.#transfer.unpack(state));
+        for (const { id, state } of command.states) this.#current.push(id, this.#transfer?.unpack(state));
+        this.#current.pushIds(command.ids);
         return this.#rest('done', undefined);
     }
   }
@@ -98,16 +124,20 @@ export class Share {
   /** Removes states of this level for another thread, or reports why they cannot be read. */
   #give(count: number): Reply {
     const states: WaitingState[] = [];
+    const ids: number[] = [];
     try {
-      while (states.length < count && this.#current.length > 0) {
-        const { id, state } = this.#current.shift();
-        states.push({ id, state: this.#transfer === undefined ? state : this.#transfer.pack(state) });
+      while (states.length + ids.length < count && this.#current.length > 0) {
+        if (this.#transfer === undefined) ids.push(this.#current.shiftId());
+        else {
+          const { id, state } = this.#current.shift();
+          states.push({ id, state: this.#transfer.pack(state) });
+        }
       }
     } catch (error) {
       return this.#failed(error);
     }
     this.#report();
-    return { tag: 'given', states };
+    return { tag: 'given', states, ids: Int32Array.from(ids) };
   }
 
   /** States of this level that this share holds and has not explored. */
@@ -117,8 +147,11 @@ export class Share {
 
   /** Explores until the level is done, or the thread must pause. */
   #level(untilMs: number): Rest['why'] {
+    if (this.#agree !== undefined) this.#watch(this.#agree);
+    this.#agree = undefined;
     for (;;) {
-      const why = this.#watch(() => this.#slice(Math.min(untilMs, performance.now() + sliceMs)));
+      if (isHeapFull()) return this.#stop('memory');
+      const why = this.#watch(() => this.#slice(Math.min(untilMs, performance.now() + sharedSliceMs)));
       if (why !== 'needed' || performance.now() >= untilMs) return why;
     }
   }
@@ -135,17 +168,20 @@ export class Share {
       }
       this.#at++;
       if (++this.#explored % reportEvery === 0) this.#report();
-      if (!this.#data.all && this.#expander.judge.found.length > 0) {
-        Atomics.store(control, controlWords.stop, 1);
-        return 'stopped';
-      }
+      if (!this.#data.all && this.#expander.judge.found.length > 0) return this.#stop('stopped');
       if (this.#explored % statesPerLook === 0 && performance.now() >= untilMs) return 'needed';
     }
+  }
+
+  #stop(why: 'stopped' | 'memory'): Rest['why'] {
+    Atomics.store(this.#data.control, controlWords.stop, 1);
+    return why;
   }
 
   /** Requests a pause for rebalancing if another thread has enough work left. */
   #idle(): 'done' {
     const { control, progress } = this.#data;
+    if (Atomics.load(control, controlWords.noMoves) !== 0) return 'done';
     for (let i = words.left; i < progress.length; i += words.count)
       if ((progress[i] as number) >= leftMin) Atomics.store(control, controlWords.pause, 1);
     return 'done';
@@ -185,9 +221,10 @@ export class Share {
     progress[at + words.generated] = generated;
     progress[at + words.distinct] = distinct;
     progress[at + words.left] = this.#left;
+    progress[at + words.found] = this.#expander.judge.found.length;
   }
 
-  #guarded(work: () => Rest['why']): Reply {
+  #guarded(work: () => Rest['why']): Rested {
     try {
       return this.#rest(work(), undefined);
     } catch (error) {
@@ -195,16 +232,17 @@ export class Share {
     }
   }
 
-  #failed(error: unknown): Reply {
+  #failed(error: unknown): Rested {
+    if (isOutOfMemory(error)) return this.#rest(this.#stop('memory'), undefined);
     if (!(error instanceof ModelFault || error instanceof SpillFailure)) throw error;
-    Atomics.store(this.#data.control, controlWords.stop, 1);
+    this.#stop('stopped');
     if (error instanceof ModelFault)
       return this.#rest('stopped', { kind: error.kind, sentence: error.message, at: this.#expander.at });
     this.#diskFailure = error.message;
     return this.#rest('stopped', undefined);
   }
 
-  #rest(why: Rest['why'], fault: Rest['fault']): Reply {
+  #rest(why: Rest['why'], fault: Rest['fault']): Rested {
     this.#table.leaveSpare();
     this.#report();
     const { judge, key } = this.#expander;

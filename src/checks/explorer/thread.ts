@@ -4,10 +4,11 @@ import { ExploreRefusal } from './exploration.js';
 import { packed, unpacked } from './packed-states.js';
 import type { Share } from './share.js';
 import { rest } from './slices.js';
+import { sharedSliceMs } from './watch.js';
 import type { Asked, Command, Reply, Rest, ThreadData, WorkerMessage } from './worker-protocol.js';
 
 /** How long the coordinator's thread works before it yields to the event loop. */
-const sliceMs = 20;
+const sliceMs = sharedSliceMs / 2;
 
 /** A thread that explores a share of each level. */
 export abstract class Explorer {

@@ -25,6 +25,12 @@ export const statesPerLook = 8;
 /** How long a slice of work runs before it yields to the event loop. */
 export const sliceMs = 40;
 
+/**
+ * The same on several threads. The watchdog of each slice is a new thread, and a slice cannot end before that has had
+ * its turn on a core, of which none is free.
+ */
+export const sharedSliceMs = 200;
+
 /** The maximum length of a printed state in an error message. */
 const stateMax = 200;
 
@@ -45,7 +51,11 @@ const placeIn = <S, A extends ActionValue>(model: StateModel<S, A>): string => {
 };
 
 /** Creates the watchdog for one search of `model` on one thread. */
-export const watchOver = <S, A extends ActionValue>(model: StateModel<S, A>, stepMsMax = stepMsMaxDefault): Watch => {
+export const watchOver = <S, A extends ActionValue>(
+  model: StateModel<S, A>,
+  stepMsMax = stepMsMaxDefault,
+  sliceMsMax = sliceMs,
+): Watch => {
   const begunMs = performance.now();
   let fault: ModelFault | undefined;
   return <T>(slice: () => T): T => {
@@ -57,7 +67,7 @@ export const watchOver = <S, A extends ActionValue>(model: StateModel<S, A>, ste
     const work = (): void => {
       result = slice();
     };
-    const ended = reportingWrites(() => endsWithin(sliceMs + msMax, work));
+    const ended = reportingWrites(() => endsWithin(sliceMsMax + msMax, work));
     if (ended) return result as T;
     fault = new ModelFault('endless', `${placeIn(model)} had not returned after ${Math.round(msMax / 100) / 10} s`);
     throw fault;

@@ -14,11 +14,14 @@ export interface ModelSource {
   readonly args: readonly (string | number | boolean)[];
 }
 
-/** Offsets in the control buffer: the level's next unclaimed state, and flags that pause or stop all threads. */
-export const controlWords = { cursor: 0, pause: 1, stop: 2, count: 3 } as const;
+/**
+ * Offsets in the control buffer: the level's next unclaimed state, flags that pause or stop all threads, and a flag that
+ * keeps idle threads from asking for work.
+ */
+export const controlWords = { cursor: 0, pause: 1, stop: 2, noMoves: 3, count: 4 } as const;
 
 /** Offsets in a thread's progress record, which it updates periodically. */
-export const words = { generated: 0, distinct: 1, left: 2, count: 3 } as const;
+export const words = { generated: 0, distinct: 1, left: 2, found: 3, count: 4 } as const;
 
 /** The options and shared memory of one thread. */
 export interface ShareData {
@@ -27,6 +30,7 @@ export interface ShareData {
   readonly all: boolean;
   readonly stepMsMax?: number | undefined;
   readonly queuedInHeapMax?: number | undefined;
+  readonly heapScale?: number | undefined;
   readonly memory: TableMemory;
   readonly control: Int32Array;
   /** `words.count` numbers per thread. */
@@ -37,6 +41,14 @@ export interface ShareData {
 /** The `workerData` of a worker thread. */
 export interface ThreadData extends ShareData {
   readonly source: ModelSource;
+  /** If given, the thread refuses to load a file that has changed since this time, in ms since 1970. */
+  readonly loadedAtMs: number | undefined;
+}
+
+/** States on their way to another thread: copies if the model has `transfer`, or else the IDs to compute them from. */
+interface Moved<S> {
+  readonly states: readonly S[];
+  readonly ids: Int32Array;
 }
 
 type CommandOf<S> =
@@ -58,7 +70,7 @@ type CommandOf<S> =
   | { readonly tag: 'goOn' }
   /** Hand over up to `count` of the states left in this level. */
   | { readonly tag: 'give'; readonly count: number }
-  | { readonly tag: 'take'; readonly states: readonly S[] };
+  | ({ readonly tag: 'take' } & Moved<S>);
 
 /** A command from the coordinator. */
 export type Command = CommandOf<WaitingState>;
@@ -68,7 +80,7 @@ export type Asked = CommandOf<PackedState>;
 
 /** A thread's status when it pauses. */
 export interface Rest {
-  readonly why: 'done' | 'full' | 'paused' | 'stopped' | 'needed';
+  readonly why: 'done' | 'full' | 'paused' | 'stopped' | 'needed' | 'memory';
   /** All that this thread counted so far. */
   readonly totals: Totals;
   readonly exact: boolean;
@@ -84,8 +96,7 @@ export interface Rest {
   readonly fault: { readonly kind: FaultKind; readonly sentence: string; readonly at: number } | undefined;
 }
 
-type ReplyOf<S> =
-  { readonly tag: 'rest'; readonly rest: Rest } | { readonly tag: 'given'; readonly states: readonly S[] };
+type ReplyOf<S> = { readonly tag: 'rest'; readonly rest: Rest } | ({ readonly tag: 'given' } & Moved<S>);
 
 /** The reply to a command. */
 export type Reply = ReplyOf<WaitingState>;

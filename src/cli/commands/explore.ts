@@ -1,11 +1,11 @@
 /** `ironkeel explore`: visits every state of a bounded model breadth first, and checks its properties. */
 
 import { type Command, Option } from 'commander';
+import { defaultThreads, exploreOnAllCores } from '../../checks/explorer/all-cores.js';
 import {
   type ActionValue,
   type Exploration,
   ExploreRefusal,
-  explore,
   exploreInParallel,
   type StateModel,
 } from '../../checks/explorer/index.js';
@@ -188,15 +188,20 @@ const run = async (
   model: StateModel<never, ActionValue>,
   request: ModelRequest,
   flags: ExploreFlags,
-): Promise<Exploration> => {
+): Promise<Exploration & { readonly workers: number }> => {
   const line = new ProgressLine();
   try {
     const options = optionsOf(flags, line);
-    if (flags.workers === 1) return await explore(model, options);
     const module = new URL('../../registry/explorations.js', import.meta.url).href;
     // With the full name, each thread loads only one system.
     const args = [await fullModelName(name), JSON.stringify(request)];
-    return await exploreInParallel({ module, name: 'modelNamed', args }, flags.workers, options);
+    const source = { module, name: 'modelNamed', args };
+    const { workers, plant } = flags;
+    if (workers !== undefined && workers > 1)
+      return { ...(await exploreInParallel(source, workers, options)), workers };
+    // A model's own key may merge states with different successors. The counts would then depend on the threads' timing.
+    const staysOnOne = plant !== undefined || (model.key !== undefined && !request.hosts);
+    return await exploreOnAllCores(model, source, workers ?? (staysOnOne ? 1 : defaultThreads()), options);
   } catch (error) {
     if (error instanceof ExploreRefusal) throw new UsageError(error.message);
     throw error;
@@ -260,7 +265,6 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     ...(hosts ? { hosts } : {}),
     ...(flags.network === undefined ? {} : { network: flags.network }),
     ...(flags.plant === undefined ? {} : { plant: flags.plant }),
-    workers: flags.workers,
     symmetry: flags.symmetry === true,
     ...counts,
     violations: found.length,
@@ -348,7 +352,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
-    .option('--workers <n>', 'worker threads, or auto for one per core', workersFlag, 1)
+    .option('--workers <n>', 'threads, or auto for one per core (default: all cores in a long search)', workersFlag)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')
     .option(
       '--inductive',

@@ -1,12 +1,14 @@
 /** Checks one text of a spec: its assumptions, and then all of its states or some random behaviors. */
 
+import { hash } from 'node:crypto';
+import { exploreOnAllCores } from '../../checks/explorer/all-cores.js';
 import { type Exploration, type ExploreOptions, ExploreRefusal } from '../../checks/explorer/exploration.js';
 import { exploreLoadedInParallel } from '../../checks/explorer/parallel.js';
 import { randomWalks, type Walked, type WalkOptions } from '../../checks/explorer/random-walks.js';
-import { explore } from '../../checks/explorer/search.js';
 import type { ModelSource } from '../../checks/explorer/worker-protocol.js';
 import type { Violation } from '../../spec/check.js';
 import { EvaluationError } from '../compiler/compiler.js';
+import type { State } from '../compiler/emitter.js';
 import { excerptOf, placeOf } from '../syntax/source.js';
 import { asBoolean } from '../values/expect.js';
 import { type Behavior, behaviorOf } from './behavior.js';
@@ -29,6 +31,8 @@ export interface PrepareOptions extends SpecOptions {
 export interface SearchOptions extends Omit<ExploreOptions, 'symmetry'> {
   /** The number of threads; 1 by default. */
   readonly workers?: number;
+  /** With one worker, a long search may grow to this many threads, if that cannot change its result; 1 by default. */
+  readonly workersMax?: number;
 }
 
 /**
@@ -38,6 +42,8 @@ export interface Searched
   extends Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault' | 'warnings'> {
   readonly found: readonly SpecViolation[];
   readonly fault: string | undefined;
+  /** The number of threads that took part. Absent if there was nothing to search. */
+  readonly workers?: number;
   /** Present if the spec ended the search with `TLCSet("exit", TRUE)`. */
   readonly exited?: true;
 }
@@ -69,14 +75,18 @@ const falseAssumptions = (spec: Spec): Violation[] => {
   ];
 };
 
+/** Identifies the texts of a spec, which a worker thread reads again. */
+export const digestOf = ({ texts }: Spec): string => hash('sha256', JSON.stringify(texts));
+
 /** The model for a worker thread. `options` is `PrepareOptions` in JSON. */
-export const workerModel = (path: string, options: string, channel: string): CompiledModel['model'] => {
+export const workerModel = (path: string, options: string, channel: string, digest: string): CompiledModel['model'] => {
   const parsed = JSON.parse(options) as PrepareOptions & { readonly prints: boolean };
   const spec = loadSpec(path, {
     ...parsed,
     warn: reportingTo(channel),
     print: parsed.prints ? console.log : undefined,
   });
+  if (digestOf(spec) !== digest) throw new Error(`${path} or a file that it uses has changed since the search began`);
   return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property, parsed.safetyOnly).model;
 };
 
@@ -115,7 +125,7 @@ export class CompiledSpec {
   }
 
   /** Visits every state. Throws an `ExploreRefusal` if a checkpoint cannot be used. */
-  async explore({ workers = 1, ...given }: SearchOptions = {}): Promise<Searched> {
+  async explore(given: SearchOptions = {}): Promise<Searched> {
     if (this.#compiled === undefined) {
       const found = this.#concluded(this.#early, true);
       const counts = { generated: 0, distinct: 0, depth: 0, cut: 0, ends: 0, seconds: 0, collisionProbability: 0 };
@@ -130,29 +140,14 @@ export class CompiledSpec {
         fault: undefined,
       };
     }
-    const { model, read, temporalError } = this.#compiled;
+    const { read, temporalError } = this.#compiled;
     const { isSequential, compiler } = this.spec;
     if (isSequential && (given.checkpoint ?? given.resume) !== undefined)
       throw new ExploreRefusal(
         'A checkpoint cannot hold the registers, statistics or files that this spec uses. Run it without one.',
       );
-    const options = {
-      ...given,
-      stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
-    };
-    const { print, warn } = this.#options;
-    if (isSequential && workers > 1) warn?.('this spec uses registers, statistics or files, so one thread checks it');
-    const sourceFor = (channel: string): ModelSource => ({
-      module: import.meta.url,
-      name: 'workerModel',
-      args: [this.#path, JSON.stringify({ ...this.#options, prints: print !== undefined }), channel],
-    });
-    const result =
-      workers === 1 || isSequential
-        ? await explore(model, options)
-        : await withThreadWarnings(warn, (channel) =>
-            exploreLoadedInParallel(model, sourceFor(channel), workers, options),
-          );
+    const { warn } = this.#options;
+    const result = await this.#search(this.#compiled, given);
     const {
       found,
       fault,
@@ -188,6 +183,35 @@ export class CompiledSpec {
       found: violations,
       fault: isSpecError ? undefined : fault?.sentence,
     };
+  }
+
+  #search(
+    { model, isOrdered }: CompiledModel,
+    { workers = 1, workersMax = 1, ...given }: SearchOptions,
+  ): Promise<Exploration<State, number> & { readonly workers: number }> {
+    const { isSequential } = this.spec;
+    const options = {
+      ...given,
+      stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
+    };
+    const { print, warn } = this.#options;
+    if (isSequential && workers > 1) warn?.('this spec uses registers, statistics or files, so one thread checks it');
+    const sourceFor = (channel: string): ModelSource => ({
+      module: import.meta.url,
+      name: 'workerModel',
+      args: [
+        this.#path,
+        JSON.stringify({ ...this.#options, prints: print !== undefined }),
+        channel,
+        digestOf(this.spec),
+      ],
+    });
+    const threads = workersMax === 1 || isSequential || isOrdered() ? 1 : workersMax;
+    return withThreadWarnings(warn, async (channel) =>
+      workers === 1 || isSequential
+        ? exploreOnAllCores(model, sourceFor(channel), threads, options)
+        : { ...(await exploreLoadedInParallel(model, sourceFor(channel), workers, options)), workers },
+    );
   }
 
   /** Checks everything but liveness on random behaviors. Throws a `ModelFault` if a step takes too long. */

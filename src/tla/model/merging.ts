@@ -11,11 +11,13 @@ import { tlcModules } from '../library/tlc.js';
 import { dependenciesOf, termsUsedBy } from '../modules/dependencies.js';
 import { levels } from '../modules/facts.js';
 import { type Term, type Variable, variableDeclaredBy } from '../modules/terms.js';
+import type { Name } from '../syntax/tree.js';
 import { isSame } from '../values/compare.js';
 import { asFunction } from '../values/expect.js';
 import { entriesOf, functionOfEntries } from '../values/functions.js';
 import { setOf } from '../values/sets.js';
 import { Atom, itemsOf, SetValue, type Value } from '../values/value.js';
+import type { Behavior } from './behavior.js';
 import type { Permutation } from './permuted-hashes.js';
 import { type Spec, termNamed } from './spec.js';
 import { symmetryGroup } from './symmetry.js';
@@ -105,4 +107,18 @@ export const isFinerThanKey = (predicate: Term, { view, group }: Merging): boole
   const shown = view === undefined ? undefined : variablesShownBy(view);
   if (shown !== undefined && ![...termsUsedBy([predicate])].every((term) => readsOnly(term, shown))) return true;
   return group.length > 1 && !isSymmetric(predicate, group);
+};
+
+/**
+ * Whether another order of the search may give other counts or output. Only the first of the merged states is expanded,
+ * so they must all have the same successors. Each thread would also print for itself.
+ */
+export const dependsOnOrder = (spec: Spec, { init, next }: Behavior, { view, group }: Merging): boolean => {
+  const { CONSTRAINT, ACTION_CONSTRAINT, INVARIANT, PROPERTY } = spec.config.sections;
+  const termsOf = (names: readonly Name[]): Term[] => names.map((name) => termNamed(spec, name, levels.temporal));
+  const steps = [next, ...termsOf([...CONSTRAINT, ...ACTION_CONSTRAINT])];
+  const prints = [...termsUsedBy([init, ...steps, ...termsOf([...INVARIANT, ...PROPERTY])])].some(
+    (term) => term.kind === 'call' && term.operator.native?.isImpure === true,
+  );
+  return prints || view !== undefined || (group.length > 1 && !steps.every((term) => isSymmetric(term, group)));
 };

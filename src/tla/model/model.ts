@@ -4,14 +4,12 @@ import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js'
 import { skippedProperty } from '../../checks/explorer/scope.js';
 import type { State } from '../compiler/emitter.js';
 import { TlaError } from '../syntax/source.js';
-import { settled } from '../values/hash.js';
-import { type Packed, pack, unpack } from '../values/plain.js';
 import { show } from '../values/show.js';
 import type { Behavior } from './behavior.js';
 import { constraintsOf } from './constraints.js';
 import { Failures } from './failures.js';
 import { keysOf } from './key.js';
-import { mergingOf } from './merging.js';
+import { dependsOnOrder, mergingOf } from './merging.js';
 import { Monitor } from './monitor.js';
 import { Properties } from './properties.js';
 import type { Spec } from './spec.js';
@@ -23,6 +21,8 @@ export interface CompiledModel {
   readonly model: SuccessorModel<State, number>;
   readonly steps: Steps;
   readonly monitor: Monitor | undefined;
+  /** Whether the order of the search can change its counts or its output. */
+  readonly isOrdered: () => boolean;
   /** The error that a temporal formula threw, if the model checker reports a fault. */
   readonly temporalError: () => unknown;
 }
@@ -40,7 +40,7 @@ const monitored = (steps: Steps, monitor: Monitor | undefined): Pick<Steps, 'suc
 
 /** Compiles the spec and computes its initial states. Throws a `TlaError`. `filter` selects properties by name. */
 export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safetyOnly = false): CompiledModel => {
-  const { compiler, config, modules } = spec;
+  const { compiler, config } = spec;
   const failures = new Failures();
   const initial: State[] = [];
   let initialSet: ReadonlySet<State> | undefined;
@@ -82,10 +82,6 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
     finerThanKey,
     codec: new StateCodec(),
     groupsOf: () => [compiler.shared.probe.disjunct, compiler.shared.probe.instance],
-    transfer: {
-      pack: (state) => state.map(pack),
-      unpack: (packed) => (packed as Packed[]).map((value) => settled(unpack(value, modules.atoms))),
-    },
     actionName: (action) => steps.definitionOf(action).name,
     showAction: (action) => steps.definitionOf(action).name,
     show: (state) => Object.fromEntries(Array.from(variablesIn(spec, state), ([name, value]) => [name, show(value)])),
@@ -96,5 +92,6 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = '', safety
   });
   if (initial.length === 0)
     throw new TlaError(behavior.init.span, 'no state satisfies the initial predicate, so there is nothing to check');
-  return { model, steps, monitor, temporalError: () => temporalError };
+  const isOrdered = (): boolean => dependsOnOrder(spec, behavior, merging);
+  return { model, steps, monitor, isOrdered, temporalError: () => temporalError };
 };

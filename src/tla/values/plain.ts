@@ -1,32 +1,7 @@
-/** Values as plain data: compact for another thread, and in the Informal Trace Format (ITF) for other tools. */
-import type { Atoms } from './atoms.js';
+/** Values in the Informal Trace Format (ITF), for other tools. */
 import { asFunction, isString } from './expect.js';
-import { entriesOf, sequenceOf } from './functions.js';
-import { sortedSet } from './sets.js';
-import { Atom, functionFrom, itemsOf, SetValue, type Value } from './value.js';
-
-/** An atom is its text after a letter for its kind. A list starts with a tag. */
-export type Packed = boolean | number | string | readonly Packed[];
-
-const tags = { set: 0, sequence: 1, function: 2 } as const;
-
-export const pack = (value: Value): Packed => {
-  if (typeof value !== 'object') return value;
-  if (value instanceof Atom) return (value.isModelValue ? 'm' : 's') + value.text;
-  if (value instanceof SetValue) return [tags.set, ...itemsOf(value).map(pack)];
-  const f = asFunction(value);
-  return f.isSequence ? [tags.sequence, ...f.values.map(pack)] : [tags.function, pack(f.domain), ...f.values.map(pack)];
-};
-
-/** The inverse of `pack`. `atoms` must be those of the same spec and configuration. */
-export const unpack = (packed: Packed, atoms: Atoms): Value => {
-  if (typeof packed === 'string')
-    return packed[0] === 'm' ? atoms.modelValue(packed.slice(1)) : atoms.string(packed.slice(1));
-  if (typeof packed !== 'object') return packed;
-  const parts = packed.slice(1).map((part) => unpack(part, atoms));
-  if (packed[0] === tags.function) return functionFrom(parts[0] as SetValue, parts.slice(1));
-  return packed[0] === tags.set ? sortedSet(parts) : sequenceOf(parts);
-};
+import { entriesOf } from './functions.js';
+import { Atom, itemsOf, SetValue, type Value } from './value.js';
 
 /** `value` as ITF's JSON. Sequences are arrays, and model values are strings. */
 export const itfOf = (value: Value): unknown => {

@@ -32,9 +32,13 @@ const shelf: ActionModel<Shelf, number> = {
   ],
 };
 
-const untyped = shelf as unknown as StateModel<unknown, ActionValue>;
+const copied: ActionModel<Shelf, number> = { ...shelf, transfer: { pack: (s) => s, unpack: (s) => s as Shelf } };
 
-describe('two shares of an exploration', () => {
+describe.each([
+  ['are computed again', shelf],
+  ['are copied', copied],
+])('two shares of an exploration whose moved states %s', (_, model) => {
+  const untyped = model as unknown as StateModel<unknown, ActionValue>;
   const control = new Int32Array(new SharedArrayBuffer(4 * controlWords.count));
   const progress = new Float64Array(new SharedArrayBuffer(16 * words.count));
   const memory = tableMemory(2 ** 16, true);
@@ -53,8 +57,8 @@ describe('two shares of an exploration', () => {
     const reply = first.obey({ tag: 'give', count: Math.floor(left / 2) });
     if (reply.tag !== 'given') throw new Error('another answer');
     const states = unpacked(structuredClone(packed(reply.states)));
-    rest(second, { tag: 'take', states });
-    return states.length;
+    rest(second, { tag: 'take', states, ids: reply.ids });
+    return states.length + reply.ids.length;
   };
 
   it('give the results and counts of a single exploration, even if states move between them mid-level', async () => {

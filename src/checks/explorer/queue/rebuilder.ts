@@ -10,6 +10,15 @@ const cachedStatesMax = 2_048;
 
 type Successors<S> = readonly S[];
 
+/** The number of states that a `Rebuilder` must expand to compute those with these IDs, counted up to `countMax`. */
+export const ancestorCount = (table: StateTable, ids: Int32Array, countMax = 2 ** 22): number => {
+  const ancestors = new Set([noParent]);
+  for (const id of ids)
+    for (let at = table.parentOf(id); !ancestors.has(at) && ancestors.size <= countMax; at = table.parentOf(at))
+      ancestors.add(at);
+  return ancestors.size - 1;
+};
+
 /** Neighbors in a breadth-first queue share most of their ancestors, so recent successors are cached. */
 export class Rebuilder<S, A extends ActionValue> {
   readonly #model: StateModel<S, A>;

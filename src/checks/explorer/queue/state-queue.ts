@@ -32,6 +32,8 @@ interface Block<S> {
 export interface QueueOptions {
   readonly symmetry?: boolean;
   readonly queuedInHeapMax?: number | undefined;
+  /** The fraction of its heap that this thread may count on, because all threads share the machine; 1 by default. */
+  readonly heapScale?: number | undefined;
 }
 
 const byCodec = <T>(convert: () => T): T => {
@@ -49,6 +51,7 @@ export class StateQueue<S, A extends ActionValue> {
   readonly #table: StateTable;
   readonly #rebuilder: Rebuilder<S, A>;
   readonly #inHeapMax: number;
+  readonly #heapScale: number;
   readonly #file = new SpillFile();
   /** The block that is being read, and the position in it. */
   #head: Block<S> = { ids: [] };
@@ -58,7 +61,9 @@ export class StateQueue<S, A extends ActionValue> {
   #inHeap = 0;
   #tail: { readonly ids: number[]; readonly states: S[] } = { ids: [], states: [] };
 
-  constructor(model: StateModel<S, A>, table: StateTable, { symmetry = false, queuedInHeapMax }: QueueOptions) {
+  constructor(model: StateModel<S, A>, table: StateTable, options: QueueOptions) {
+    const { symmetry = false, queuedInHeapMax, heapScale = 1 } = options;
+    this.#heapScale = heapScale;
     this.#codec = model.codec;
     this.#table = table;
     this.#rebuilder = new Rebuilder(model, table, symmetry);
@@ -71,11 +76,18 @@ export class StateQueue<S, A extends ActionValue> {
     this.length++;
   }
 
+  /** Adds states by their IDs. Each is computed again when its turn comes, which may be before that of older states. */
+  pushIds(ids: Int32Array): void {
+    this.length += ids.length;
+    if (ids.length > 0) this.#blocks.push({ ids });
+  }
+
   /** Fills an empty queue with the table's states from `from` up to `to` that are within the bounds. */
   restore(from: number, to: number): void {
     const ids = new Int32Array(to - from);
-    for (let id = from; id < to; id++) if (this.#table.isInner(id)) ids[this.length++] = id;
-    if (this.length > 0) this.#blocks.push({ ids: ids.subarray(0, this.length) });
+    let count = 0;
+    for (let id = from; id < to; id++) if (this.#table.isInner(id)) ids[count++] = id;
+    this.pushIds(ids.subarray(0, count));
   }
 
   /** Moves the newest states out of the heap, if there are enough of them and the heap is filling. */
@@ -85,7 +97,7 @@ export class StateQueue<S, A extends ActionValue> {
     const ids = Int32Array.from(this.#takeTail().ids);
     const codec = this.#codec;
     const shareMax = codec === undefined ? heapShares.drop : heapShares.spill;
-    if (this.#inHeap + ids.length <= this.#inHeapMax && heapShare() < shareMax) {
+    if (this.#inHeap + ids.length <= this.#inHeapMax && heapShare() < this.#heapScale * shareMax) {
       this.#inHeap += ids.length;
       this.#blocks.push({ ids, states });
     } else if (codec === undefined) this.#blocks.push({ ids });
@@ -94,15 +106,19 @@ export class StateQueue<S, A extends ActionValue> {
 
   /** Removes the oldest state. The queue must not be empty. */
   shift(): { readonly id: number; readonly state: S } {
+    const id = this.shiftId();
+    const { states } = this.#head;
+    return { id, state: states === undefined ? this.#rebuilder.stateOf(id) : (states[this.#at - 1] as S) };
+  }
+
+  /** Like `shift`, but it does not compute a state that has left the heap. */
+  shiftId(): number {
     if (this.#at === this.#head.ids.length) {
       this.#head = this.#nextBlock();
       this.#at = 0;
     }
-    const { ids, states } = this.#head;
-    const at = this.#at++;
-    const id = ids[at] as number;
     this.length--;
-    return { id, state: states === undefined ? this.#rebuilder.stateOf(id) : (states[at] as S) };
+    return this.#head.ids[this.#at++] as number;
   }
 
   /** Frees memory and disk space. The queue cannot be used afterwards. */

@@ -12,7 +12,7 @@ export interface ExploreFlags {
   readonly bound: number | undefined;
   readonly operations: number | undefined;
   readonly plant: string | undefined;
-  readonly workers: number;
+  readonly workers: number | undefined;
   readonly symmetry: boolean | undefined;
   readonly inductive: boolean | undefined;
   readonly hosts: boolean | undefined;

@@ -1,6 +1,7 @@
 /** `ironkeel explore FILE.tla`. */
 
 import { runInNewContext } from 'node:vm';
+import { defaultThreads } from '../../../../checks/explorer/all-cores.js';
 import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
 import { ModelFault } from '../../../../checks/explorer/fault.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/define/tools/outcome.js';
@@ -139,9 +140,9 @@ const search = async (
   { flags, stepMsMax, endMs, replay, progress }: Request,
 ): Promise<Outcome> => {
   const { traces } = flags;
-  const workers = prepared.spec.isSequential ? 1 : flags.workers;
+  const threads = flags.workers === undefined ? { workersMax: defaultThreads() } : { workers: flags.workers };
   const timeLimitMs = endMs - performance.now();
-  const options = { ...optionsOf(flags, progress), timeLimitMs, stepMsMax, workers: flags.workers };
+  const options = { ...optionsOf(flags, progress), timeLimitMs, stepMsMax, ...threads };
   const result = await prepared.explore(options).finally(() => progress.clear());
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
@@ -169,7 +170,7 @@ const search = async (
   const unfinished = stopped === 'interrupted' && !result.exited ? exitCodes.interrupted : exitCodes.inconclusive;
   const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
   const fields = {
-    workers,
+    workers: 1,
     symmetry,
     ...counts,
     ...violationFields(found, replay),
