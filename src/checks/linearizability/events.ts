@@ -1,8 +1,10 @@
 /** Pairs the events of a Jepsen history into operations, in file order. */
 import { TextError } from '../../text/text-error.js';
+import { Completions } from './completions.js';
 import { type Edn, ednText, plainOf } from './edn.js';
 import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';
-import { askingOps, type Call } from './value.js';
+import { Spellings } from './spellings.js';
+import { askingOps, type Call, type Value } from './value.js';
 
 /** The values of `:type`. */
 export const eventTypes = ['invoke', 'ok', 'fail', 'info'] as const;
@@ -13,7 +15,7 @@ export interface Event {
   readonly type: (typeof eventTypes)[number];
   readonly f: string;
   /** The `:key` field of Porcupine's histories. */
-  readonly key: string | undefined;
+  readonly key: Edn | undefined;
   readonly value: Edn;
   readonly line: number;
 }
@@ -50,23 +52,24 @@ const notKeyed = ({ value, line }: Event): TextError =>
     `the value ${ednText(value)} is not a [key value] pair like the others; use --no-keyed if the vectors are plain values`,
   );
 
-const unkeyed = (event: Event, keyed: boolean): KeyAndValue => {
-  if (!keyed) return { key: event.key, value: event.value };
+const unkeyed = (event: Event, keyed: boolean, spellings: Spellings): KeyAndValue => {
+  if (!keyed) return { key: event.key && spellings.key(event.key), value: event.value };
   const pair = pairOf(event.value);
   if (pair === undefined) throw notKeyed(event);
-  return { key: String(plainOf(pair[0])), value: pair[1] };
+  return { key: spellings.key(pair[0]), value: pair[1] };
 };
 
 /** The call of an invocation. Its value is the argument, a pair of arguments, or nil for none. */
-const callOf = (f: string, { key, value }: KeyAndValue): Call => {
+const callOf = (f: string, { key, value }: KeyAndValue, spellings: Spellings): Call => {
+  const plain = (form: Edn): Value => spellings.value(form);
   const named = key === undefined ? {} : { key };
-  if (f === 'cas' && value.tag === 'vector') return { op: 'cas', ...named, args: value.items.map(plainOf) };
+  if (f === 'cas' && value.tag === 'vector') return { op: 'cas', ...named, args: value.items.map(plain) };
   // Jepsen gives the amount of an increment as the event's value.
-  if (f === 'increment' && value.tag === 'number') return { op: 'add', ...named, args: [plainOf(value)] };
+  if (f === 'increment' && value.tag === 'number') return { op: 'add', ...named, args: [plain(value)] };
   // Knossos copies a read's result into its invocation, so that value is not an argument.
   if (askingOps.has(f)) return { op: f, ...named, args: [] };
   const takesNil = f === 'write';
-  return { op: f, ...named, args: value.tag === 'nil' && !takesNil ? [] : [plainOf(value)] };
+  return { op: f, ...named, args: value.tag === 'nil' && !takesNil ? [] : [plain(value)] };
 };
 
 interface OpenCall {
@@ -81,6 +84,8 @@ class Assembly {
   readonly #operations: (RecordedOperation | undefined)[] = [];
   readonly #failures: FailedOperation[] = [];
   readonly #open = new Map<string, OpenCall>();
+  readonly #spellings = new Spellings();
+  readonly #completions = new Completions();
   #time = 0;
 
   constructor(keyed: boolean) {
@@ -94,9 +99,9 @@ class Assembly {
     if (type === 'invoke') {
       if (open !== undefined)
         throw new TextError(line, `process ${process} calls again before its call of line ${open.event.line} returned`);
-      const asked = unkeyed(event, this.#keyed);
+      const asked = unkeyed(event, this.#keyed, this.#spellings);
       this.#open.set(process, { index: this.#operations.length, event, asked });
-      const call = callOf(f, asked);
+      const call = callOf(f, asked, this.#spellings);
       this.#operations.push({ client: process, call, calledAt: this.#time, answer: undefined, line });
       return;
     }
@@ -111,6 +116,7 @@ class Assembly {
   }
 
   end(): RecordedHistory {
+    this.#completions.settle(this.#operations);
     const operations = this.#operations.filter((o) => o !== undefined);
     const failures = this.#failures;
     return { model: undefined, operations, failed: failures.length, failures, absentReadsEmpty: true };
@@ -124,14 +130,12 @@ class Assembly {
 
   #answer({ index, asked }: OpenCall, event: Event): void {
     const operation = this.#operations[index] as RecordedOperation;
-    const told = unkeyed(event, this.#keyed);
+    const told = unkeyed(event, this.#keyed, this.#spellings);
     if (asked.key !== told.key)
       throw new TextError(event.line, `the reply is for key ${told.key}, but the call was for ${asked.key}`);
-    // A reply that echoes the arguments is only an acknowledgment.
-    const echo = !askingOps.has(event.f) && asked.value.tag !== 'nil' && ednText(asked.value) === ednText(told.value);
-    const result = echo ? null : plainOf(told.value);
-    const { client, call, calledAt, line } = operation;
-    this.#operations[index] = { client, call, calledAt, answer: { time: this.#time, result }, line };
+    const completion = { index, asked: asked.value, told: told.value };
+    const result = event.f === 'cas' ? plainOf(told.value) : this.#spellings.value(told.value);
+    this.#operations[index] = this.#completions.answered(operation, completion, this.#time, result);
   }
 }
 

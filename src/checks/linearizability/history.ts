@@ -85,7 +85,9 @@ export const judgeHistory = <S, Op extends Call, Out extends Result>(
   for (const [index, { client, call, calledAt, answer, givenUp, line }] of history.operations.entries()) {
     const read = model.read(call, answer?.result);
     if (E.isLeft(read)) return E.left({ line, index, why: read.left });
-    const { op, output } = read.right;
+    const { op, output, unchecked } = read.right;
+    // A recorder knows what was written. In a file, the reply may hold the real value, and ignoring it could hide a loss.
+    if (unchecked !== undefined && line !== undefined) return E.left({ line, index, why: unchecked });
     const time = answer?.time;
     const known = time === undefined || output === undefined ? undefined : { time, output };
     const ended = known === undefined && givenUp !== undefined ? { givenUp } : {};

@@ -1,7 +1,7 @@
 /** Histories whose events are maps: Jepsen's, in EDN or JSON, and Porcupine's, whose maps have a `:key`. */
 import type { Scanner } from '../../text/scanner.js';
 import { TextError } from '../../text/text-error.js';
-import { type Edn, ednText, plainOf } from './edn.js';
+import { type Edn, ednText } from './edn.js';
 import { EdnReader } from './edn-reader.js';
 import { type Event, EventHistory, eventTypes } from './events.js';
 import type { RecordedHistory } from './history.js';
@@ -59,7 +59,7 @@ export const addEventMap = (history: EventHistory, form: Edn): void => {
   if (f === undefined) throw new TextError(line, `:f must be a keyword, not ${ednText(field('f'))}`);
   const key = fields.get('key');
   const value = fields.get('value') ?? missingValue(fields, type, f, line);
-  history.add({ process, type, f, key: key === undefined ? undefined : String(plainOf(key)), value, line });
+  history.add({ process, type, f, key, value, line });
 };
 
 /** Reads maps in EDN, one after the other or in a vector. Throws a `TextError`. */

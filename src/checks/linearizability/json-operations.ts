@@ -3,6 +3,7 @@ import { compareNumbers, Decimal } from '../../text/decimal.js';
 import { excerpt, TextError } from '../../text/text-error.js';
 import { numberValue } from './edn.js';
 import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';
+import { Spellings } from './spellings.js';
 import type { Call, Result, Value } from './value.js';
 
 /** A parsed JSON object. */
@@ -18,13 +19,14 @@ type Time = number | Decimal;
 const isNumber = (value: unknown): value is Time => typeof value === 'number' || value instanceof Decimal;
 
 /** `undefined` for a list or an object. */
-const plainValue = (value: unknown): Value | undefined => {
-  if (isNumber(value)) return numberValue(value);
-  return value === null || typeof value === 'string' || typeof value === 'boolean' ? value : undefined;
+const plainValue = (value: unknown, spellings: Spellings, line: number): Value | undefined => {
+  if (isNumber(value)) return spellings.checked(numberValue(value), false, line);
+  if (typeof value === 'string') return spellings.checked(value, true, line);
+  return value === null || typeof value === 'boolean' ? value : undefined;
 };
 
-const resultIn = (value: unknown): Result | undefined =>
-  isFields(value) && typeof value.error === 'string' ? { error: value.error } : plainValue(value);
+const resultIn = (value: unknown, spellings: Spellings, line: number): Result | undefined =>
+  isFields(value) && typeof value.error === 'string' ? { error: value.error } : plainValue(value, spellings, line);
 
 interface ReadOperation {
   readonly client: string;
@@ -41,7 +43,7 @@ const knownFields = new Set(['client', 'op', 'key', 'args', 'call', 'return', 'o
 /** Operations that usually have no result. */
 const acknowledgedOps = new Set(['write', 'set', 'put', 'append', 'enqueue', 'acquire', 'release']);
 
-const operationOf = (fields: unknown, line: number): ReadOperation => {
+const operationOf = (fields: unknown, line: number, spellings: Spellings): ReadOperation => {
   const refuse = (why: string): never => {
     throw new TextError(line, why);
   };
@@ -50,13 +52,13 @@ const operationOf = (fields: unknown, line: number): ReadOperation => {
   if (typeof client !== 'string' && !isNumber(client)) return refuse('an operation must name its client');
   if (typeof op !== 'string') return refuse('an operation must have a name in "op"');
   if (key !== undefined && typeof key !== 'string') return refuse('"key" must be a string');
-  const values = Array.isArray(args) ? args.map(plainValue) : [undefined];
+  const values = Array.isArray(args) ? args.map((arg) => plainValue(arg, spellings, line)) : [undefined];
   if (!values.every((value) => value !== undefined)) return refuse('"args" must be a list of plain values');
   if (!isNumber(calledAt)) return refuse('"call" must be the time of the call');
   if (returnedAt !== null && !isNumber(returnedAt)) return refuse('"return" must be the time of the return, or null');
   if (returnedAt !== null && compareNumbers(returnedAt, calledAt) < 0)
     return refuse(`the operation returns at ${returnedAt}, before its call at ${calledAt}`);
-  const result = resultIn(fields.result ?? null);
+  const result = resultIn(fields.result ?? null, spellings, line);
   if (result === undefined) return refuse('"result" must be a plain value or {"error": NAME}');
   if (outcome !== 'ok' && outcome !== 'fail' && outcome !== 'unknown')
     return refuse('"outcome" must be ok, fail or unknown');
@@ -110,9 +112,10 @@ const refuseOverlaps = (operations: readonly ReadOperation[]): void => {
 /** Collects operations one by one. Both methods throw a `TextError`. */
 export class OperationHistory {
   readonly #operations: ReadOperation[] = [];
+  readonly #spellings = new Spellings();
 
   add(fields: unknown, line: number): void {
-    this.#operations.push(operationOf(fields, line));
+    this.#operations.push(operationOf(fields, line, this.#spellings));
   }
 
   end(): RecordedHistory {

@@ -1,12 +1,14 @@
 /** Models that can read the calls in history files and recorders. */
 import { E } from '../../../spec/prelude.js';
 import type { Model } from '../model.js';
-import { type Call, isError, type Result, type Value, valueText } from '../value.js';
+import { type Call, isError, type Result, sameValue, type Value, valueText } from '../value.js';
 
 /** An operation as a model reads it; `output` undefined is an unknown outcome. */
 export interface ReadCall<Op, Out> {
   readonly op: Op;
   readonly output: Out | undefined;
+  /** Set if the result says more than the model checks. It is the reason why a file with this result is refused. */
+  readonly unchecked?: string;
 }
 
 /** A model that can judge recorded histories. `Out` never is `undefined`. */
@@ -18,8 +20,8 @@ export interface CallModel<S, Op extends Call, Out extends Result> extends Model
 }
 
 /**
- * The type of a reply. `value`: any value. `ack`: ignored. `done`: a boolean, with nil meaning true. `number`: an
- * integer, or nil if it was not reported.
+ * The type of a reply. `value`: any value. `ack`: ignored, but in a file it must be nil, true, "ok" or the last
+ * argument. `done`: a boolean, with nil meaning true. `number`: an integer, or nil if it was not reported.
  */
 export type ResultShape = 'value' | 'ack' | 'done' | 'number';
 
@@ -47,6 +49,13 @@ const wrongCall = (call: Call, shape: CallShape): string | undefined => {
   }
   if (shape.keyed === true && call.key === undefined) return `${call.op} needs a key`;
   return shape.wrong?.(call.args);
+};
+
+/** Whether `result` says only that `call` completed. */
+const isAcknowledgment = ({ args }: Call, result: Value): boolean => {
+  const written = args.at(-1);
+  if (result === null || sameValue(result, written)) return true;
+  return result === true ? written !== false : typeof result === 'string' && /^:?ok$/i.test(result);
 };
 
 /** Normalizes a result for comparison. `Left` if it does not fit the shape. */
@@ -80,5 +89,11 @@ export const readerOf =
     const op = call as Op;
     if (result === undefined) return E.right({ op, output: undefined });
     const output = readResult(call.op, result, shape);
-    return E.isLeft(output) ? output : E.right({ op, output: output.right as Out });
+    if (E.isLeft(output)) return output;
+    const read = { op, output: output.right as Out };
+    if (shape.result !== 'ack' || isError(result) || isAcknowledgment(call, result)) return E.right(read);
+    return E.right({
+      ...read,
+      unchecked: `${call.op} must return nil, true, "ok" or its argument, not ${valueText(result)}`,
+    });
   };

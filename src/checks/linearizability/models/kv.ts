@@ -130,7 +130,8 @@ export const kvModelOf = (absent: KvValue): CallModel<KvValue, KvCall, Result> =
     describe: callText,
     describeState: valueText,
     read: (call, result) => {
-      const isValue = call.op === 'get' && result !== undefined && !isError(result);
+      const isEcho = typeof result === 'number' && call.args.length === 1 && result === call.args[0];
+      const isValue = (call.op === 'get' || isEcho) && result !== undefined && !isError(result);
       return read({ ...call, args: call.args.map(held) }, isValue ? held(result) : result);
     },
   };

@@ -1,5 +1,5 @@
 /** The lock, with further calls that never wait: they report whether they succeeded. */
-import { O } from '../../../spec/prelude.js';
+import { E, O } from '../../../spec/prelude.js';
 import { callKey, callText, keyOf, sameValue, type Value } from '../value.js';
 import { type CallModel, readerOf } from './call-model.js';
 import { type LockCall, type LockState, lockModel } from './lock.js';
@@ -15,16 +15,23 @@ const step = (state: LockState, call: TryLockCall, output: Value | undefined): O
       // An `acquire` without an argument leaves the holder unknown.
       if (state === true) return output === null ? O.none : O.some(state);
       return output === undefined || sameValue(output, state?.owner ?? null) ? O.some(state) : O.none;
-    case 'lock':
-    case 'unlock': {
-      const after = lockModel.step(state, { op: call.op === 'lock' ? 'acquire' : 'release', args: call.args }, null);
-      if (output !== undefined && output !== O.isSome(after)) return O.none;
-      return O.isSome(after) ? after : O.some(state);
+    default: {
+      const op = call.op === 'lock' || call.op === 'acquire' ? 'acquire' : 'release';
+      const after = lockModel.step(state, { op, args: call.args }, null);
+      if (output === false) return O.isSome(after) ? O.none : O.some(state);
+      // A call of unknown outcome that never waits may also have failed.
+      return output === undefined && op !== call.op && O.isNone(after) ? O.some(state) : after;
     }
-    default:
-      return lockModel.step(state, call, output);
   }
 };
+
+const read = readerOf<TryLockCall, Value>('lock', {
+  acquire: { args: [0, 1], result: 'ack' },
+  release: { args: [0, 1], result: 'ack' },
+  lock: { args: [1, 1], result: 'done' },
+  unlock: { args: [1, 1], result: 'done' },
+  holder: { args: [0, 0], result: 'value' },
+});
 
 /** The model that the name `lock` stands for. */
 export const tryLockModel: CallModel<LockState, TryLockCall, Value> = {
@@ -37,11 +44,10 @@ export const tryLockModel: CallModel<LockState, TryLockCall, Value> = {
   readOnly: ({ op }, output) => op === 'holder' || output === false,
   describe: callText,
   describeState: lockModel.describeState,
-  read: readerOf<TryLockCall, Value>('lock', {
-    acquire: { args: [0, 1], result: 'ack' },
-    release: { args: [0, 1], result: 'ack' },
-    lock: { args: [1, 1], result: 'done' },
-    unlock: { args: [1, 1], result: 'done' },
-    holder: { args: [0, 0], result: 'value' },
-  }),
+  read: (call, result) => {
+    // An acquire or release that returns false has failed, as `lock` and `unlock` may.
+    const hasFailed = result === false && (call.op === 'acquire' || call.op === 'release');
+    const checked = read(call, hasFailed ? null : result);
+    return hasFailed && E.isRight(checked) ? E.right({ ...checked.right, output: false }) : checked;
+  },
 };
