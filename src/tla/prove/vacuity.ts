@@ -2,7 +2,7 @@
 import { termsBehind, termsOf } from './claim.js';
 import type { Context } from './counterexample/search.js';
 import { builtinOf, closed } from './encoding/closure.js';
-import { Restart } from './encoding/constants.js';
+import { ifSupported } from './encoding/constants.js';
 import { frameOf, type SymbolicState } from './encoding/encoder.js';
 import { pathsOf } from './encoding/paths.js';
 import { and, type Expr, FALSE, may, not, or } from './logic/expr.js';
@@ -14,6 +14,7 @@ import { isFlat } from './symbolic/flat.js';
 import { equal, some } from './symbolic/operations.js';
 import { samplesOf } from './symbolic/sets.js';
 import type { Symbolic } from './symbolic/value.js';
+import { typeWarnings } from './types-alone.js';
 import { check, findExample } from './witness.js';
 
 const anyOf = (situations: readonly Situation[]): Expr =>
@@ -37,16 +38,6 @@ export const checkInitialState = async (context: Context): Promise<string | unde
     'no state satisfies the initial predicate; correct it or the assumptions',
     claim.spec.init[0]?.term.span,
   );
-};
-
-/** Encodes something that the proof itself does not need, and that may therefore be outside the supported language. */
-const ifSupported = <T>(encode: () => T): T | undefined => {
-  try {
-    return encode();
-  } catch (error) {
-    if (error instanceof Refusal || error instanceof Restart) return undefined;
-    throw error;
-  }
 };
 
 const differ = (before: SymbolicState, after: SymbolicState): Expr =>
@@ -132,5 +123,6 @@ export const checkCoverage = async (context: Context): Promise<string[]> => {
     ...(moves === 'unsat' ? ['no action changes a variable, so the proof covers only the initial states'] : []),
     ...(moves === 'unknown' ? ['no step from an initial state was found; check the spec with ironkeel explore'] : []),
     ...(await singletonWarnings(context)),
+    ...(await typeWarnings(context)),
   ];
 };

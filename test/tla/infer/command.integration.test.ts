@@ -198,3 +198,13 @@ it.each([
 ])('the flags %j are refused', async (flags, message) => {
   expect(await prove(...flags)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
 });
+
+it.each([r`[](\A a, b \in holds : a = b)`, "[][holds' = holds]_holds"])(
+  'refuses the temporal property %s, unless --safety leaves it out',
+  async (formula) => {
+    const text = token.replace(/Safety == .*/, `Safety == ${formula}`);
+    const { code, stdout, stderr } = await infer(text, '--invariant', 'TypeOK');
+    expect([code, stdout + stderr]).toEqual([2, expect.stringMatching(/Safety cannot be proved.*a temporal formula/s)]);
+    expect((await infer(text, '--invariant', 'TypeOK', '--safety', 'TRUE')).code).toBe(0);
+  },
+);

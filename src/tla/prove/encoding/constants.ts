@@ -179,3 +179,13 @@ export class Constants {
     return pick(all, supply);
   }
 }
+
+/** Encodes something that the proof itself does not need, and that may therefore be outside the supported language. */
+export const ifSupported = <T>(encode: () => T): T | undefined => {
+  try {
+    return encode();
+  } catch (error) {
+    if (error instanceof Refusal || error instanceof Restart) return undefined;
+    throw error;
+  }
+};

@@ -87,18 +87,33 @@ export class Subject {
     return withinStack(() => new LoadedClaim(source, { ...this.options, ...flags }));
   }
 
-  /** Whether the module has a state predicate of this name that is no part of the invariant. */
+  /** Whether the module defines this name, and it is no part of the invariant. Throws if it cannot be proved with it. */
   #omits(name: string): boolean {
+    if (this.#load(this.source, { invariant: 'TRUE' }).modules.scope.lookUp(name) === undefined) return false;
+    this.#checkProperty(name);
+    // A mistake in the invariant is reported later, with advice.
     const { invariant = [], safety = [] } = ifDefined(() => this.#load(this.source, { safety: name })) ?? {};
     return termsOf(safety).some((term) => !termsOf(invariant).includes(term));
+  }
+
+  #checkProperty(name: string): void {
+    try {
+      this.#load(this.source, { invariant: 'TRUE', safety: name });
+    } catch (error) {
+      if (!(error instanceof TlaError)) throw error;
+      throw new TlaError(
+        undefined,
+        `the module's ${name} cannot be proved as its safety property. Name a state predicate with --safety, such as the P of []P, or pass --safety TRUE to leave it out.\n${error.message}`,
+      );
+    }
   }
 
   #loadWithAdvice(): Claim {
     const { invariant, safety } = this.options;
     const { modules, files } = this.#load(this.source, { invariant: 'TRUE', safety: undefined });
     const lacks = (name: string | undefined): boolean =>
-      /^\w+$/.test(name ?? '') && modules.scope.lookUp(name ?? '') === undefined;
-    if (invariant !== 'TRUE' && lacks(invariant))
+      name !== 'TRUE' && /^\w+$/.test(name ?? '') && modules.scope.lookUp(name ?? '') === undefined;
+    if (lacks(invariant))
       throw new TlaError(
         files.root.name.span,
         `the module defines no type invariant ${invariant}; define one that gives each variable its set, as in "x \\in Nat /\\ y \\subseteq Nodes", and name it with --invariant`,
