@@ -1,7 +1,7 @@
 /** The step I/O that a wrapper's host code gives to an inner host. */
 
 import type { ActionRecord } from '../host/action-record.js';
-import type { StepIo } from '../host/step/step-io.js';
+import type { StepIo, WrappingIo } from '../host/step/step-io.js';
 import type { Links } from '../network/links.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
@@ -16,12 +16,15 @@ export interface Origin {
  * Translates the inner host's action records and declared changes into those of the node. A subclass decides which
  * packets the inner host receives, and how its messages `M` become the node's messages `OM`.
  */
-export abstract class NestedIo<M, OM> implements StepIo<M, ActionRecord> {
+export abstract class NestedIo<M, OM> implements WrappingIo<M, ActionRecord> {
   /** The I/O of the node's step. */
   protected readonly outer: StepIo<OM, ActionRecord>;
   readonly me: EndPoint;
-  readonly links?: Links | undefined;
-  readonly syncMs?: (() => number) | undefined;
+  readonly links: Links | undefined;
+  readonly syncMs: (() => number) | undefined;
+  // The wrapper's own state changes with each send, so no packet of the inner host may leave before the sync.
+  readonly durability = undefined;
+  readonly early = undefined;
   #origins: Origin[] = [];
 
   constructor(outer: StepIo<OM, ActionRecord>) {

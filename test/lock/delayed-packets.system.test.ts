@@ -4,8 +4,9 @@ import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-n
 import { SimulatedNode } from '../../src/checks/simulator/machine/simulated-node.js';
 import { drawTransportSizes } from '../../src/checks/simulator/machine/transport-sizes.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
-import { delegating, steppingOver } from '../../src/checks/simulator/self-tests/step-io.js';
+import { steppingOver } from '../../src/checks/simulator/self-tests/step-io.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { delegating } from '../../src/host/step/delegating.js';
 import { Random } from '../../src/platform/random.js';
 import { holds } from '../../src/spec/check.js';
 import { endPoint } from '../../src/spec/endpoint.js';

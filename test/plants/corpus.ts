@@ -22,8 +22,12 @@ export const explored: readonly { readonly model: string; readonly id: string }[
 type Run = (...args: readonly string[]) => Promise<{ code: number | null; stdout: string; stderr: string }>;
 
 /** The recorded seed catches the plant. On a miss, the command's output says how to record again. */
-export const expectReplayed = async (run: Run, { system, plant }: LocatedPlant): Promise<void> => {
-  const { code, stdout, stderr } = await run('plants', system, '--only', plant.id, '--replay-only');
+export const expectReplayed = async (
+  run: Run,
+  { system, plant }: LocatedPlant,
+  ...flags: readonly string[]
+): Promise<void> => {
+  const { code, stdout, stderr } = await run('plants', system, '--only', plant.id, '--replay-only', ...flags);
   expect(code, `${stderr}${stdout}`).toBe(0);
 };
 

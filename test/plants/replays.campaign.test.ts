@@ -9,9 +9,20 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-it.each([...new Set(seeded.map(({ system }) => system))])('each plant of %s is caught by its seed', async (name) => {
-  const ids = seeded.filter(({ system }) => system === name).map(({ plant }) => plant.id);
-  const { code, stdout, stderr } = await bench.run('plants', name, '--only', ids.join(), '--replay-only', '--json');
-  expect(code, `${stderr}${stdout}`).toBe(0);
-  expect(lastJson(stdout).rows).toHaveLength(ids.length);
-});
+it.each([...new Set(seeded.map(({ system }) => system))])(
+  'each plant of %s is caught by its seed, with a trace',
+  async (name) => {
+    const ids = seeded.filter(({ system }) => system === name).map(({ plant }) => plant.id);
+    const { code, stdout, stderr } = await bench.run(
+      'plants',
+      name,
+      '--only',
+      ids.join(),
+      '--replay-only',
+      '--traces',
+      '--json',
+    );
+    expect(code, `${stderr}${stdout}`).toBe(0);
+    expect(lastJson(stdout).rows).toHaveLength(ids.length);
+  },
+);

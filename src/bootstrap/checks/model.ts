@@ -205,6 +205,7 @@ export const bootstrapModel = (size: number, lossesMax: number): ActionModel<Clu
     actions: (s) => model.steps(s),
     next: (s, step) => model.next(s, step),
     key: keyOf,
+    finerThanKey: [],
     within: ({ losses }) => losses <= lossesMax,
     fair: ({ tag }) => tag !== 'forget',
     properties: propertiesOf(size, lossesMax),

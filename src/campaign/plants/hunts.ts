@@ -115,10 +115,11 @@ export const searchWithDefaults = async (
 export const replay = async (
   located: LocatedPlant,
   { seed, scope }: Pick<Catch, 'seed' | 'scope'>,
+  checksTrace = false,
 ): Promise<Verdict> => {
   const { plant, bug, patches } = located;
   const run = { hunt: bug.hunt, seed, scope, runs: 1 };
-  const alone = await attempt(located, bug, { ...run, patches: bug.patches, selfTests: 'never' });
+  const alone = await attempt(located, bug, { ...run, patches: bug.patches, selfTests: 'never', checksTrace });
   const replayed = foundIn(alone.answer);
   if (!alone.asExpected || replayed === undefined) return alone;
   let verdict = plant === bug ? alone : await attempt(located, plant, { ...run, patches, selfTests: 'never' });

@@ -8,6 +8,7 @@ import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
+import type { System } from '../../system/define/define-system.js';
 import { type Catch, isCaughtBy, type SeedScope, type SystemRegistry, type Trial, type TrialResult } from './trial.js';
 
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
@@ -52,7 +53,25 @@ const runSeed = async (simulation: Simulation, run: RunOptions, trial: Trial, sc
   return thorough.found === undefined ? result : thorough;
 };
 
-const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope): Promise<TrialResult> => {
+/** Throws if the run's violation has no trace. A step that never ends has none, because each execution would hang. */
+const checkTrace = async (
+  system: System,
+  { steering }: Trial,
+  run: RunOptions,
+  { found }: RunResult,
+): Promise<void> => {
+  if (found === undefined || found.code === 'HOST_ENDLESS') return;
+  const { traceProblemOf } = await import('./trace-check.js');
+  const problem = await traceProblemOf(await system.counterexamples(undefined, steering), run);
+  if (problem !== undefined) throw new Error(`${found.check} has no trace: ${problem}`);
+};
+
+const runSeeds = async (
+  system: System,
+  simulation: Simulation,
+  trial: Trial,
+  scope: SeedScope,
+): Promise<TrialResult> => {
   const { cheapestOf, cpuSecondsMax = Infinity } = trial;
   const mix = { runs: trial.runs, mixed: trial.scope === undefined && trial.hunt.mixed, drawLightSteps: true };
   const run = runOf(trial.hunt, simulation, scope);
@@ -66,6 +85,7 @@ const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope):
     const plain = runAt({ ...run, seed: trial.seed }, runs, mix);
     const planned = guide?.plan(runs, plain) ?? plain;
     const result = await runSeed(simulation, planned, trial, scope);
+    if (trial.checksTrace === true) await checkTrace(system, trial, planned, result);
     guide?.add(runs, planned, result.coverage);
     const found = catchIn(result, scope);
     runs++;
@@ -96,15 +116,12 @@ const runSelfTests = async (
 /** Runs the trial in this process, which must have the trial's patches applied. */
 export const runTrial = async (trial: Trial): Promise<TrialResult> => {
   const { systemNamed }: SystemRegistry = await import(trial.registry);
-  const simulation = await (await checkedAlone(await systemNamed(trial.system))).simulation(
-    'host',
-    undefined,
-    trial.steering,
-  );
+  const system = await checkedAlone(await systemNamed(trial.system));
+  const simulation = await system.simulation('host', undefined, trial.steering);
   const scope = trial.scope ?? {};
   const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;
   if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };
-  const result = await runSeeds(simulation, trial, scope);
+  const result = await runSeeds(system, simulation, trial, scope);
   if (result.found !== undefined || trial.selfTests === 'never') return result;
   return { ...result, ...(before ?? (await runSelfTests(simulation, scope))) };
 };

@@ -42,6 +42,8 @@ export interface Trial {
   readonly expected?: readonly CheckKind[];
   /** When the checkers' self-tests run: before the seeds, only if no seed violates anything, or never. */
   readonly selfTests: 'first' | 'last' | 'never';
+  /** Whether a violation must have a trace that replays. The trial fails otherwise. */
+  readonly checksTrace?: boolean | undefined;
   /** Look for a short run that one of these checks reports. By default the first violation ends the trial. */
   readonly cheapestOf?: readonly CheckKind[];
 }

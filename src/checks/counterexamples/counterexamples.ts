@@ -101,7 +101,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { cluster } = recorder;
     const clients = found.check === 'LIN';
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
-    const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHash;
+    const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHashOfHosts;
     const recorded = { steps: schedule.length, receives: receivesIn(schedule) };
     const system = { ...(await this.#systemFor(found)), lacksLinks: lacksLinks(run) };
     const execution = execute(system, cluster, schedule, { clients });

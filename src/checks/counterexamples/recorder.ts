@@ -27,6 +27,7 @@ export interface Restart<S> {
 export class Recorder<T extends SystemTypes> {
   readonly #steps: ScheduledStep[] = [];
   readonly #hash = new ScheduleHash();
+  readonly #hashOfHosts = new ScheduleHash();
   readonly #hashWithClients = new ScheduleHash();
   readonly #restarts = new Map<number, Restart<T['state']>>();
   readonly #hints = new Map<number, Hints>();
@@ -55,6 +56,11 @@ export class Recorder<T extends SystemTypes> {
   }
 
   /** The hash of `schedule`. */
+  get traceHashOfHosts(): string {
+    return this.#hashOfHosts.digest();
+  }
+
+  /** The hash of the steps of the hosts and of the judged libraries. */
   get traceHash(): string {
     return this.#hash.digest();
   }
@@ -64,7 +70,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#restarts;
   }
 
-  /** The transport's hints and the requests to hand over, by step ID. A schedule does not hold them. */
+  /** The hints of the transport and the disk, and the requests to hand over, by step ID. A schedule does not hold them. */
   get hints(): ReadonlyMap<number, Hints> {
     return this.#hints;
   }
@@ -186,6 +192,7 @@ export class Recorder<T extends SystemTypes> {
 
   #add<W>(step: WatchedStep<W>): void {
     this.#hash.add(step);
+    if (!this.#libraries.includes(step.node)) this.#hashOfHosts.add(step);
     this.#hashWithClients.add(step);
     const receives: Received[] = [];
     let timeMs = this.#lastMs.get(step.node) ?? 0;

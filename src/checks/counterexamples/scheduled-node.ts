@@ -2,8 +2,9 @@
 
 import { Journal } from '../../host/journal/journal.js';
 import { MainLoop } from '../../host/main-loop.js';
+import { delegating } from '../../host/step/delegating.js';
 import { PhasedStepIo } from '../../host/step/phased-step-io.js';
-import type { StepRecord } from '../../host/step/step-io.js';
+import type { StepIo, StepRecord } from '../../host/step/step-io.js';
 import { Inbox } from '../../network/inbox.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import { HostJudge, type Thoroughness } from '../../refinement/host/host-judge.js';
@@ -16,6 +17,7 @@ import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { DiskReplayer } from './disk-hints.js';
 import { type Hints, handOverHint, replayingLinks } from './hints.js';
 import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
@@ -53,6 +55,7 @@ export class ScheduledNode<T extends HostTypes> {
   readonly #judge: HostJudge<T>;
   readonly #inbox = new Inbox<T['message']>(inboxMessagesMax);
   readonly #loop: MainLoop<T['message'], T['action']>;
+  readonly #disk = new DiskReplayer();
   #nowMs = 0;
   #hints: Hints | undefined;
   #refused: StepRecord<T['action']> | undefined;
@@ -85,7 +88,7 @@ export class ScheduledNode<T extends HostTypes> {
         trials?.follow(taken, monitor.life) ?? monitor.check(record.events, taken, definition.refinement));
     const links = parts.lacksLinks ? undefined : replayingLinks(() => this.#hints);
     this.#loop = new MainLoop({
-      host: this.#host,
+      host: { next: (io) => this.#host.next(this.#withDisk(io)), wakeAtMs: () => this.#host.wakeAtMs() },
       io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#inbox, links, codec, nowMs, ghost: true }),
       transport: { pending: 0, send: parts.onRelease, flush: () => undefined },
       journal: new Journal(1),
@@ -145,6 +148,10 @@ export class ScheduledNode<T extends HostTypes> {
     this.#busy = 'host';
     this.#loop.step();
     this.#busy = undefined;
+  }
+
+  #withDisk(io: StepIo<T['message'], T['action']>): StepIo<T['message'], T['action']> {
+    return this.#hints === undefined ? io : { ...delegating(io), ...this.#disk.diskOf(this.#hints) };
   }
 
   #judged(record: StepRecord<T['action']>): E.Either<Violation, unknown> {

@@ -95,7 +95,7 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * with `changes of hosts`.
    */
   readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
-  /** The transport's hints in the recorded run, by step ID. */
+  /** The hints of the transport and the disk in the recorded run, by step ID. */
   readonly hints?: ReadonlyMap<number, Hints>;
   /** The send to which a receive is attributed if equal packets were sent. Default `first`. */
   readonly origin?: 'first' | 'last';

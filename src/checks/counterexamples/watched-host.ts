@@ -1,11 +1,12 @@
 /** Records a host's steps from outside: receives, clock readings, actions and sends. */
 
 import type { Host } from '../../host/host.js';
-import type { StepEvent, StepIo } from '../../host/step/step-io.js';
+import type { StepEvent, StepIo, WrappingIo } from '../../host/step/step-io.js';
 import type { Codec } from '../../network/codec/codec.js';
 import type { Links } from '../../network/links.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import { type DiskIo, DiskRecorder } from './disk-hints.js';
 import { type Hints, recordingLinks } from './hints.js';
 
 /** A recorded step, which may have ended in an exception. */
@@ -29,24 +30,34 @@ export const clientStep = (
 });
 
 /** Delegates every call of a step to the IO that the host was given, and notes it. */
-class WatchingIo<M, W> implements StepIo<M, W> {
+class WatchingIo<M, W> implements WrappingIo<M, W> {
   readonly me: EndPoint;
   readonly events: StepEvent[] = [];
   readonly actions: W[] = [];
   readonly hints: string[] = [];
   readonly links: Links | undefined;
-  readonly durability: StepIo<M, W>['durability'];
-  readonly syncMs: StepIo<M, W>['syncMs'];
+  readonly #disk: DiskIo;
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
 
-  constructor(io: StepIo<M, W>, codec: Codec<M>) {
+  constructor(io: StepIo<M, W>, codec: Codec<M>, disk: DiskRecorder) {
     this.me = io.me;
     this.#io = io;
     this.#codec = codec;
-    this.durability = io.durability;
-    this.syncMs = io.syncMs;
+    this.#disk = disk.watch(io, this.hints);
     this.links = io.links && recordingLinks(io.links, this.hints);
+  }
+
+  get durability(): DiskIo['durability'] {
+    return this.#disk.durability;
+  }
+
+  get syncMs(): DiskIo['syncMs'] {
+    return this.#disk.syncMs;
+  }
+
+  get early(): DiskIo['early'] {
+    return this.#disk.early;
   }
 
   receiveAll(countMax: number): readonly Packet<M>[] {
@@ -109,13 +120,15 @@ export const watched = <M, W, H extends Host<M, W>>(
   onStep: (step: WatchedStep<W>) => void,
 ): H => {
   const next = host.next.bind(host);
+  const disk = new DiskRecorder();
   host.next = (io: StepIo<M, W>): void => {
-    const watching = new WatchingIo(io, codec);
+    const watching = new WatchingIo(io, codec, disk);
     let threw = true;
     try {
       next(watching);
       threw = false;
     } finally {
+      disk.end();
       onStep({ node: me, events: watching.events, actions: watching.actions, hints: watching.hints, threw });
     }
   };

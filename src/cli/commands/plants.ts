@@ -22,6 +22,7 @@ export interface PlantsFlags {
   readonly seed: number;
   readonly record: boolean | undefined;
   readonly replayOnly: boolean | undefined;
+  readonly traces?: boolean | undefined;
   readonly changed: boolean | undefined;
   readonly thorough?: boolean | undefined;
   readonly defaults?: boolean | undefined;
@@ -99,7 +100,7 @@ export const huntFor = async (
   // Taken before the runs: a file that is edited meanwhile must count as changed.
   const digest = digestOf(located);
   const recorded = isFresh || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
-  const replayed = recorded && (await replay(located, recorded));
+  const replayed = recorded && (await replay(located, recorded, flags.traces));
   const searches = replayed?.asExpected !== true && flags.replayOnly !== true;
   const find = (): Promise<Verdict> =>
     flags.record === true ? findSeed(located, seed) : search(located, seed, flags.thorough);
@@ -112,7 +113,8 @@ export const huntFor = async (
 const advice = (rows: readonly Row[], system: string | undefined, flags: Partial<PlantsFlags>): string => {
   const isStale = (row: Row): boolean => row.replay === 'missed' || (flags.replayOnly === true && !row.asExpected);
   const ids = rows.filter(isStale).map(({ id }) => id);
-  if (ids.length === 0 || flags.record === true) return '';
+  // With --traces, a seed may have caught its plant and failed only for its trace.
+  if (ids.length === 0 || flags.record === true || flags.traces === true) return '';
   const command = ['ironkeel plants', system, '--record --only', ids.join(',')].filter(Boolean).join(' ');
   return `No recorded seed catches ${ids.join(', ')}. Record again with: ${command}\n`;
 };
@@ -147,6 +149,7 @@ export const report = (
 
 const runPlants = async (system: string | undefined, flags: PlantsFlags, command: Command): Promise<void> => {
   if (flags.cpuLimit !== undefined && flags.defaults !== true) throw new UsageError('--cpu-limit needs --defaults.');
+  if (flags.traces === true && flags.replayOnly !== true) throw new UsageError('--traces needs --replay-only.');
   const some = await chosen(system, flags);
   if (flags.list === true) return listPlants(some, flags);
   if (flags.everywhere === true)
@@ -207,6 +210,7 @@ export const registerPlants = (program: Command): void => {
         'everywhere',
       ]),
     )
+    .option('--traces', 'with --replay-only: also fail if a violation has no trace that replays')
     .option('--seeds <n>', 'ignore recorded seeds, and search n times per plant', wholeFlag('--seeds', 1, 1000), 1)
     .option('--seed <n>', 'ignore recorded seeds, and search from this seed', wholeFlag('--seed', 0), 1)
     .option('--thorough', 'make every expensive check in every run of a search')

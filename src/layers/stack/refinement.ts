@@ -2,6 +2,7 @@
 
 import { projectedComponent } from '../../compose/refinement.js';
 import type { ActionRecord } from '../../host/action-record.js';
+import { delegating } from '../../host/step/delegating.js';
 import type { StepIo } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { Hosted, KnownMembers } from '../../refinement/definition.js';
@@ -46,15 +47,8 @@ class ProtocolHost implements AnyHost {
 
   next(io: StepIo<Tagged, ActionRecord>): void {
     this.#runner.next({
-      me: io.me,
-      receiveAll: (countMax) => io.receiveAll(countMax),
-      receive: () => io.receive(),
-      clock: () => io.clock(),
-      send: (target, message) => io.send(target === otherLayer ? io.me : target, message),
-      broadcast: (targets, message) => io.broadcast(targets, message),
-      deliverToSelf: (message) => io.deliverToSelf(message),
-      record: (action) => io.record(action),
-      touch: (component, key) => io.touch(component, key),
+      ...delegating(io),
+      send: (target, message, settled) => io.send(target === otherLayer ? io.me : target, message, settled),
     });
   }
 

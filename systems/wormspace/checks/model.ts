@@ -361,6 +361,7 @@ export const registerModel = (parts: RegisterModelParts): SuccessorModel<State, 
     name: `wormspace/${parts.name}`,
     init: () => parts.scripts.map((scripts) => model.initial(scripts)),
     key: (state) => model.key(state),
+    finerThanKey: [],
     successors: (state, emit) => model.successors(state, emit),
     properties: [
       always(

@@ -1,5 +1,6 @@
 /** Recording a run must not change it, also where hosts send before their step is on disk. */
 import { expect, it } from 'vitest';
+import { traceProblemOf } from '../../../src/campaign/plants/trace-check.js';
 import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
 import { Recorder } from '../../../src/checks/counterexamples/recorder.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
@@ -28,4 +29,11 @@ it('records a run with settled sends as it is', async () => {
   if (E.isLeft(made)) throw new Error(made.left);
   const file = made.right.counterexample;
   expect(await counterexamples.replay(file)).toMatchObject({ right: { same: true } });
+});
+
+it('finds no trace for a violation that does not recur', async () => {
+  expect(await traceProblemOf(counterexamplesOf(stuck), run)).toBeUndefined();
+  expect(await traceProblemOf(counterexamplesOf(ironrsmSimulation), run)).toBe(
+    'seed 1 did not reproduce the violation',
+  );
 });

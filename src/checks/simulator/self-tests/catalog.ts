@@ -1,5 +1,5 @@
 /** Self-tests of the host's judge, the invariants, the spec, linearizability and liveness. Each injects a bug. */
-import type { StepIo } from '../../../host/step/step-io.js';
+import type { StepIo, WrappingIo } from '../../../host/step/step-io.js';
 import type { Successor } from '../../../protocol/protocol.js';
 import { isPlainObject } from '../../../protocol/values/kind.js';
 import type { ModelOf, SystemTypes } from '../../../refinement/system-types.js';
@@ -68,7 +68,7 @@ const hostSelfTests = <T extends SystemTypes>(
 ): readonly SelfTest<typeof system>[] => {
   const { definition } = system;
   const withIo = (
-    change: (io: StepIo<T['message'], T['action']>) => StepIo<T['message'], T['action']>,
+    change: (io: StepIo<T['message'], T['action']>) => WrappingIo<T['message'], T['action']>,
   ): typeof system => ({
     ...system,
     definition: {

@@ -2,13 +2,15 @@
  * Observes the unmodified system to decide which injected bugs a seed can trigger. For example, dropped sends go
  * unnoticed if no host sends. It observes the hosts, not the checks under test.
  */
-import type { StepIo } from '../../../host/step/step-io.js';
+
+import { delegating } from '../../../host/step/delegating.js';
+import type { StepIo, WrappingIo } from '../../../host/step/step-io.js';
 import { ProtocolRunner } from '../../../refinement/run/protocol-runner.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { SimulatedSystem } from '../simulated-system.js';
-import { delegating, steppingOver } from './step-io.js';
+import { steppingOver } from './step-io.js';
 
 /** The activity observed in one run. */
 export class Occasions {
@@ -55,7 +57,7 @@ export class Occasions {
     };
   }
 
-  #watchIo<M, W>(io: StepIo<M, W>): StepIo<M, W> {
+  #watchIo<M, W>(io: StepIo<M, W>): WrappingIo<M, W> {
     this.#asked.delete(io.me);
     return {
       ...delegating(io),
@@ -69,9 +71,9 @@ export class Occasions {
         if (packet !== undefined) this.#asked.add(io.me);
         return packet;
       },
-      send: (target, message) => {
+      send: (...sent) => {
         this.sends = true;
-        io.send(target, message);
+        io.send(...sent);
       },
       broadcast: (targets, message) => {
         this.sends ||= targets.length > 0;

@@ -1,4 +1,6 @@
 /** Self-tests of the checks that apply only to some systems, tiers or seeds. */
+
+import { delegating } from '../../../host/step/delegating.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { moduleStepRefused } from '../../../refinement/cluster/proved-module.js';
 import type { Component } from '../../../refinement/host/host-refinement.js';
@@ -10,7 +12,7 @@ import type { RunOptions, RunResult } from '../run-result.js';
 import type { SimulatedSystem } from '../simulated-system.js';
 import type { SelfTest } from './catalog.js';
 import type { Occasions } from './occasions.js';
-import { delegating, settlingSends, steppingOver } from './step-io.js';
+import { settlingSends, steppingOver } from './step-io.js';
 
 const rule = 'a self-test';
 
@@ -43,7 +45,7 @@ const withUndeclaredChange = <T extends SystemTypes>(system: SimulatedSystem<T>)
     const host = createHost(constants, me);
     return steppingOver(host, (io) => {
       stepped.add(host);
-      return io;
+      return delegating(io);
     });
   };
   const components = [...refinement.components, extra];

@@ -1,36 +1,25 @@
 /** Wraps a host's step IO, to observe it or to inject a bug for a self-test. */
 import type { Host } from '../../../host/host.js';
-import type { StepIo } from '../../../host/step/step-io.js';
+import { delegating } from '../../../host/step/delegating.js';
+import type { StepIo, WrappingIo } from '../../../host/step/step-io.js';
 
 /** Patches `next` in place. A wrapper object would hide the host's state from the abstraction function. */
-export const steppingOver = <H extends Host<M, W>, M, W>(host: H, change: (io: StepIo<M, W>) => StepIo<M, W>): H => {
+export const steppingOver = <H extends Host<M, W>, M, W>(
+  host: H,
+  change: (io: StepIo<M, W>) => WrappingIo<M, W>,
+): H => {
   const next = host.next.bind(host);
   return Object.defineProperty(host, 'next', { value: (io: StepIo<M, W>) => next(change(io)) });
 };
 
-export const delegating = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
-  me: io.me,
-  links: io.links,
-  durability: io.durability,
-  syncMs: io.syncMs,
-  receiveAll: (countMax) => io.receiveAll(countMax),
-  receive: () => io.receive(),
-  clock: () => io.clock(),
-  send: (target, message, settled) => io.send(target, message, settled),
-  broadcast: (targets, message) => io.broadcast(targets, message),
-  deliverToSelf: (message) => io.deliverToSelf(message),
-  record: (action) => io.record(action),
-  touch: (component, key) => io.touch(component, key),
-});
-
-export const losingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
+export const losingSends = <M, W>(io: StepIo<M, W>): WrappingIo<M, W> => ({
   ...delegating(io),
   send: () => undefined,
   broadcast: () => undefined,
 });
 
 /** Marks every packet as settled, so that none waits for the WAL. */
-export const settlingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
+export const settlingSends = <M, W>(io: StepIo<M, W>): WrappingIo<M, W> => ({
   ...delegating(io),
   send: (target, message) => io.send(target, message, true),
   broadcast: (targets, message) => {
@@ -39,7 +28,7 @@ export const settlingSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => ({
 });
 
 /** Drops the sends and recorded actions of any step that received no packet. */
-export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
+export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): WrappingIo<M, W> => {
   const plain = delegating(io);
   let asked = false;
   let toSelf = 0;
@@ -55,7 +44,7 @@ export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
       asked ||= packet !== undefined;
       return packet;
     },
-    send: (target, message) => (asked ? plain.send(target, message) : undefined),
+    send: (...sent) => (asked ? plain.send(...sent) : undefined),
     broadcast: (targets, message) => (asked ? plain.broadcast(targets, message) : undefined),
     deliverToSelf: (message) => (asked ? plain.deliverToSelf(message) : toSelf++),
     record: (action) => (asked ? plain.record(action) : undefined),
@@ -63,7 +52,7 @@ export const silentUnlessAsked = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
 };
 
 /** Receives after each send, which breaks the reduction obligation. */
-export const receivingAfterSends = <M, W>(io: StepIo<M, W>): StepIo<M, W> => {
+export const receivingAfterSends = <M, W>(io: StepIo<M, W>): WrappingIo<M, W> => {
   const send: typeof io.send = (target, message) => {
     io.send(target, message);
     io.receive();

@@ -354,6 +354,7 @@ export const groupModel = (inner: Inner, parts: GroupModelParts<SystemTypes>): A
     init: () => [model.init()],
     actions: (state) => model.moves(state),
     next: (state, move) => model.next(state, move),
+    finerThanKey: [],
     key: ({ groups, inner: cluster, network, failovers, read, violation }) =>
       [
         ...groups.flatMap(({ log, members }) => [

@@ -70,7 +70,12 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
   /** The last append and its timed form. Followers at the same index get the same object, which is encoded once. */
   #lastAppend: { readonly plain: Peered<'append'>; readonly timed: TimedAppend } | undefined;
 
-  readonly #peerIo: { -readonly [Part in keyof PeerIo]: PeerIo[Part] } = {
+  readonly #peerIo: { -readonly [Part in keyof Required<PeerIo>]: PeerIo[Part] } = {
+    // `begin` gets the links, and `next` sets `early` and `syncMs`. A group repeats no heartbeat before its sync.
+    links: undefined,
+    durability: undefined,
+    early: undefined,
+    syncMs: undefined,
     send: (target, message, settled) => this.#io?.send(target, this.#timed(message), settled),
     record: (action) => this.#io?.record(action),
     touch: (component, key) => this.#io?.touch(component, key),
