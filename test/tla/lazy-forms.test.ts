@@ -140,7 +140,7 @@ const compiled = (module: string, parameters: string, expressions: readonly stri
   });
 };
 
-/** A lazy set may refuse a value of another kind, a comparison with `Nat` or a huge listing that its listed form avoids. */
+/** A lazy set may refuse a value of another kind, a comparison with `Nat` or a huge listing, unlike a listed one. */
 const isRefusal = (error: EvaluationError): boolean =>
   /cannot be compared|infinite set Nat|it has more than/.test(error.sentence);
 

@@ -70,7 +70,7 @@ export class Recorder<T extends SystemTypes> {
     return this.#restarts;
   }
 
-  /** The hints of the transport and the disk, and the requests to hand over, by step ID. A schedule does not hold them. */
+  /** The transport's and the disk's hints, and the requests to hand over, by step ID. A schedule lacks them. */
   get hints(): ReadonlyMap<number, Hints> {
     return this.#hints;
   }

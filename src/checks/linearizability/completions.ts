@@ -50,7 +50,7 @@ export class Completions {
   }
 
   /**
-   * Turns the echoes into acknowledgments. That is decided once for each operation: if `add 1` has ever returned 2, then
+   * Turns the echoes into acknowledgments. That is decided once per operation: if `add 1` has ever returned 2, then
    * an `add 1` that returns 1 reports a count too. Throws a `TextError`.
    */
   settle(operations: (RecordedOperation | undefined)[]): void {

@@ -86,7 +86,7 @@ export const judgeHistory = <S, Op extends Call, Out extends Result>(
     const read = model.read(call, answer?.result);
     if (E.isLeft(read)) return E.left({ line, index, why: read.left });
     const { op, output, unchecked } = read.right;
-    // A recorder knows what was written. In a file, the reply may hold the real value, and ignoring it could hide a loss.
+    // A recorder knows what was written. In a file, the reply may hold the real value, which must not be ignored.
     if (unchecked !== undefined && line !== undefined) return E.left({ line, index, why: unchecked });
     const time = answer?.time;
     const known = time === undefined || output === undefined ? undefined : { time, output };

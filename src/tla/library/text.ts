@@ -4,7 +4,7 @@ import { isSizeExact, sizeMaxOf } from '../values/sets.js';
 import { brief, show } from '../values/show.js';
 import { Atom, elementsMax, itemsOf, SetValue, type Value, ValueError } from '../values/value.js';
 
-/** Enumerates the lazy parts. A set that is too large keeps its rule, such as `Nat`, if the rule's text omits nothing. */
+/** Enumerates the lazy parts. A set that is too large keeps its rule, such as `Nat`, if its text omits nothing. */
 const listParts = (value: Value): void => {
   if (typeof value !== 'object' || value instanceof Atom) return;
   if (!(value instanceof SetValue)) {

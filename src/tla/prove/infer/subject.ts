@@ -87,7 +87,7 @@ export class Subject {
     return withinStack(() => new LoadedClaim(source, { ...this.options, ...flags }));
   }
 
-  /** Whether the module defines this name, and it is no part of the invariant. Throws if it cannot be proved with it. */
+  /** Whether the module defines this name, and it is no part of the invariant. Throws if it is no valid property. */
   #omits(name: string): boolean {
     if (this.#load(this.source, { invariant: 'TRUE' }).modules.scope.lookUp(name) === undefined) return false;
     this.#checkProperty(name);
