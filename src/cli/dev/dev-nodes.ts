@@ -5,6 +5,7 @@ import type { GatewayAddress } from '../../ports/address.js';
 import { addressOf, joinAddress, portOf } from '../../spec/endpoint.js';
 import type { Runner } from '../../system/define/define-system.js';
 import { UsageError } from '../../system/define/tools/outcome.js';
+import type { NodeView } from '../../system/monitoring/cluster-view.js';
 import type { NodeEvent } from '../../system/monitoring/events.js';
 import type { Build } from './builds.js';
 import type { NodeSet } from './live-cluster.js';
@@ -33,8 +34,13 @@ export class Refusal extends UsageError {}
 const startMsMax = 90_000;
 const stopMsMax = 8_000;
 
+/** Under a steady load, some replica may always lag. */
+const catchUpMsMax = 10_000;
+const lagPollMs = 50;
+const lagTimeoutMs = 1_000;
+
 /** Longer than the nodes of a killed command can last. */
-const portWaitMs = 4_000;
+const portWaitMs = 10_000;
 
 const gatewayNames = ['resp', 'etcd'] as const;
 
@@ -95,13 +101,21 @@ export class DevNodes implements NodeSet {
     });
   }
 
-  /** Brings back the nodes that are down. A node that crashed would replay its WAL with the next build's code. */
-  async recover(signal: AbortSignal): Promise<void> {
-    if (this.#running === undefined || !this.nodes.some(({ gone }) => gone)) return;
+  /**
+   * Prepares a change of all nodes' code at once. A node that has crashed would replay its WAL with the new code, and
+   * one that lags would execute the missing writes with it. Both would then differ from the other replicas.
+   */
+  async settle(signal: AbortSignal): Promise<void> {
+    const { build } = this;
+    if (build === undefined) return;
     this.#isChanging = true;
     this.partitions.reconnectAll();
-    const restarts = Promise.allSettled(this.nodes.filter(({ gone }) => gone).map((node) => this.restart(node)));
+    const down = this.nodes.filter(({ gone }) => gone);
+    const restarts = Promise.allSettled(down.map((node) => this.restart(node)));
     await Promise.race([restarts, sleep(startMsMax, undefined, { signal, ref: false }).catch(() => undefined)]);
+    const untilMs = performance.now() + catchUpMsMax;
+    while (build.isReplicated && !signal.aborted && performance.now() < untilMs && (await this.#hasLag(build)))
+      await sleep(lagPollMs);
   }
 
   async stop(): Promise<void> {
@@ -131,6 +145,13 @@ export class DevNodes implements NodeSet {
       const address = this.#parts.gateways[name]?.[index];
       return address === undefined ? [] : [[name, address] as const];
     });
+  }
+
+  async #hasLag({ process }: Build): Promise<boolean> {
+    const view = await process.ask('poll', lagTimeoutMs).catch(() => undefined);
+    const running = this.nodes.flatMap(({ id, gone }) => (gone ? [] : id));
+    const isBehind = ({ state, lag }: NodeView): boolean => state !== 'up' || (lag?.value ?? 0) > 0;
+    return view?.nodes.some((node) => running.includes(node.id) && isBehind(node)) === true;
   }
 
   #portsOf({ nodes }: Build): readonly NeededPort[] {

@@ -66,6 +66,8 @@ const shapeOf = ({ config, system }: LoadedCluster): DataShape => {
 export class LoadedBuild {
   #cluster: LoadedCluster | undefined;
   #monitor: ClusterMonitor | undefined;
+  /** A monitor takes one poll at a time. */
+  #polled: Promise<unknown> = Promise.resolve();
 
   /** What the nodes of a module without a configuration run. */
   async subjectIn(module: string): Promise<Subject> {
@@ -113,7 +115,9 @@ export class LoadedBuild {
   }
 
   poll(timeoutMs: number): Promise<ClusterView> {
-    return (this.#monitor as ClusterMonitor).poll(timeoutMs);
+    const view = this.#polled.then(() => (this.#monitor as ClusterMonitor).poll(timeoutMs));
+    this.#polled = view.catch(() => undefined);
+    return view;
   }
 
   /** The text that `ironkeel client` would print. */

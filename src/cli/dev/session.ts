@@ -26,6 +26,9 @@ const messageOf = (error: unknown): string => {
   throw error;
 };
 
+/** Only a service has stored builds, which let its nodes switch as they would in a real deployment. */
+const changesAtOnce = ({ kind }: Build): boolean => kind === 'system' || kind === 'spec';
+
 export class Session {
   /** Why the cluster does not run the saved code. */
   notice: string | undefined;
@@ -140,7 +143,7 @@ export class Session {
       const { shape } = workspace;
       const change = hasData && shape && build.shape && shapeChange(shape, build.shape);
       if (change) throw new Refusal(change);
-      if (hasData && build.kind !== 'service') await nodes.recover(this.#stop.signal);
+      if (hasData && changesAtOnce(build)) await nodes.settle(this.#stop.signal);
       await nodes.stop();
       if (!hasData) workspace.reset();
       await this.#start(build, hasData);
@@ -156,12 +159,11 @@ export class Session {
     }
   }
 
-  /** Only a service has stored builds, which let its nodes switch as they would in a real deployment. */
   async #start(build: Build, hasData: boolean): Promise<void> {
     const { nodes, log } = this.#parts;
     const { signal } = this.#stop;
     signal.throwIfAborted();
-    const isForced = hasData && build.kind !== 'service' && build.kind !== 'built in';
+    const isForced = hasData && changesAtOnce(build);
     try {
       await nodes.start(build, isForced, signal);
     } catch (error) {

@@ -74,7 +74,7 @@ it('keeps the data across saves, broken code and SIGKILL, and resets it on a key
   expect(stillAlive(last)).toEqual([]);
 });
 
-it.runIf(isCampaign)('runs a module without a configuration, and writes one for clients', async () => {
+it.runIf(isCampaign)('runs a module without a configuration, and holds back a broken invariant', async () => {
   await counterProject(bench, 1);
   bench.file('cluster.yaml', 'cluster: other\n');
   const [port = 0] = await bench.ports(1);
@@ -82,6 +82,29 @@ it.runIf(isCampaign)('runs a module without a configuration, and writes one for 
   expect(await dev.read('Ready in')).toContain(`c 127.0.0.1:${port + 2}`);
   const config = join(bench.folder, '.ironkeel/dev/counter/cluster.yaml');
   expect((await bench.start('client', '--config', config, 'add').ended).stdout).toMatch(/^1$/m);
+  dev.edit('counter.ts', 'requests: {', 'invariants: { empty: ({ total }) => total === 0 }, requests: {');
+  dev.edit('step.ts', '= 1', '= 0');
+  expect(await dev.read('Press r')).toContain('the invariant "empty" does not hold');
+  expect(await dev.call('add')).toBe('2');
+});
+
+it.runIf(isCampaign)('lets a killed replica catch up before all nodes change their code', async () => {
+  await counterProject(bench, 1);
+  await bench.cluster(3, 'system: ./system.ts\n');
+  const imports = "import { raft } from 'ironkeel/systems/raft/transformer';\nimport api from './counter.js';";
+  bench.file('system.ts', `${imports}\nexport default raft(api);\n`);
+  const dev = Developer.start(bench);
+  await dev.read('Ready in');
+  await dev.request('POST', 'action', { cluster: 'test', action: 'kill', node: 'c' });
+  await expect.poll(() => dev.call('echo', 'up'), patiently).toBe('up');
+  expect(await dev.call('add')).toBe('1');
+  dev.edit('step.ts', '= 1', '= 10');
+  await dev.read('Reloaded in');
+  // Every quorum now needs c.
+  await dev.request('POST', 'action', { cluster: 'test', action: 'kill', node: 'a' });
+  await expect.poll(() => dev.call('echo', 'up'), patiently).toBe('up');
+  expect(await dev.call('add')).toBe('11');
+  expect(dev.command.stdout).not.toContain('STATE_DIFFERS');
 });
 
 describe('it refuses', () => {
