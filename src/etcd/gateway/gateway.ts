@@ -17,9 +17,9 @@ import { type CommandKind, clockReading } from '../store/commands.js';
 import { isPurged, isTight } from '../store/compaction.js';
 import { isDeleting, isDeletingOf, keysOf } from '../store/deletions.js';
 import { execute } from '../store/operations.js';
-import { endWithGrace } from '../store/outages.js';
 import type { EtcdState } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
+import { type ClockReading, isRecent, secondsLeft, timeOfCall } from './lease-clock.js';
 import { type Done, onSuccess, Replica } from './replica.js';
 import { Scheduler, type Turns } from './scheduler.js';
 import { WatchHub } from './watch-hub.js';
@@ -94,8 +94,7 @@ function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs:
   const lease = state.leases.get(id);
   if (lease === undefined) return [leaseResponse.encode({ id, ttl: -1 })];
   if (withKeys && isDeletingOf(state, id)) throw errors.deleting;
-  // The state may have a renewal that is later than `timeMs`.
-  const ttl = Math.max(0, Math.min(lease.ttl, Math.floor((endWithGrace(state, lease) - timeMs) / 1000)));
+  const ttl = secondsLeft(state, lease, timeMs);
   const attached = yield* encodeEach(withKeys ? keysOf(state, id) : [], (keys) => leaseResponse.encode({ keys }));
   return [leaseResponse.encode({ id, ttl, grantedTtl: lease.ttl }), ...attached];
 }
@@ -129,8 +128,11 @@ export class Gateway {
   readonly hub: WatchHub;
   /** The first one is running. */
   readonly #longReads: Work<void>[] = [];
+  readonly #turns: Turns;
+  #reading: ClockReading | undefined;
 
   constructor(service: Omit<LocalService, 'close'>, steps: JudgedSteps, turns: Turns) {
+    this.#turns = turns;
     this.replica = new Replica(service, steps, turns);
     this.scheduler = new Scheduler(turns);
     this.hub = new WatchHub(this.replica, this.scheduler);
@@ -195,15 +197,38 @@ export class Gateway {
     this.forward(kind, { request: leaseRequest.encode(leaseRequest.decode(request)), done });
   }
 
-  /** LeaseTimeToLive. The application's clock advances only with the log. */
+  /** LeaseTimeToLive. After a recent reading of the application's clock, it is a linearizable read. */
   timeToLive(call: Call): void {
     const { id, keys } = leaseRequest.decode(call.request);
+    const answerAt = (timeMs: number) => this.#reader(call, (state) => describeLease(state, id, keys, timeMs));
+    const throughLog = (): void =>
+      this.#readClock(onSuccess(call.done, ({ timeMs }) => this.replica.local(answerAt(timeMs))));
+    const reading = this.#reading;
+    const fromMs = reading === undefined ? 0 : this.#turns.nowMs();
+    if (reading === undefined || !isRecent(reading, fromMs)) {
+      throughLog();
+      return;
+    }
+    this.replica.linearizable(
+      onSuccess(call.done, (state) => {
+        const lease = state.leases.get(id);
+        const timeMs = lease && timeOfCall(reading, fromMs, this.#turns.nowMs(), state, lease);
+        // A read that waits for a large delete gets a later state, for which this time was not checked.
+        if (lease !== undefined && (timeMs === undefined || isDeleting(state))) throughLog();
+        else answerAt(timeMs ?? 0)(state);
+      }),
+    );
+  }
+
+  #readClock(done: Done<Pick<ClockReading, 'timeMs'>>): void {
+    const sentAtMs = this.#turns.isSteady ? this.#turns.nowMs() : undefined;
     this.replica.command(
       'clock',
       undefined,
-      onSuccess(call.done, ({ body }) => {
+      onSuccess(done, ({ body }) => {
         const { timeMs } = clockReading.decode(body);
-        this.replica.local(this.#reader(call, (state) => describeLease(state, id, keys, timeMs)));
+        if (sentAtMs !== undefined) this.#reading = { timeMs, sentAtMs, answeredAtMs: this.#turns.nowMs() };
+        done({ timeMs });
       }),
     );
   }

@@ -6,6 +6,8 @@ export interface Turns {
   /** Calls back in a later turn. */
   soon(callback: () => void): void;
   nowMs(): number;
+  /** Whether `nowMs` keeps pace with the leader's clock. Simulated clocks jump, and run at up to twice the speed. */
+  readonly isSteady?: boolean;
   /** The date, as `Date.now` gives it, which is the default. */
   readonly dateMs?: () => number;
 }

@@ -168,7 +168,7 @@ export class EtcdPort {
   }
 
   #start(service: LocalService, steps: JudgedSteps): void {
-    const gateway = new Gateway(service, steps, { soon: setImmediate, nowMs: () => performance.now() });
+    const gateway = new Gateway(service, steps, { soon: setImmediate, nowMs: () => performance.now(), isSteady: true });
     steps.onStep(() => this.#info.stepped());
     this.#info.stepped();
     this.#service = service;
