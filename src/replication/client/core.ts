@@ -26,6 +26,7 @@ import {
   seqnoReused,
   tooLarge,
 } from './outcome.js';
+import { Overtaken } from './overtaken.js';
 import {
   type Asked,
   isCostly,
@@ -66,6 +67,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #large: LargeRequests;
   readonly #members: MembersWatch;
   readonly #overloads: Overloads;
+  readonly #overtaken = new Overtaken();
   #window: Window | undefined;
   /** The token of the session being opened. It outlives timeouts, so that a session that did open is not orphaned. */
   #token: number | undefined;
@@ -320,11 +322,20 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);
     this.#members.isServed(replica, nowMs);
     if (this.#window?.size === 1 && seqno + 1 === this.#window.next) this.#idleSinceMs = nowMs;
+    if (this.#options.repeatsOvertaken === true) this.#repeatOvertaken(this.#window as Window, pending, replica, nowMs);
     if (value.length === 0) this.#fail(pending, replyTooLarge);
     else this.#onReplies(pending, value);
     if (isCostly(pending)) this.#expectPostponed(pending, nowMs);
     this.#releaseReplies(value.length);
     this.advance(nowMs);
+  }
+
+  /** Unlike a retry, this goes only to the replica that has answered, and says nothing about its health or its load. */
+  #repeatOvertaken(window: Window, answered: Pending, replica: EndPoint, nowMs: number): void {
+    for (const pending of this.#overtaken.by(window, answered, replica)) {
+      pending.retryAtMs = this.clock.after(nowMs, pending.waitMs);
+      this.effects.send([replica], requestOf(window, pending));
+    }
   }
 
   /**

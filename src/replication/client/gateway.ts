@@ -60,5 +60,6 @@ export const openRsmGateway = async (parts: GatewayParts): Promise<E.Either<stri
   if (E.isLeft(transport)) return transport;
   const { replicas } = parts.cluster;
   const { ordered = true } = parts;
-  return E.right(rsmSessionsOn(transport.right, parts, parts.configuration.parameters, { replicas, ordered }));
+  const chosen = { replicas, ordered, repeatsOvertaken: !ordered };
+  return E.right(rsmSessionsOn(transport.right, parts, parts.configuration.parameters, chosen));
 };

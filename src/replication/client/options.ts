@@ -13,6 +13,11 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly replicas: readonly EndPoint[];
   /** Whether requests are executed in the order in which they were made. */
   readonly ordered: boolean;
+  /**
+   * Whether to repeat a request as soon as a later one is answered. It is of little use in an ordered session, where
+   * nothing overtakes a lost request.
+   */
+  readonly repeatsOvertaken?: boolean;
   /** Caps a request with several operations; at most the cluster's limit. By default, it is learned from refusals. */
   readonly requestBytesMax?: number | undefined;
   /** The size of the largest message that fits one datagram. Unlimited by default. */

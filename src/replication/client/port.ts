@@ -82,6 +82,7 @@ export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, Clie
     const retries = {
       retryMs,
       retryMsMax,
+      repeatsOvertaken: !ordered,
       paced: true,
       random: Math.random,
       token: drawToken,
