@@ -108,6 +108,7 @@ export const runs: Readonly<Record<string, Run>> = {
   service: node(`system: ironrsm\napplication: ${bank}`, '', { requests: '', restart: 'service: restart' }),
   'restart after large reads': node(ironrsm, redisPort, { 'large reads': '', restart: '' }),
   'memory of kv': node(ironrsm, redisPort, { memory: '' }),
+  'large heap': node(ironrsm, redisPort, { 'large heap': '' }),
   'memory of ironkv': node(ironkv, redisPort, { memory: '' }),
   'memory of etcd': node(etcd, etcdPort, { memory: '' }),
 };

@@ -1,5 +1,6 @@
 /** A preload for `serve`. It runs a workload against the node in virtual time, and then kills the process. */
 import { type Client, clientOf, type Ports } from './clients.ts';
+import { heapAtNextCollection } from './large-heap.ts';
 import { keptBytes, order, report, reportCalls, reportFiles, startCounting, takeCalls } from './meter.ts';
 import { sleep, spendCpu, useVirtualTime } from './virtual-time.ts';
 
@@ -50,6 +51,15 @@ const workloads: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     const before = await keptAfter(0, 5_000);
     const value = (await keptAfter(5_000, 20_000)) - before;
     report({ row: `${order.name}: 20,000 more keys`, unit: 'bytes', value, parts: {} });
+  },
+  'large heap': async () => {
+    const value = await heapAtNextCollection(200);
+    report({
+      row: `${order.name}: size at which 200 MiB of objects are next collected`,
+      unit: 'bytes',
+      value,
+      parts: {},
+    });
   },
   'large reads': async (client) => {
     await sleep(settleMs);
