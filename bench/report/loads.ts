@@ -8,7 +8,7 @@ import { configuredName } from '../../src/registry/systems.js';
 import { contextOf } from '../../src/registry/tool-context.js';
 import type { LoadSettings, MeasuredLoad } from '../../src/system/define/tools/bench.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
-import { assertNoDeoptimizationLoop, tracing } from './deoptimizations.js';
+import { assertNoRecompilationLoop, tracing } from './recompilations.js';
 import type { Figure } from './table.js';
 
 /** Each client has one request in flight. The clients are spread evenly over the connections. */
@@ -27,7 +27,7 @@ export const etcdFigure = async (servers: EtcdServers, load: Load): Promise<Figu
 
 /**
  * Calls `use`, and then stops the cluster, with SIGKILL after `graceMs`. Throws if a node stopped, reported a violation
- * or traced a deoptimization loop.
+ * or traced a recompilation loop.
  */
 export const usingCluster = async (
   starting: Promise<ProcessCluster>,
@@ -40,7 +40,7 @@ export const usingCluster = async (
     const stopped = cluster.nodes.find(({ gone }) => gone);
     if (stopped !== undefined) throw new Error(`the node ${stopped.id} stopped:\n${stopped.logTail()}`);
     if ((await cluster.totals()).violations > 0) throw new Error('a node reported a violation');
-    assertNoDeoptimizationLoop(cluster.nodes);
+    assertNoRecompilationLoop(cluster.nodes);
   } finally {
     await cluster.stop(graceMs);
   }

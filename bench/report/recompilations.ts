@@ -1,35 +1,34 @@
 /**
- * Finds functions that V8 deoptimizes again and again. Such a function runs unoptimized and keeps a compiler thread
- * busy, which a rate shows only as noise.
+ * Finds functions that V8 compiles again and again. Such a function runs unoptimized and keeps a compiler thread busy,
+ * which a rate shows only as noise. Deoptimizations alone are harmless if V8 keeps the compiled code.
  */
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 
-/** The option that makes a node print each deoptimization to its log. */
+/**
+ * The option that makes a node print each deoptimization to its log, with the ID of the compilation that it leaves.
+ * `--trace-opt` would slow the first seconds of a node, with twenty writes for each of its compilations.
+ */
 export const tracing = { execArgv: ['--trace-deopt'] } as const;
 
 /** A function that has settled needs a few, as its types become known. */
-const deoptimizationsMax = 100;
+const compilationsMax = 100;
 
-/** One sentence for each function that the output of `--trace-deopt` shows too often. */
-export const deoptimizationLoops = (output: string): readonly string[] => {
-  const counts = new Map<string, number>();
-  // The address of the shared function info separates functions that have the same name, or none.
-  for (const [, label = ''] of output.matchAll(/\[bailout .*? deoptimizing \S+ <JSFunction (.*?\(sfi = \w+\))>/g))
-    counts.set(label, (counts.get(label) ?? 0) + 1);
-  return [...counts]
-    .filter(([, count]) => count > deoptimizationsMax)
-    .map(
-      ([label, count]) => `${label.replace(/ ?\(sfi.*/, '') || 'An anonymous function'} was deoptimized ${count} times`,
-    );
-};
+/** The address of the shared function info separates functions that have the same name, or none. */
+const bailout = /\[bailout .*? deoptimizing \S+ <JSFunction (.*?\(sfi = \w+\))>.*? opt id (\d+)/g;
+
+/** One sentence for each function that has too many compilations in the output of `--trace-deopt`. */
+const recompilationLoops = (output: string): readonly string[] =>
+  [...Map.groupBy(output.matchAll(bailout), ([, label = '']) => label)].flatMap(([label, bailouts]) => {
+    const count = new Set(bailouts.map(([, , id]) => id)).size;
+    const name = label.replace(/ ?\(sfi.*/, '') || 'An anonymous function';
+    return count > compilationsMax ? [`${name} was compiled ${count} times`] : [];
+  });
 
 /** Throws if a node that was started with `tracing` has such a function. */
-export const assertNoDeoptimizationLoop = (nodes: readonly Pick<NodeProcess, 'id' | 'logTail'>[]): void => {
+export const assertNoRecompilationLoop = (nodes: readonly Pick<NodeProcess, 'id' | 'logTail'>[]): void => {
   const loops = nodes.flatMap((node) =>
-    deoptimizationLoops(node.logTail(Infinity)).map((loop) => `${loop} on ${node.id}`),
+    recompilationLoops(node.logTail(Infinity)).map((loop) => `${loop} on ${node.id}`),
   );
   if (loops.length > 0)
-    throw new Error(
-      `${loops.join('; ')}. The limit is ${deoptimizationsMax}; src/platform/field.ts describes one cause`,
-    );
+    throw new Error(`${loops.join('; ')}. The limit is ${compilationsMax}; src/platform/field.ts describes one cause`);
 };

@@ -8,7 +8,7 @@ import { loadRedis, type RedisLoad, startRedis } from '../../src/cli/commands/be
 import { diskOf } from '../../src/harness/bench/disk.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
-import { assertNoDeoptimizationLoop, tracing } from './deoptimizations.js';
+import { assertNoRecompilationLoop, tracing } from './recompilations.js';
 import type { Figure } from './table.js';
 import { cpuMsOf } from './usage.js';
 
@@ -19,7 +19,7 @@ export interface RespServer {
   /** Sends SIGKILL, and waits for the exit. */
   kill(): Promise<void>;
   startAgain(): Promise<void>;
-  /** Stops it, and deletes its data. Throws if it reported a violation or traced a deoptimization loop. */
+  /** Stops it, and deletes its data. Throws if it reported a violation or traced a recompilation loop. */
   close(): Promise<void>;
 }
 
@@ -63,7 +63,7 @@ export const ironkeelServer = async (system: 'ironrsm' | 'ironkv', durable: bool
     close: async () => {
       try {
         if (totalsOf([await node().stats()]).violations > 0) throw new Error(`${system} reported a violation`);
-        assertNoDeoptimizationLoop(cluster.nodes);
+        assertNoRecompilationLoop(cluster.nodes);
       } finally {
         await cluster.stop(0);
       }

@@ -1,7 +1,7 @@
-/** `npm run bench -- wide`, and the check of deoptimizations that it shares with the report. */
+/** `npm run bench -- wide`, and the check of recompilations that it shares with the report. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { assertNoDeoptimizationLoop, tracing } from '../../bench/report/deoptimizations.js';
+import { assertNoRecompilationLoop, tracing } from '../../bench/report/recompilations.js';
 import { suites } from '../../bench/wide/suites.js';
 import { costTable, outgrown, type Result } from '../../bench/wide/table.js';
 import { isInstalled } from '../etcd/processes.js';
@@ -44,20 +44,31 @@ describe.runIf(process.platform === 'linux' && isInstalled('redis-cli'))('a smal
   });
 });
 
-describe('a node that V8 deoptimizes', () => {
-  const nodeWith = (times: number) => {
-    const program = `function unstable(x) { return x + 1; }
-      for (let i = 0; i < ${times}; i++) {
-        %ClearFunctionFeedback(unstable); %PrepareFunctionForOptimization(unstable);
-        unstable(1); %OptimizeFunctionOnNextCall(unstable); unstable(1); unstable('text');
-      }`;
+describe('a node that V8 recompiles', () => {
+  const nodeRunning = (program: string) => {
     const options = [...tracing.execArgv, '--allow-natives-syntax', '-e', program];
     const output = execFileSync(process.execPath, options, { encoding: 'utf8' });
     return { id: 'r1', logTail: () => output };
   };
 
+  const nodeWith = (times: number) =>
+    nodeRunning(`function unstable(x) { return x + 1; }
+      for (let i = 0; i < ${times}; i++) {
+        %ClearFunctionFeedback(unstable); %PrepareFunctionForOptimization(unstable);
+        unstable(1); %OptimizeFunctionOnNextCall(unstable); unstable(1); unstable('text');
+      }`);
+
+  it('passes if all its deoptimizations leave one compilation', () => {
+    const node = nodeRunning(`function leave() { %DeoptimizeFunction(deep); }
+      function deep(n) { if (n > 0) deep(n - 1); else leave(); return n; }
+      %NeverOptimizeFunction(leave); %PrepareFunctionForOptimization(deep); deep(2);
+      %OptimizeFunctionOnNextCall(deep); deep(300);`);
+    expect(node.logTail().match(/\[bailout/g)?.length).toBeGreaterThan(100);
+    expect(() => assertNoRecompilationLoop([node])).not.toThrow();
+  });
+
   it('fails a benchmark only after 100 times', () => {
-    expect(() => assertNoDeoptimizationLoop([nodeWith(100)])).not.toThrow();
-    expect(() => assertNoDeoptimizationLoop([nodeWith(101)])).toThrow('unstable was deoptimized 101 times on r1');
+    expect(() => assertNoRecompilationLoop([nodeWith(100)])).not.toThrow();
+    expect(() => assertNoRecompilationLoop([nodeWith(101)])).toThrow('unstable was compiled 101 times on r1');
   });
 });
