@@ -1,7 +1,7 @@
 /**
  * A closed loop of clients on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev.
  */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -125,7 +125,8 @@ export class EtcdCluster implements EtcdServers {
 
   /** Calls `use` with a new cluster that accepts writes, and then deletes the cluster. */
   static async using<A>(durable: boolean, use: (etcd: EtcdCluster) => Promise<A>): Promise<A> {
-    buildEtcdLoad();
+    if (spawnSync('etcd', ['--version']).error)
+      throw new Error('The comparison with etcd needs the package etcd-server');
     // etcd always writes a log. On tmpfs it is as close to an in-memory node as it gets.
     const within = durable ? process.cwd() : process.platform === 'linux' ? '/dev/shm' : tmpdir();
     const ports = await freePorts(6);

@@ -54,3 +54,20 @@ export const collectGarbage = (): void => exposedGc()?.();
 
 /** Runs a collection that also shrinks the young generation to its minimum. */
 export const shrinkHeap = (): void => exposedGc()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+
+/** V8 puts a property name of this length on a new page of the old generation, and first asks whether to collect. */
+const longNameBytes = 2 ** 18 + 64;
+
+let longNames = 0;
+
+/**
+ * Starts a full collection that marks beside the program, and then compacts the heap and returns its free pages. Node
+ * has no call for that, and `shrinkHeap` would pause a large heap for longer than an election timeout.
+ */
+export const beginShrinking = (): void => {
+  const flags = ['stress-incremental-marking', 'memory-saver-mode'];
+  const name = String(longNames++).padEnd(longNameBytes);
+  for (const flag of flags) setFlagsFromString(`--${flag}`);
+  Reflect.set(Object.create(null), name, 0);
+  for (const flag of flags) setFlagsFromString(`--no-${flag}`);
+};

@@ -96,3 +96,18 @@ it.for([
   const { nodes } = await startStore({ system: 'ironkv', nodes: 1, execArgv });
   await expect.poll(() => nodes[0].log().map(({ event }) => event), patiently).toContain(flag);
 });
+
+it('V8 shrinks the heap on request, in an incremental collection', async () => {
+  const program = `
+    import { beginShrinking } from '${new URL('../../dist/src/platform/heap.js', import.meta.url).href}';
+    const timer = setInterval(() => undefined, 1000);
+    gc();
+    globalThis.registry = new FinalizationRegistry(() => clearInterval(timer));
+    registry.register({}, undefined);
+    console.log('begin');
+    beginShrinking();`;
+  const flags = ['--trace-gc', '--expose-gc', '--no-memory-reducer', '--input-type=module', '-e', program];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, flags);
+  expect(stdout).toMatch(/begin\n.*Incremental Mark-Compact \(reduce\)/s);
+  expect(stderr).toBe('');
+});

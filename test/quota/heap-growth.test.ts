@@ -6,13 +6,18 @@ import { watchHeapGrowth } from '../../src/cli/commands/serve/heap-growth.js';
 const heapOf = (old: number) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
+  const listeners: (() => void)[] = [];
   const heap = {
     old,
     buffers: 10,
     isBusy: true,
     percent: 0,
+    pages: old,
+    shrinks: 0,
     trims: 0,
-    collect: (): void => undefined,
+    collect: (): void => {
+      for (const listener of listeners) listener();
+    },
     /** Returns the growth that V8 would then allow. */
     grow: (objects: number, buffers = 0): number => {
       heap.old += objects;
@@ -24,9 +29,9 @@ const heapOf = (old: number) => {
   watchHeapGrowth({
     use: () => ({ oldBytes: heap.old * 2 ** 20, bufferBytes: heap.buffers * 2 ** 20 }),
     hasRested: () => !heap.isBusy,
-    onCollected: (listener) => {
-      heap.collect = listener;
-    },
+    pageBytes: () => heap.pages * 2 ** 20,
+    onCollected: (listener) => void listeners.push(listener),
+    beginShrinking: () => void heap.shrinks++,
     setFlag: (flag) => {
       heap.percent = Number(/^--heap-growing-percent=(\d+)$/.exec(flag)?.[1] ?? heap.percent);
     },
@@ -64,14 +69,35 @@ it.for([
   expect(heap.grow(20, 20)).toBe(usual);
 });
 
-it('returns freed buffers once after a collection, and only at rest', () => {
+it('shrinks a large heap at rest, and returns freed buffers once after that collection', () => {
   const heap = heapOf(300);
   heap.grow(10);
-  heap.collect();
-  heap.grow(0);
-  expect(heap.trims).toBe(0);
+  expect(heap.shrinks).toBe(0);
   heap.isBusy = false;
   heap.grow(0);
+  expect([heap.shrinks, heap.trims]).toEqual([1, 0]);
+  heap.collect();
+  vi.advanceTimersByTime(100_000);
+  expect([heap.shrinks, heap.trims]).toEqual([1, 1]);
+});
+
+it('shrinks again only after its pages have grown, and half a minute has passed', () => {
+  const heap = heapOf(300);
+  heap.isBusy = false;
   heap.grow(0);
-  expect(heap.trims).toBe(1);
+  heap.pages = 200;
+  heap.grow(0);
+  heap.pages = 270;
+  vi.advanceTimersByTime(25_000);
+  expect(heap.shrinks).toBe(1);
+  vi.advanceTimersByTime(5000);
+  expect(heap.shrinks).toBe(2);
+});
+
+it('leaves a small heap alone at rest', () => {
+  const heap = heapOf(80);
+  heap.isBusy = false;
+  heap.collect();
+  heap.grow(0);
+  expect([heap.shrinks, heap.trims]).toEqual([0, 0]);
 });

@@ -1,9 +1,10 @@
 /**
  * Sets how far the heap grows between full collections. By itself, V8 lets a large heap grow fourfold, and collects a
- * small one after every few large values. V8 still starts each collection, so they remain incremental
+ * small one after every few large values. At rest, a large heap shrinks. All collections are incremental
  * (docs/memory.md, "Resident memory").
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { beginShrinking } from '../../../platform/heap.js';
 import { machineBytes } from '../../../platform/memory.js';
 import { ampleBytes, isFlagFree, loadTrim } from './garbage.js';
 
@@ -25,8 +26,12 @@ const growths = {
 const evidenceBytes = 4 * mebibyte;
 const bufferWeight = 1 / 4;
 
-/** How often V8 looks for a low rate of allocation, to compact the heap and return its free pages. Its default is 8 s. */
-const shrinkDelayMs = 2000;
+/** At rest, a large heap shrinks if its pages have grown by this much. V8 waits for up to 30 s before it does that. */
+const shrinkBytesMin = 64 * mebibyte;
+const restingChecksMin = 4;
+
+/** The checks between two shrinks. Otherwise each short burst of writes could cost a full collection. */
+const shrinkChecksMin = 120;
 
 /** A node rests while its event loop is busy for less than this share of the time. */
 const restingShare = 0.1;
@@ -40,11 +45,14 @@ export interface HeapUse {
 /** The measurements of a process, and its controls. */
 export interface Heap {
   readonly use: () => HeapUse;
+  /** The size of the heap's pages, including their free space. */
+  readonly pageBytes: () => number;
   /** Whether the process has been nearly idle since the last call. */
   readonly hasRested: () => boolean;
   /** Calls back after each full collection. */
   readonly onCollected: (listener: () => void) => void;
   readonly setFlag: (flag: string) => void;
+  readonly beginShrinking: () => void;
   /** Returns the pages of freed buffers to the operating system. */
   readonly trim: () => void;
 }
@@ -62,6 +70,7 @@ const processHeap = (): Heap => {
         .reduce((sum, space) => sum + space.space_used_size, 0),
       bufferBytes: getHeapStatistics().external_memory,
     }),
+    pageBytes: () => getHeapStatistics().total_heap_size,
     hasRested: () => {
       const before = lastLoad;
       lastLoad = performance.eventLoopUtilization();
@@ -77,6 +86,7 @@ const processHeap = (): Heap => {
       registries.add(registry);
     },
     setFlag: (flag) => setFlagsFromString(flag),
+    beginShrinking,
     trim: () => {
       trim ??= loadTrim();
       trim?.(0);
@@ -103,39 +113,64 @@ const growthPercent = (load: Load, live: HeapUse, now: HeapUse): number => {
   return Math.round(100 * Math.max(share, bytesMin / oldBytes));
 };
 
-/** Watches `heap` until the process ends. */
-export const watchHeapGrowth = (heap: Heap): void => {
+/** Returns a check that adjusts V8's limit to the load. */
+const growthCheck = (heap: Heap): (() => void) => {
   let live = heap.use();
   let peakBufferBytes = 0;
   let load: Load = 'objects';
   let percent = 0;
-  let needsTrim = false;
   heap.onCollected(() => {
     live = heap.use();
     peakBufferBytes = 0;
-    needsTrim = percent > 0;
   });
-  const check = (): void => {
+  return () => {
     const { oldBytes, bufferBytes } = heap.use();
     peakBufferBytes = Math.max(peakBufferBytes, bufferBytes);
     const now = { oldBytes, bufferBytes: peakBufferBytes };
     load = loadOf(live, now) ?? load;
     const wanted = growthPercent(load, live, now);
-    if (wanted !== percent) {
-      percent = wanted;
-      heap.setFlag(`--heap-growing-percent=${percent}`);
-      if (percent > 0) heap.setFlag(`--memory-reducer-delay-ms=${shrinkDelayMs}`);
-    }
-    // Under load, the allocator would soon ask for the same pages again.
-    if (!heap.hasRested() || !needsTrim) return;
-    needsTrim = false;
-    heap.trim();
+    if (wanted !== percent) heap.setFlag(`--heap-growing-percent=${wanted}`);
+    percent = wanted;
   };
-  setInterval(check, periodMs).unref();
+};
+
+/** Returns a check that gives memory back at rest. Under load, the node would soon ask for the same pages again. */
+const restCheck = (heap: Heap): (() => void) => {
+  let leastPageBytes = 0;
+  let restingChecks = 0;
+  let checksSinceShrink = Infinity;
+  let needsTrim = false;
+  heap.onCollected(() => {
+    // Loading the allocator's call is not worth it for a node that has never been large.
+    needsTrim = leastPageBytes > 0;
+  });
+  return () => {
+    const pageBytes = heap.pageBytes();
+    leastPageBytes = Math.min(leastPageBytes, pageBytes);
+    restingChecks = heap.hasRested() ? restingChecks + 1 : 0;
+    checksSinceShrink++;
+    if (restingChecks < restingChecksMin) return;
+    if (needsTrim) heap.trim();
+    needsTrim = false;
+    const isDue = checksSinceShrink >= shrinkChecksMin && pageBytes - leastPageBytes >= shrinkBytesMin;
+    if (!isDue || heap.use().oldBytes < largeBytes) return;
+    heap.beginShrinking();
+    // The collection lowers this again when it ends.
+    leastPageBytes = pageBytes;
+    checksSinceShrink = 0;
+  };
+};
+
+/** Watches `heap` until the process ends. */
+export const watchHeapGrowth = (heap: Heap): void => {
+  const checks = [growthCheck(heap), restCheck(heap)];
+  setInterval(() => {
+    for (const check of checks) check();
+  }, periodMs).unref();
 };
 
 /** With less than ample memory, V8 chooses a small growth by itself, and `collectGarbageNear` guards the limit. */
 export const limitHeapGrowth = (): void => {
-  if (machineBytes() >= ampleBytes && ['heap-growing-percent', 'memory-reducer-delay-ms'].every(isFlagFree))
+  if (machineBytes() >= ampleBytes && ['heap-growing-percent', 'memory-saver-mode'].every(isFlagFree))
     watchHeapGrowth(processHeap());
 };
