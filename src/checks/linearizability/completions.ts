@@ -5,7 +5,7 @@
 import { TextError } from '../../text/text-error.js';
 import { type Edn, ednText } from './edn.js';
 import type { RecordedOperation } from './history.js';
-import { askingOps, type Value } from './value.js';
+import { askingOps, type Result, type Value } from './value.js';
 
 /** A completed call with the values of its two events, without their keys. */
 export interface Completion {
@@ -26,7 +26,10 @@ export class Completions {
   readonly #echoes = new Map<string, number[]>();
   /** The operations that have returned another value of their argument's kind, so that they report results. */
   readonly #reporting = new Set(neverEchoing);
-  readonly #choosing = new Set<string>();
+  /** The calls that had no value, and completed with one. */
+  readonly #valueless: number[] = [];
+  /** For each of the `choosingOps`, the results other than an echo that calls with a value have returned, such as `:ok`. */
+  readonly #acknowledgments = new Map<string, Set<Result>>();
 
   /** The operation with its answer. */
   answered(
@@ -35,18 +38,34 @@ export class Completions {
     time: number,
     result: Value,
   ): RecordedOperation {
-    const { client, calledAt, line } = operation;
-    const { op } = operation.call;
-    const isChosen = asked.tag === 'nil' && told.tag !== 'nil' && choosingOps.has(op);
-    if (isChosen) this.#choosing.add(op);
+    const { client, call, calledAt, line } = operation;
+    const { op } = call;
+    if (asked.tag === 'nil' && told.tag !== 'nil' && choosingOps.has(op)) this.#valueless.push(index);
     // Knossos copies a read's result into its invocation, so that value is no argument.
     else if (asked.tag !== 'nil' && !askingOps.has(op)) {
-      if (ednText(asked) === ednText(told)) this.#echoes.getOrInsertComputed(op, () => []).push(index);
+      const isEcho = ednText(asked) === ednText(told);
+      if (!isEcho && choosingOps.has(op)) this.#acknowledgments.getOrInsertComputed(op, () => new Set()).add(result);
+      if (isEcho) this.#echoes.getOrInsertComputed(op, () => []).push(index);
       // The pair of a `cas` is never a result, and the model refuses a completion with another pair.
       else if (asked.tag === told.tag && !('items' in asked)) this.#reporting.add(op);
     }
-    const call = isChosen ? { ...operation.call, args: [result] } : operation.call;
-    return { client, call, calledAt, answer: { time, result: isChosen ? null : result }, line };
+    return { client, call, calledAt, answer: { time, result }, line };
+  }
+
+  /**
+   * Gives each call without a value that of its completion, and returns the names of these operations. If `write 1` has
+   * returned `:ok`, then a `write nil` that returns `:ok` has written nil.
+   */
+  #choose(operations: (RecordedOperation | undefined)[]): Set<string> {
+    const choosing = new Set<string>();
+    for (const index of this.#valueless) {
+      const { client, call, calledAt, answer, line } = operations[index] as RecordedOperation;
+      if (answer === undefined || this.#acknowledgments.get(call.op)?.has(answer.result) === true) continue;
+      choosing.add(call.op);
+      const chosen = { ...call, args: [answer.result as Value] };
+      operations[index] = { client, call: chosen, calledAt, answer: { time: answer.time, result: null }, line };
+    }
+    return choosing;
   }
 
   /**
@@ -59,11 +78,12 @@ export class Completions {
         const { client, call, calledAt, answer, line } = operations[index] as RecordedOperation;
         operations[index] = { client, call, calledAt, answer: answer && { time: answer.time, result: null }, line };
       }
+    const choosing = this.#choose(operations);
     const unknown = operations.find(
       (one) =>
         one !== undefined &&
         one.answer === undefined &&
-        this.#choosing.has(one.call.op) &&
+        choosing.has(one.call.op) &&
         (one.call.args[0] ?? null) === null,
     );
     if (unknown !== undefined)

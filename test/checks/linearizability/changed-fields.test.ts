@@ -127,8 +127,18 @@ describe('a write that completes with another value', () => {
 
   it('is refused if it was called with a value, unless the reply is an acknowledgment', () => {
     expect(readAfter('3', '2', '3')).toBe('refused: write must return nil, true, "ok" or its argument, not 2');
-    expect(readAfter('false', 'true', 'false')).toMatch(/^refused/);
+    expect(readAfter('false', 'true', 'false')).toMatch(/^refused: write of false returns true, which may be/);
     for (const told of ['nil', 'true', ':ok', '"OK"']) expect(readAfter('3', told, '3')).toBe('linearizable');
+  });
+
+  it.each(['true', ':ok', '"OK"'])('has written nil if other writes are acknowledged with %s too', (told) => {
+    const steps: Step[] = [
+      ['write', 'nil', told],
+      ['read', 'nil', 'nil'],
+      ['write', '1', told],
+    ];
+    expect(verdict('register', inEdn(steps))).toBe('linearizable');
+    expect(verdict('register', inEdn(steps.with(1, ['read', 'nil', told])))).toBe('not');
   });
 
   it('makes a write without any value unreadable', () => {

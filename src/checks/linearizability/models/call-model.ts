@@ -92,8 +92,9 @@ export const readerOf =
     if (E.isLeft(output)) return output;
     const read = { op, output: output.right as Out };
     if (shape.result !== 'ack' || isError(result) || isAcknowledgment(call, result)) return E.right(read);
-    return E.right({
-      ...read,
-      unchecked: `${call.op} must return nil, true, "ok" or its argument, not ${valueText(result)}`,
-    });
+    const unchecked =
+      result === true
+        ? `${call.op} of false returns true, which may be an acknowledgment or the written value; return nil, "ok" or false`
+        : `${call.op} must return nil, true, "ok" or its argument, not ${valueText(result)}`;
+    return E.right({ ...read, unchecked });
   };
