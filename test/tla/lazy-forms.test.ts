@@ -5,7 +5,7 @@ import { optionalModules, standardModules } from '../../src/tla/library/modules.
 import type { Local } from '../../src/tla/modules/terms.js';
 import { asFunction } from '../../src/tla/values/expect.js';
 import { entriesOf, functionOfEntries, sequenceOf } from '../../src/tla/values/functions.js';
-import { cartesianProduct, functionSet, powerSet } from '../../src/tla/values/products.js';
+import { cartesianProduct, functionSet, powerSet, sequenceSet } from '../../src/tla/values/products.js';
 import { naturals, range } from '../../src/tla/values/ranges.js';
 import { filtered, has, setOf, unionOf } from '../../src/tla/values/sets.js';
 import { show } from '../../src/tla/values/show.js';
@@ -180,3 +180,33 @@ it.each(['the language', ...standardModules.keys(), ...optionalModules.keys()])(
     expect(Object.fromEntries(differences)).toEqual({});
   },
 );
+
+it('tests membership in a set that is built from a filter without listing the filter', () => {
+  let visits = 0;
+  const all = unionOf([range(1, 50_000), range(2, 100_000)]);
+  const counted = (): SetValue => filtered(all, () => ++visits > 0);
+  expect(has(sequenceSet(counted()), sequenceOf([7]))).toBe(true);
+  expect(has(cartesianProduct([naturals, counted()]), sequenceOf([0, 7]))).toBe(true);
+  expect(visits).toBe(4);
+});
+
+it('does not evaluate a filter in vain on an element for which it has no value', () => {
+  const messages = String.raw`{m \in [kind : {1}] \cup [kind : {2}, size : 1..3] : m.size > 1}`;
+  const tests = [2, 1].map((size) => String.raw`<<[kind |-> 2, size |-> ${size}]>> \in Seq(${messages})`);
+  expect(compiled('Naturals', 'x', tests).map((evaluate) => evaluate([0]))).toEqual([true, false]);
+});
+
+it('knows whether a set that is built from a filter and an infinite set is finite', () => {
+  const upTo = String.raw`{n \in 1..9 : n <= x}`;
+  const sets = [`Seq(${upTo})`, `[a : Nat, b : ${upTo}]`, `[${upTo} -> Nat]`, `[Nat -> ${upTo}]`];
+  const tests = compiled(
+    'Naturals',
+    'x',
+    sets.map((set) => `IsFiniteSet(${set})`),
+  );
+  expect([0, 1, 2].map((x) => tests.map((evaluate) => evaluate([x])))).toEqual([
+    [true, true, true, true],
+    [false, false, false, true],
+    [false, false, false, false],
+  ]);
+});

@@ -12,9 +12,9 @@ import {
   isSubset,
   lazySet,
   sizeMaxOf,
+  sizeUpTo,
   sortedSet,
   streamOf,
-  withExactSize,
 } from './sets.js';
 import { brief } from './show.js';
 import { elementsMax, functionFrom, itemsOf, type SetRule, SetValue, type Value, ValueError } from './value.js';
@@ -24,10 +24,9 @@ const checkCount = (count: number, show: () => string): void => {
     throw new ValueError(`the set ${show()} cannot be enumerated: it has more than ${elementsMax} elements`);
 };
 
-/** A set that is built from an infinite part is still finite if another part is empty, so their sizes must be known. */
-const settleSizes = (parts: readonly SetValue[]): void => {
-  if (parts.some((part) => !Number.isFinite(sizeMaxOf(part)))) parts.forEach(withExactSize);
-};
+const mayBeInfinite = (set: SetValue): boolean => !Number.isFinite(sizeMaxOf(set));
+
+const isInfinite = (set: SetValue): boolean => mayBeInfinite(set) && isSizeExact(set);
 
 /** `size`, which may have overflowed although every part is finite. */
 const sizeFrom = (size: number, parts: readonly SetValue[]): number =>
@@ -189,17 +188,19 @@ class FunctionRule implements SetRule {
 }
 
 const productOn = (domain: SetValue, ranges: readonly SetValue[], show: () => string): SetValue => {
-  settleSizes(ranges);
+  // A product with an infinite range is still empty if another range is.
+  const counts = ranges.some(mayBeInfinite) ? ranges.map((set) => sizeUpTo(set, 1)) : [];
   const sizes = ranges.map(sizeMaxOf);
   return lazySet(
     new FunctionRule(domain, (i) => ranges[i] as SetValue, {
-      sizeMax: sizes.includes(0)
-        ? 0
-        : sizeFrom(
-            sizes.reduce((a, b) => a * b, 1),
-            ranges,
-          ),
-      isSizeExact: ranges.every(isSizeExact),
+      sizeMax:
+        sizes.includes(0) || counts.includes(0)
+          ? 0
+          : sizeFrom(
+              sizes.reduce((a, b) => a * b, 1),
+              ranges,
+            ),
+      isSizeExact: ranges.every(isSizeExact) || (ranges.some(isInfinite) && !counts.includes(undefined)),
       show,
     }),
   );
@@ -219,27 +220,31 @@ export const recordSet = (fields: SetValue, ranges: readonly Value[]): SetValue 
 export const functionSet = (from: Value, to: Value): SetValue => {
   const domain = asSet(from);
   const values = asSet(to);
-  settleSizes([domain, values]);
   const show = (): string => `[${brief(domain)} -> ${brief(values)}]`;
+  const rule = (sizeMax: number, isExact: boolean): SetValue =>
+    lazySet(new FunctionRule(domain, () => values, { sizeMax, isSizeExact: isExact, show }));
+  // Even with an infinite part, an empty domain has only one function, and a single value only the constant one.
+  if (mayBeInfinite(values) && sizeUpTo(domain, 1) === 0) return sortedSet([sequenceOf([])]);
+  if (isInfinite(values) && sizeUpTo(domain, 1) === 1) return rule(Number.POSITIVE_INFINITY, true);
+  const count = isInfinite(domain) ? sizeUpTo(values, 2) : undefined;
+  if (count !== undefined) return rule(count < 2 ? count : Number.POSITIVE_INFINITY, true);
   // The domain's size is an upper bound. If the domain turns out empty, the empty function is an element.
   const base = isSizeExact(domain) ? sizeMaxOf(values) : Math.max(1, sizeMaxOf(values));
-  return lazySet(
-    new FunctionRule(domain, () => values, {
-      sizeMax: base === 1 ? 1 : sizeFrom(base ** sizeMaxOf(domain), [domain, values]),
-      isSizeExact: isSizeExact(domain) && isSizeExact(values),
-      show,
-    }),
+  return rule(
+    base === 1 ? 1 : sizeFrom(base ** sizeMaxOf(domain), [domain, values]),
+    isSizeExact(domain) && isSizeExact(values),
   );
 };
 
 /** `Seq(value)`. */
 export const sequenceSet = (value: Value): SetValue => {
-  const base = withExactSize(asSet(value));
-  if (sizeMaxOf(base) === 0) return sortedSet([sequenceOf([])]);
+  const base = asSet(value);
+  const count = sizeUpTo(base, 1);
+  if (count === 0) return sortedSet([sequenceOf([])]);
   return lazySet({
     sizeMax: Number.POSITIVE_INFINITY,
     // A large filter may be empty, and the only sequence is then the empty one.
-    isSizeExact: isSizeExact(base),
+    isSizeExact: count !== undefined,
     has: (sequence) => {
       const f = toFunction(sequence);
       if (f === undefined) return foreignMember(sequence, 'a set of sequences');

@@ -71,10 +71,27 @@ export const has = (set: SetValue, value: Value): boolean => {
 const listedSizeMax = 2 ** 18;
 const visitsMax = 2 ** 25;
 
-/** The set, listed if only a small upper bound of its size is known. It may then turn out to be empty. */
-export const withExactSize = (set: SetValue): SetValue => {
-  if (!isSizeExact(set) && sizeMaxOf(set) <= listedSizeMax) itemsOf(set);
-  return set;
+/** The elements in any order, perhaps repeated. It avoids listing the set, which would make later filters of it eager. */
+const visitsOf = (set: SetValue): IteratorObject<Value> =>
+  Iterator.from(sizeMaxOf(set) === 0 ? [] : (set.rule?.visit?.() ?? set.rule?.stream?.() ?? itemsOf(set)));
+
+/**
+ * The number of elements, counted up to 1 or 2. `undefined` if that is too costly or fails. It stops early, because a
+ * type invariant may build its filter in every state.
+ */
+export const sizeUpTo = (set: SetValue, limit: 1 | 2): number | undefined => {
+  const sizeMax = sizeMaxOf(set);
+  if (isSizeExact(set) || sizeMax === 0) return Math.min(sizeMax, limit);
+  if (sizeMax > listedSizeMax) return undefined;
+  try {
+    const first = visitsOf(set).find(() => true);
+    if (first === undefined) return 0;
+    return limit === 2 && visitsOf(set).some((item) => compare(item, first) !== 0) ? 2 : 1;
+  } catch (error) {
+    // A filter may have no value for an element that no test of membership asks about.
+    if (error instanceof ValueError) return undefined;
+    throw error;
+  }
 };
 
 function* boundedStream(rule: SetRule): Generator<Value> {
@@ -167,6 +184,7 @@ export const unionOf = (values: readonly Value[]): SetValue => {
     isSizeExact: false,
     has: (value) => sets.some((set) => has(set, value)),
     list: () => allElements(sets),
+    visit: () => sets.values().flatMap(visitsOf),
     show: () => `(${sets.map(brief).join(' \\cup ')})`,
   });
 };
@@ -199,6 +217,7 @@ export const filtered = (value: Value, keeps: (item: Value) => boolean): SetValu
       return kept;
     },
     stream,
+    visit: () => visitsOf(set).filter((item) => keeps(item)),
     show: () => `{x \\in ${brief(set)} : ...}`,
   });
 };

@@ -84,6 +84,8 @@ export interface SetRule {
   list(): readonly Value[];
   /** The same elements, one at a time. */
   stream?(): Iterable<Value>;
+  /** The elements in any order, perhaps repeated, without listing the sets that this one is built from. */
+  visit?(): Iterable<Value>;
   /** For sampling a finite set without listing it: the number of elements, and the element at an index of `list`. */
   count?(): bigint;
   at?(index: bigint): Value;
