@@ -28,7 +28,7 @@ export class Completions {
   readonly #reporting = new Set(neverEchoing);
   /** The calls that had no value, and completed with one. */
   readonly #valueless: number[] = [];
-  /** For each of the `choosingOps`, the results other than an echo that calls with a value have returned, such as `:ok`. */
+  /** What each of the `choosingOps` has returned for a value, apart from echoes. An example is `:ok`. */
   readonly #acknowledgments = new Map<string, Set<Result>>();
 
   /** The operation with its answer. */

@@ -71,7 +71,7 @@ export const has = (set: SetValue, value: Value): boolean => {
 const listedSizeMax = 2 ** 18;
 const visitsMax = 2 ** 25;
 
-/** The elements in any order, perhaps repeated. It avoids listing the set, which would make later filters of it eager. */
+/** The elements in any order, perhaps repeated. Listing the set instead would make later filters of it eager. */
 const visitsOf = (set: SetValue): IteratorObject<Value> =>
   Iterator.from(sizeMaxOf(set) === 0 ? [] : (set.rule?.visit?.() ?? set.rule?.stream?.() ?? itemsOf(set)));
 
