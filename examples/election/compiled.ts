@@ -76,4 +76,5 @@ export const compiled = {
       take: {  },
     };
   },
+  outline: {"constants":{"Nodes":{"use":"set","default":"nodes"},"Quorums":{"use":"quorums","default":"majorities"}},"channels":{"votes":{"element":{"kind":"record","forms":[{"voter":{"kind":"opaque"},"candidate":{"kind":"opaque"},"term":{"kind":"integer"}}]},"senderFields":["voter"],"isOfEnvironment":false,"isRead":false},"wins":{"element":{"kind":"record","forms":[{"term":{"kind":"integer"},"node":{"kind":"opaque"}}]},"senderFields":["node"],"isOfEnvironment":false,"isRead":false}},"variables":{"voted":{"kind":"integer"},"tally":{"kind":"set","of":{"kind":"record","forms":[{"voter":{"kind":"opaque"},"candidate":{"kind":"opaque"},"term":{"kind":"integer"}}]}}}},
 };

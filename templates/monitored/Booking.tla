@@ -1,10 +1,11 @@
 ---- MODULE Booking ----
 \* A node votes for one guest per seat, and a ticket needs the votes of a quorum. No seat has two guests.
 EXTENDS Naturals
-CONSTANTS Nodes, Guests, Quorums
+CONSTANTS Nodes, Guests, Quorums, None
 ASSUME Quorums \subseteq SUBSET Nodes /\ \A P, Q \in Quorums : P \cap Q # {}
-VARIABLES votes, tickets, voted, tally
-vars == <<votes, tickets, voted, tally>>
+ASSUME None \notin Guests
+VARIABLES votes, tickets, voted
+vars == <<votes, tickets, voted>>
 
 \* A channel is the set of all packets of one kind that were ever sent.
 Channels == <<votes, tickets>>
@@ -13,31 +14,25 @@ Ticket == [seat : Nat, guest : Guests]
 
 \* A variable that is a function of Nodes is local: node n reads and writes only v[n].
 Init == /\ votes = {} /\ tickets = {}
-        /\ voted = [n \in Nodes |-> [seat \in Nat |-> {}]]
-        /\ tally = [n \in Nodes |-> [seat \in Nat |-> {}]]
+        /\ voted = [n \in Nodes |-> [seat \in Nat |-> None]]
 
 \* Sends the packet m. A node may repeat its vote.
 Cast(n, m) ==
   /\ m.voter = n
-  /\ voted[n][m.seat] \subseteq {m.guest}
-  /\ voted' = [voted EXCEPT ![n][m.seat] = {m.guest}]
+  /\ voted[n][m.seat] \in {None, m.guest}
+  /\ voted' = [voted EXCEPT ![n][m.seat] = m.guest]
   /\ votes' = votes \cup {m}
-  /\ UNCHANGED <<tickets, tally>>
+  /\ UNCHANGED tickets
 
-\* Receives the packet m. A guard may not read a channel, so the node keeps a copy.
-Count(n, m) ==
-  /\ tally' = [tally EXCEPT ![n][m.seat] = @ \cup {m}]
-  /\ UNCHANGED <<votes, tickets, voted>>
-
-Backs(S, m) == \E Q \in Quorums : \A a \in Q : [voter |-> a, seat |-> m.seat, guest |-> m.guest] \in S
+\* A guard may ask whether packets exist. A monitor looks for them among those that its node has received.
+Backed(m) == \E Q \in Quorums : \A a \in Q : [voter |-> a, seat |-> m.seat, guest |-> m.guest] \in votes
 
 Issue(n, m) ==
-  /\ Backs(tally[n][m.seat], m)
+  /\ Backed(m)
   /\ tickets' = tickets \cup {m}
-  /\ UNCHANGED <<votes, voted, tally>>
+  /\ UNCHANGED <<votes, voted>>
 
 Next == \E n \in Nodes : \/ \E m \in Vote : Cast(n, m)
-                         \/ \E m \in votes : Count(n, m)
                          \/ \E m \in Ticket : Issue(n, m)
 Spec == Init /\ [][Next]_vars
 
@@ -45,12 +40,10 @@ Safety == \A a, b \in tickets : a.seat = b.seat => a.guest = b.guest
 
 \* Inference starts from the set of each variable.
 TypeOK == /\ votes \subseteq Vote /\ tickets \subseteq Ticket
-          /\ voted \in [Nodes -> [Nat -> SUBSET Guests]]
-          /\ tally \in [Nodes -> [Nat -> SUBSET votes]]
-
+          /\ voted \in [Nodes -> [Nat -> Guests \cup {None}]]
 \* BEGIN INFERRED LEMMAS. "ironkeel prove --infer --write" replaces them.
-VotesImpliesVoted == \A m \in votes : m.guest \in voted[m.voter][m.seat] /\ voted[m.voter][m.seat] \subseteq {m.guest}
-TicketsImpliesBacks == \A m \in tickets : Backs(votes, m)
-Inv == TypeOK /\ Safety /\ VotesImpliesVoted /\ TicketsImpliesBacks
+VotesImpliesVoted == \A m \in votes : m.guest = voted[m.voter][m.seat]
+TicketsImpliesBacked == \A m \in tickets : Backed(m)
+Inv == TypeOK /\ Safety /\ VotesImpliesVoted /\ TicketsImpliesBacked
 \* END INFERRED LEMMAS
 ====

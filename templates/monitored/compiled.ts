@@ -3,9 +3,9 @@
 // prettier-ignore
 export const compiled = {
   name: 'Booking',
-  version: '29360e4ac043aab1',
-  digest: '4b97bde9273c900f',
-  keys: [],
+  version: '49d33fae3f535c98',
+  digest: 'c3458f0d87d7b8e1',
+  keys: ["seat"],
   create: (n, K, { same, set }) => {
     const Table = set([]).constructor;
     class Undefined extends Error {}
@@ -43,37 +43,27 @@ export const compiled = {
       const store = (f, edits) => { for (const [field, { value, isInitial }] of edits) if (isInitial) delete f[field]; else f[field] = value; };
       return { at, edit, store };
     };
+    if (!(isScalar(K.None) || isSet(K.None) || isRecord(K.None))) fail('the link to Booking must supply None as a Boolean, integer, string, record or linked.set');
     if (!(typeof K.Nodes === 'function')) fail('the link to Booking must supply Nodes as a function that tests membership');
     if (!(typeof K.Guests === 'function')) fail('the link to Booking must supply Guests as a function that tests membership');
     if (!(typeof K.Quorums?.within === 'function')) fail('the link to Booking must supply Quorums as an object with the method within');
-    const voted$sparse = sparse((seat$1) => (Number.isSafeInteger(seat$1) && seat$1 >= 0), (seat$1) => set([]));
-    const tally$sparse = sparse((seat$1) => (Number.isSafeInteger(seat$1) && seat$1 >= 0), (seat$1) => set([]));
+    const voted$sparse = sparse((seat$1) => (Number.isSafeInteger(seat$1) && seat$1 >= 0), (seat$1) => defined(K.None));
     const S = {
       voted: {},
-      tally: {},
+      votes: set([]),
     };
     const Cast$ = (m$1) => {
       let at;
       try {
-        at = "Cast, Booking.tla:39:38: m \\in Vote";
+        at = "Cast, Booking.tla:35:38: m \\in Vote";
         if (!(fieldCount(m$1) === 3 && m$1.voter !== undefined && asBoolean(apply(K.Nodes, m$1.voter)) && m$1.seat !== undefined && (Number.isSafeInteger(m$1.seat) && m$1.seat >= 0) && m$1.guest !== undefined && asBoolean(apply(K.Guests, m$1.guest)))) return at;
         at = "Cast, Booking.tla:21:6: m.voter = n";
         if (!same((asRecord(m$1).voter ?? missing()), n)) return at;
-        at = "Cast, Booking.tla:22:6: voted[n][m.seat] \\subseteq {m.guest}";
-        if (!(!asSet(voted$sparse.at(S.voted, (asRecord(m$1).seat ?? missing()))).some((x$2) => !set([(asRecord(m$1).guest ?? missing())]).has(x$2)))) return at;
-        at = "Cast, Booking.tla:23:6: voted' = [voted EXCEPT ![n][m.seat] = {m.guest}]";
-        const voted$new = new Map(); voted$sparse.edit(S.voted, voted$new, (asRecord(m$1).seat ?? missing()), (old$3) => set([(asRecord(m$1).guest ?? missing())]));
+        at = "Cast, Booking.tla:22:6: voted[n][m.seat] \\in {None, m.guest}";
+        if (!set([defined(K.None), (asRecord(m$1).guest ?? missing())]).has(voted$sparse.at(S.voted, (asRecord(m$1).seat ?? missing())))) return at;
+        at = "Cast, Booking.tla:23:6: voted' = [voted EXCEPT ![n][m.seat] = m.guest]";
+        const voted$new = new Map(); voted$sparse.edit(S.voted, voted$new, (asRecord(m$1).seat ?? missing()), (old$2) => (asRecord(m$1).guest ?? missing()));
         voted$sparse.store(S.voted, voted$new);
-      } catch (error) {
-        return undefinedAt(at, error);
-      }
-    };
-    const Count$ = (m$1) => {
-      let at;
-      try {
-        at = "Count, Booking.tla:29:6: tally' = [tally EXCEPT ![n][m.seat] = @ \\cup {m}]";
-        const tally$new = new Map(); tally$sparse.edit(S.tally, tally$new, (asRecord(m$1).seat ?? missing()), (old$2) => set([...asSet(old$2).toJSON(), ...[m$1]]));
-        tally$sparse.store(S.tally, tally$new);
       } catch (error) {
         return undefinedAt(at, error);
       }
@@ -81,19 +71,21 @@ export const compiled = {
     const Issue$ = (m$1) => {
       let at;
       try {
-        at = "Issue, Booking.tla:41:38: m \\in Ticket";
+        at = "Issue, Booking.tla:36:38: m \\in Ticket";
         if (!(fieldCount(m$1) === 2 && m$1.seat !== undefined && (Number.isSafeInteger(m$1.seat) && m$1.seat >= 0) && m$1.guest !== undefined && asBoolean(apply(K.Guests, m$1.guest)))) return at;
-        at = "Issue, Booking.tla:35:6: Backs(tally[n][m.seat], m)";
-        if (!asBoolean(defined(K.Quorums).within((a$2) => asSet(tally$sparse.at(S.tally, (asRecord(m$1).seat ?? missing()))).has(({ voter: a$2, seat: (asRecord(m$1).seat ?? missing()), guest: (asRecord(m$1).guest ?? missing()) }))))) return at;
+        at = "Issue, Booking.tla:31:6: Backed(m)";
+        if (!asBoolean(defined(K.Quorums).within((a$2) => S.votes.has(({ voter: a$2, seat: (asRecord(m$1).seat ?? missing()), guest: (asRecord(m$1).guest ?? missing()) }))))) return at;
       } catch (error) {
         return undefinedAt(at, error);
       }
     };
     return {
       variables: S,
-      hear: { votes: [Count$] },
+      hear: {  },
       say: { votes: [Cast$], tickets: [Issue$] },
       take: {  },
+      keep: { votes: () => true },
     };
   },
+  outline: {"constants":{"None":{"use":"value","default":"placeholder"},"Nodes":{"use":"set","default":"nodes"},"Guests":{"use":"set","default":"anyValue"},"Quorums":{"use":"quorums","default":"majorities"}},"channels":{"votes":{"element":{"kind":"record","forms":[{"voter":{"kind":"opaque"},"seat":{"kind":"integer"},"guest":{"kind":"opaque"}}]},"senderFields":["voter"],"isOfEnvironment":false,"isRead":true},"tickets":{"element":{"kind":"record","forms":[{"seat":{"kind":"integer"},"guest":{"kind":"opaque"}}]},"senderFields":[],"isOfEnvironment":false,"isRead":false}},"variables":{"voted":{"kind":"function","from":{"kind":"integer"},"to":{"kind":"nullable","of":{"kind":"opaque"},"placeholder":{"constant":"None"}}}}},
 };

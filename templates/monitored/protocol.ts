@@ -17,19 +17,25 @@ export interface Constants {
   readonly nodes: readonly EndPoint[];
 }
 
+interface Vote {
+  readonly voter: EndPoint;
+  readonly seat: number;
+  readonly guest: string;
+}
+
 export interface Node extends Constants {
   readonly me: EndPoint;
   /** For each seat, the guest that this node has voted for. */
   readonly voted: PersistentMap<number, string>;
   /** For each seat, the votes that this node has received. */
-  readonly tally: PersistentMap<number, readonly { readonly voter: EndPoint; readonly guest: string }[]>;
+  readonly votes: PersistentMap<number, readonly Vote[]>;
 }
 
 const init = ({ nodes }: Constants, me: EndPoint): Node => ({
   me,
   nodes,
   voted: PersistentMap.empty(),
-  tally: PersistentMap.empty(),
+  votes: PersistentMap.empty(),
 });
 
 const to = (s: Node, target: EndPoint, message: Message) => ({ source: s.me, target, message });
@@ -51,9 +57,9 @@ export const protocol = protocolOf('NAME', init, {
   count: on('vote', (s, { source: voter, message }) => {
     if (!s.nodes.includes(voter)) return undefined;
     const { client, seqno, seat, guest } = message.request;
-    const others = (s.tally.get(seat) ?? []).filter((vote) => vote.voter !== voter);
-    const votes = [...others, { voter, guest: message.guest }];
-    const state = { ...s, tally: s.tally.set(seat, votes) };
+    const others = (s.votes.get(seat) ?? []).filter((vote) => vote.voter !== voter);
+    const votes = [...others, { voter, seat, guest: message.guest }];
+    const state = { ...s, votes: s.votes.set(seat, votes) };
     const inFavor = votes.filter((vote) => vote.guest === guest).length;
     if (2 * inFavor > s.nodes.length)
       return { state, sends: [to(s, client, { tag: 'bookReply', seqno, result: { seat, guest } })] };

@@ -83,10 +83,12 @@ describe('in a project', () => {
       code: 2,
       stderr: expect.stringContaining('is not the monitor of Election'),
     });
-    edit('Election.tla', 'Elects(tally[n], m)', 'Elects(votes, m)');
+    edit('Election.tla', 'Elects(tally[n], m)', '~Elects(votes, m)');
     const { code, stderr } = await compile();
     expect(code).toBe(2);
-    expect(stderr).toMatch(/Election\.tla:\d+:\d+: this reads the channel votes\. This breaks locality rule 2/);
+    expect(stderr).toMatch(
+      /Election\.tla:\d+:\d+: a packet of votes that the node has not received .* This breaks locality rule 2/,
+    );
   });
 
   it('prove fails while the generated file is stale, or the module is no longer local', async () => {
@@ -96,8 +98,21 @@ describe('in a project', () => {
     expect(lastJson(stale.stdout)).toMatchObject({ result: 'refused', reason: expect.stringContaining('is stale') });
     await compile();
     expect((await proveFile()).code).toBe(0);
-    edit('Election.tla', 'Elects(tally[n], m)', 'Elects(votes, m)');
+    edit('Election.tla', 'Elects(tally[n], m)', '~Elects(votes, m)');
     expect(await proveFile()).toMatchObject({ code: 2, stderr: expect.stringContaining('locality rule 2') });
+  });
+
+  it('prove accepts a monitor without an outline, but no other outline', async () => {
+    const generated = readFileSync(at('compiled.ts'), 'utf8');
+    bench.file('compiled.ts', generated.replace(/^ {2}outline: .*\n/m, ''));
+    expect((await proveFile()).code).toBe(0);
+    bench.file('compiled.ts', generated);
+    const running = compileMonitor(at('Election.tla'));
+    expect(staleMonitorOf(at('Election.tla'), [], running)).toBeUndefined();
+    edit('Election.tla', '====', 'ASSUME \\A Q \\in Quorums : Q = Nodes\n====');
+    expect((await proveFile()).code).toBe(2);
+    await compile();
+    expect(staleMonitorOf(at('Election.tla'), [], running)).toContain("The system's monitor is stale");
   });
 
   it('prove fails if the output of a build is stale', async () => {

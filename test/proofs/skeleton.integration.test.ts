@@ -34,14 +34,13 @@ it('the template is proved, and the guide shows its files', async () => {
   for (const name of ['monitor.ts', 'system.ts']) expect(guide).toContain(own(name).replace(/.*\n/, ''));
 });
 
-it("the skeleton has the module's names and types, and a configuration that the model checker takes", async () => {
+it("the skeleton has the module's names, and a configuration that the model checker takes", async () => {
   expect((await compile('--monitor')).code).toBe(0);
   for (const part of [
-    "decisions: { tx: number; type: 'commit' | 'abort' };",
-    'heard: ReadonlyMap<number, ReadonlyMap<EndPoint, boolean>>;',
-    'Nodes: nodes,',
+    "Coordinator: todo('the constant Coordinator')",
+    '// decisions: { TAG: (message) => ({ tx: ..., type: ... }) },',
     "linked.take('Forget', t)",
-    "outcome: todo('the variable outcome')",
+    '// outcome: (state) => ...,',
   ])
     expect(read('monitor.ts')).toContain(part);
   expect(read('Commit.cfg')).toMatch(/Coordinator = a .*Nat = \{1\} .*INVARIANTS TypeOK Inv Safety /s);
@@ -64,22 +63,29 @@ Spec == Init /\ [][Next]_<<wire, seen>>
 TypeOK == seen \in [Nodes -> SUBSET wire]
 ====`;
 
-it("the configuration satisfies the module's assumptions, and adopt gets types that it can return", async () => {
+it("the configuration satisfies the module's assumptions", async () => {
   bench.file('Settings.tla', settings);
   expect((await bench.run('compile', at('Settings.tla'), '--monitor', '--skeleton')).code).toBe(0);
   expect((await bench.run('explore', at('Settings.tla'))).stdout).toContain('0 violations; complete');
-  // Only `packet` has `linked.set`.
-  expect(read('monitor.ts')).toMatch(/wire: .*to: ReturnType<.*votes: Record<`#\$\{number\}`, boolean>/);
-  expect(read('monitor.ts')).toMatch(/seen: .*to: ReadonlyArray<.*votes: ReadonlyMap<number, boolean>/);
 });
 
-it('the skeleton of a log makes its sequences, and bounds them for the model checker', async () => {
+it('the skeleton of a log bounds its sequences for the model checker', async () => {
   const log = readFileSync(new URL('../tla/monitor/Log.tla', import.meta.url), 'utf8');
   bench.file('Log.tla', log.replace('====', 'ShortSeq(S) == UNION {[1..k -> S] : k \\in 0..2}\n===='));
   expect((await bench.run('compile', at('Log.tla'), '--monitor', '--skeleton')).code).toBe(0);
-  expect(read('monitor.ts')).toContain("copies: { log: ReturnType<Linked<Types>['sequence']> };");
-  expect(read('monitor.ts')).toContain('adopt: (state, linked): Variables');
   expect((await bench.run('explore', at('Log.tla'))).stdout).toContain('0 violations; complete');
+});
+
+it('check names a constant that the link does not supply, before it runs anything', async () => {
+  for (const file of ['compiled.ts', 'monitor.ts']) cpSync(join(template, file), at(file));
+  const link = read('monitor.ts').replace('export const monitor', 'const link');
+  const constants = '(linked) => ({ ...link.constants(linked), None: null })';
+  bench.file('monitor.ts', `${link}export const monitor = { ...link, constants: ${constants} };`);
+  expect(await bench.start('check', at('system.ts')).ended).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('the link to Booking must supply None as'),
+  });
 });
 
 it('the generator overwrites no file', async () => {
@@ -110,7 +116,7 @@ it.runIf(isCampaign)('an unedited skeleton type-checks, and its system does not 
   expect({ status: tsc.status, stdout: tsc.stdout }).toEqual({ status: 0, stdout: '' });
   const { code, stdout, stderr } = await bench.start('check', at('system.ts'), '--seconds', '1').ended;
   expect(code).not.toBe(0);
-  expect(stdout + stderr).toContain('does not give the constant Coordinator yet');
+  expect(stdout + stderr).toContain('no message is named like the channel');
 });
 
 it.runIf(isCampaign)('two-phase commit, as it is usually written, is proved', async () => {

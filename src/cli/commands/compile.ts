@@ -61,7 +61,7 @@ const compileMonitor = async (file: string, flags: CompileFlags): Promise<void> 
   if (!json && rewritten && rewritten.length > 0)
     process.stdout.write(`Wrote the UNCHANGED lists of ${rewritten.join(', ')} in ${file}.\n`);
   const { path, monitor } = await withSpecErrors(file, () => generateMonitor(file, flags.out, flags.library));
-  const { code, version, ...names } = monitor;
+  const { code, version, outline, ...names } = monitor;
   write(dirname(path), path, code);
   if (!json) process.stdout.write(describeMonitor(path, monitor));
   const skeleton =

@@ -39,6 +39,22 @@ export const tagsOf = (...schemas: readonly Schema<unknown>[]): readonly string[
   return tags;
 };
 
+/** The names of each message's fields, by tag. A message that is no plain struct has none. Throws as `tagsOf` does. */
+export const fieldsByTag = (described: Schema<unknown>): ReadonlyMap<string, readonly string[]> => {
+  const ofStructs = new Map<unknown, readonly string[]>();
+  let members: Members = {};
+  guardOf((S) => {
+    const struct = (fields: Members): unknown => {
+      const result = S.struct(fields as never);
+      ofStructs.set(result, Object.keys(fields));
+      return result;
+    };
+    members = joinedMembers({ ...S, struct } as typeof S, [described]);
+    return S.boolean;
+  });
+  return new Map(Object.entries(members).map(([tag, member]) => [tag, ofStructs.get(member) ?? []]));
+};
+
 /**
  * One schema with the messages of all `schemas`, each of which is a sum over `tag`. A message is numbered by its
  * position, so the first schema keeps its wire form, and only the last can grow without changing the others. Throws a

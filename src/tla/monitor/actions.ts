@@ -104,7 +104,7 @@ export const actionCode = (to: Expressions, action: Action, effects: Effects, se
     const set = effects.receives === undefined ? domain : sentFrom;
     return set ? [at(set, `${local.name} \\in `), `if (!${to.member(names[i] as string, set)}) return at;`] : [];
   });
-  const guards = effects.guards.flatMap((guard) => [at(guard), `if (!${to.as('Boolean', guard)}) return at;`]);
+  const guards = effects.guards.flatMap((guard) => [at(guard), `if (!${to.guard(guard)}) return at;`]);
   const writes = effects.writes.map((write) => ({ place: at(write.conjunct), ...writeCode(to, write) }));
   // Every new value is computed before any is stored, because each reads the old state and may turn out undefined.
   const values = writes.flatMap(({ place, compute }) => [place, compute]);

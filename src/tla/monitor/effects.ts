@@ -2,6 +2,7 @@
 import { argOf, type Term } from '../modules/terms.js';
 import { type Update, updatesOf } from './functions.js';
 import type { Action } from './local-module.js';
+import { channelsReadBy } from './received.js';
 import { misshapen, notLocal, type Role, roleRemedy } from './refusals.js';
 import { bare, constantOf, isLocal, nativeOf, opened, partsOf, primeIn, variableOf } from './shapes.js';
 
@@ -22,7 +23,11 @@ export interface Effects {
   readonly sends: string | undefined;
   /** The channel from which the action takes its argument. */
   readonly receives: string | undefined;
+  /** The channels that its guards read. */
+  readonly reads: readonly string[];
 }
+
+export type Step = Action & Effects;
 
 type Roles = ReadonlyMap<string, Role>;
 
@@ -125,5 +130,5 @@ export const effectsOf = (action: Action, roles: Roles): Effects => {
   for (const variable of roles.keys())
     if (!assigned.has(variable))
       misshapen(action.call, `${action.name} does not assign ${variable}; add it to UNCHANGED, or pass --unchanged`);
-  return { guards, writes, sends, receives };
+  return { guards, writes, sends, receives, reads: guards.flatMap((guard) => channelsReadBy(guard, roles)) };
 };

@@ -1,7 +1,8 @@
 /**
  * Translates expressions over one node's state to JavaScript. There is no translation for another node's state, a
- * channel or a ghost, so this is also the check of what an action reads.
+ * ghost, or a channel outside a guard, so this is also the check of what an action reads.
  */
+import type { ConstantUse } from '../../refinement/monitor/outline.js';
 import { argOf, type Local, type Term, type TermOf } from '../modules/terms.js';
 import type { Code, Kind } from './code.js';
 import { functionCode, refuseInfinite } from './functions.js';
@@ -23,9 +24,6 @@ import {
   textOf,
   variableOf,
 } from './shapes.js';
-
-/** What the link must supply for a constant. */
-export type ConstantUse = 'value' | 'set' | 'function' | 'quorums' | 'elements' | 'sequence';
 
 /** What a translation finds out about the whole module. If it adds to this, its code is void and must be made again. */
 export interface Findings {
@@ -75,6 +73,7 @@ export class Expressions {
   readonly #locals = new Map<Local, Code>();
   #node: Local | undefined;
   #names = 0;
+  #isInGuard = false;
 
   constructor(roles: ReadonlyMap<string, Role>, findings: Findings = noFindings()) {
     this.#roles = roles;
@@ -97,9 +96,10 @@ export class Expressions {
     return this.findings.hasSequences;
   }
 
-  /** The fields by which the code selects records, the best index first. */
-  get keys(): readonly string[] {
-    return [...this.#lookups].sort((a, b) => b[1] - a[1]).map(([field]) => field);
+  /** The fields by which the code selects records, the best index first. `spares` follow those that it gains from. */
+  keysWith(spares: readonly string[]): readonly string[] {
+    const counts = new Map([...spares.map((field) => [field, 0] as const), ...this.#lookups]);
+    return [...counts].sort((a, b) => b[1] - a[1]).map(([field]) => field);
   }
 
   /** Starts a function in which `node` is the monitor's own node. */
@@ -113,6 +113,14 @@ export class Expressions {
   bind(local: Local, code: Code = { text: `${local.name.replace(/^\d/, '_$&')}$${++this.#names}` }): string {
     this.#locals.set(local, code);
     return code.text;
+  }
+
+  /** The test of a guard that has passed `channelsReadBy`. A channel stands for the packets that the node has received. */
+  guard(term: Term): string {
+    this.#isInGuard = true;
+    const test = this.as('Boolean', term);
+    this.#isInGuard = false;
+    return test;
   }
 
   as(kind: Kind, term: Term): string {
@@ -279,6 +287,8 @@ export class Expressions {
 
   #call(term: TermOf<'call'>): Code {
     const variable = variableOf(term);
+    if (this.#isInGuard && this.#roles.get(variable ?? '') === 'channel')
+      return { text: `S.${variable}`, kind: 'Set', isLive: true };
     if (variable !== undefined) return this.#refuseReading(term, variable);
     const name = nativeOf(term);
     const left = argOf(term, 0);
@@ -338,7 +348,7 @@ export class Expressions {
     if (role === 'local') return notLocal(term, role, `this reads ${variable} of all nodes`);
     const remedy =
       role === 'channel'
-        ? 'Let an action receive its elements into a local variable, and read that'
+        ? 'Pass the value as an argument, and test it in a guard'
         : `If a node holds ${variable}, start it as [n \\in Nodes |-> e], and read ${variable}[n]`;
     return notLocal(term, role, `this reads the ${role} ${variable}`, remedy);
   }

@@ -4,7 +4,8 @@ import { TlaError } from '../syntax/source.js';
 
 const rules = {
   local: 'rule 1: an action of node n reads and writes only v[n]',
-  channel: 'rule 2: an action receives one element of a channel or adds one, and nothing else uses the channel',
+  channel:
+    'rule 2: an action receives one element of a channel or adds one, and a guard only asks whether packets have arrived',
   ghost: 'rule 3: only a ghost may depend on a ghost, and a ghost never blocks an action',
 } as const;
 

@@ -1,8 +1,9 @@
 /** Finds the monitors that were generated from a module, and tells whether they are stale. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { CompiledModule } from '../../refinement/monitor/monitor.js';
 import { TlaError } from '../syntax/source.js';
-import { compileMonitor, type GeneratedMonitor, headerOf } from './compile.js';
+import { compileMonitor, type GeneratedMonitor, headerOf, outlineLine } from './compile.js';
 
 /** The names that a generated file can have. */
 const generatedNames = ['compiled.ts', 'compiled.js', 'compiled.mjs'];
@@ -20,8 +21,18 @@ export const generatedFrom = (name: string, directory: string): readonly string[
 const isCurrent = (path: string, { code, version }: GeneratedMonitor): boolean => {
   const text = textOf(path);
   const isBuilt = /^\/\/# sourceMappingURL=/m.test(text) || existsSync(path.replace(/\.(m?)[jt]s$/, '.d.$1ts'));
-  return text === code || (isBuilt && /^\s*version: ['"](\w+)['"]/m.exec(text)?.[1] === version);
+  // Only `linkOf` needs the outline, and it refuses a file that has none.
+  const withoutOutline = code.replace(new RegExp(`^  ${outlineLine}.*\n`, 'm'), '');
+  return (
+    text === code || text === withoutOutline || (isBuilt && /^\s*version: ['"](\w+)['"]/m.exec(text)?.[1] === version)
+  );
 };
+
+type Running = Pick<CompiledModule, 'name' | 'version' | 'outline'>;
+
+/** A new assumption can end a constant's default, and leave the code unchanged. */
+const isSame = (running: Running, { version, outline }: GeneratedMonitor): boolean =>
+  running.version === version && JSON.stringify(running.outline ?? outline) === JSON.stringify(outline);
 
 /**
  * Says why a monitor of the module at `path` is not what the module compiles to, or returns `undefined`. It looks at
@@ -30,7 +41,7 @@ const isCurrent = (path: string, { code, version }: GeneratedMonitor): boolean =
 export const staleMonitorOf = (
   path: string,
   libraries: readonly string[],
-  running: Pick<GeneratedMonitor, 'name' | 'version'> | undefined,
+  running: Running | undefined,
 ): string | undefined => {
   const name = basename(path, '.tla');
   const files = generatedFrom(name, dirname(path));
@@ -40,7 +51,7 @@ export const staleMonitorOf = (
     const stale = files.find((file) => !isCurrent(file, monitor));
     const advice = `it is not what ${path} compiles to. Run "ironkeel compile ${path} --monitor"`;
     if (stale !== undefined) return `The monitor ${stale} is stale: ${advice}.`;
-    if (running?.name !== name || running.version === monitor.version) return undefined;
+    if (running?.name !== name || isSame(running, monitor)) return undefined;
     return `The system's monitor is stale: ${advice}, and make sure that the system loads the new file.`;
   } catch (error) {
     if (!(error instanceof TlaError)) throw error;

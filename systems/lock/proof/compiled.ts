@@ -130,4 +130,5 @@ export const compiled = {
       take: {  },
     };
   },
+  outline: {"constants":{"First":{"use":"value"},"Nodes":{"use":"set","default":"nodes"}},"channels":{"transfers":{"element":{"kind":"record","forms":[{"epoch":{"kind":"integer"},"node":{"kind":"opaque"}}]},"senderFields":[],"isOfEnvironment":false,"isRead":false},"locked":{"element":{"kind":"record","forms":[{"epoch":{"kind":"integer"},"node":{"kind":"opaque"}}]},"senderFields":["node"],"isOfEnvironment":false,"isRead":false},"claims":{"element":{"kind":"record","forms":[{"epoch":{"kind":"integer"},"node":{"kind":"opaque"}}]},"senderFields":["node"],"isOfEnvironment":false,"isRead":false}},"variables":{"holds":{"kind":"unknown"},"epoch":{"kind":"integer"},"granted":{"kind":"set","of":{"kind":"record","forms":[{"epoch":{"kind":"integer"},"node":{"kind":"opaque"}}]}},"repeated":{"kind":"set","of":{"kind":"record","forms":[{"epoch":{"kind":"integer"},"node":{"kind":"opaque"}}]}}}},
 };

@@ -1,5 +1,6 @@
 /** The simulator and the suite test a monitor's link, here that of the template `monitored`. */
 import { defineSystem } from 'ironkeel';
+import { linkOf } from 'ironkeel/refinement';
 import { provedModule } from 'ironkeel/tla';
 import { suiteOf } from 'ironkeel/vitest';
 import { describe, expect, it, vi } from 'vitest';
@@ -27,7 +28,7 @@ const outcomeOf = async (system: ReturnType<typeof systemWith>, options: object 
   return { found, coverage, hashes, warnings: monitorWarnings(coverage), checked: results[0].checked };
 };
 
-const withoutTally: Link = { adopt: (state) => ({ voted: monitor.adopt(state).voted }) };
+const withoutVotes: Link = { adopt: (state, linked) => ({ voted: monitor.adopt(state, linked).voted }) };
 
 it('a correct link has no warning, and counts as checked', async () => {
   const { found, coverage, warnings, checked } = await outcomeOf(systemWith({}));
@@ -47,8 +48,8 @@ it('a link may be an instance of a class with private fields', async () => {
     packet(...given: Parameters<typeof monitor.packet>) {
       this.#link.packet(...given);
     }
-    adopt(state: Parameters<typeof monitor.adopt>[0]) {
-      return this.#link.adopt(state);
+    adopt(...given: Parameters<typeof monitor.adopt>) {
+      return this.#link.adopt(...given);
     }
   }
   const system = defineSystem({ nodes: [3, 7], api, protocol, schema, fixed: ['me', 'nodes'], monitor: new Private() });
@@ -58,13 +59,13 @@ it('a link may be an instance of a class with private fields', async () => {
 
 describe('an adopt', () => {
   it('that omits a needed variable fails, and the variable is named', async () => {
-    const { found } = await outcomeOf(systemWith(withoutTally));
-    const evidence = { falseGuard: expect.stringContaining('Issue'), link: expect.stringContaining('omits tally') };
+    const { found } = await outcomeOf(systemWith(withoutVotes));
+    const evidence = { falseGuard: expect.stringContaining('Issue'), link: expect.stringContaining('omits votes') };
     expect(found).toMatchObject({ code: 'ADOPTION_REFUSED', evidence });
   });
 
   it('that fails has a counterexample of a few steps, which replays', async () => {
-    const system = systemWith(withoutTally);
+    const system = systemWith(withoutVotes);
     const { seed } = (await outcomeOf(system)).found;
     const maker = await system.counterexamples();
     const made = await maker.make({ ...run, seed }, { plant: undefined, shrink: { nowMs: () => 0, msMax: 1 } });
@@ -80,7 +81,7 @@ describe('an adopt', () => {
 
   it('with a misspelled name that leads to no refusal gets warnings', async () => {
     const { found, warnings } = await outcomeOf(
-      systemWith({ adopt: (state) => ({ tally: monitor.adopt(state).tally, votd: [] }) }),
+      systemWith({ adopt: (state, linked) => ({ votes: monitor.adopt(state, linked).votes, votd: [] }) }),
     );
     expect(found).toBeUndefined();
     expect(warnings).toEqual([expect.stringContaining('returns votd'), expect.stringContaining('omits voted')]);
@@ -99,6 +100,31 @@ const withoutTickets: Link = {
 it('a channel that the link never fills gets a warning', async () => {
   const { found, warnings } = await outcomeOf(systemWith(withoutTickets));
   expect({ found, warnings }).toEqual({ warnings: [expect.stringContaining('action Issue, which adds to tickets')] });
+});
+
+describe('a guard that asks for received packets', () => {
+  it('passes on nodes that restart from their disks', async () => {
+    const { found, coverage } = await outcomeOf(systemWith({}), { tier: 'full', steps: 300, faults: ['restart'] });
+    expect(found).toBeUndefined();
+    expect(monitorWarnings(coverage)).toEqual([]);
+  });
+
+  it("refuses a ticket if the node's monitor has not received a quorum, although the votes were sent", async () => {
+    const needs: Link['needs'] = (_, vote, { before }) => vote.voter === before.me;
+    const { found } = await outcomeOf(systemWith({ needs }));
+    const evidence = { falseGuard: expect.stringMatching(/^Issue, .*Backed\(m\)/) };
+    expect(found).toMatchObject({ code: 'MONITOR_REFUSED', evidence });
+  });
+
+  it('fails if the link says that the protocol keeps none of them', async () => {
+    const channels = {
+      votes: { vote: ({ request }) => ({ seat: request.seat }) },
+      tickets: { bookReply: ({ result }) => result },
+    };
+    const link = linkOf(protocol, { schema, module: monitor.module, channels, variables: { votes: () => [] } });
+    const { found } = await outcomeOf(systemWith(link));
+    expect(found.evidence.falseGuard).toContain('Backed(m)');
+  });
 });
 
 it('a monitor for another protocol is reported', async () => {
@@ -139,7 +165,7 @@ it("the suite fails for a wrong adopt, and prints the link's warnings", async ({
     const { cases } = suiteOf(await systemWith(link).simulated(), { runs: 1, steps: 150, goals: [] });
     return cases.find(({ name }) => name.includes("monitor's link")).run();
   };
-  await expect(caseOf(withoutTally)).rejects.toThrow(/ADOPTION_REFUSED.*omits tally/s);
+  await expect(caseOf(withoutVotes)).rejects.toThrow(/ADOPTION_REFUSED.*omits votes/s);
   await expect(caseOf({ protocol: { ...protocol } })).rejects.toThrow('no node runs it');
   await caseOf(withoutTickets);
   expect(warn.mock.calls).toEqual([[expect.stringContaining('warning: no node took')]]);

@@ -29,7 +29,7 @@ interface Case {
 const own = 'test/tla/infer/specs';
 
 const cases: readonly Case[] = [
-  { file: 'templates/monitored/Booking.tla', guard: 'voted[n][m.seat] \\subseteq {m.guest}', isInCi: true },
+  { file: 'templates/monitored/Booking.tla', guard: 'voted[n][m.seat] \\in {None, m.guest}', isInCi: true },
   {
     file: 'examples/election/Election.tla',
     lemmas: 'VotesAreKept|OneVote|WinsAreElected|Inv',

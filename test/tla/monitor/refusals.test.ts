@@ -100,7 +100,7 @@ const broken: Readonly<Record<number, readonly (readonly [what: string, edits: E
     ["the environment's set depends on a node", [tla`a \in Nat`, tla`a \in seen[First]`], 'seen[First]'],
   ],
   2: [
-    ['a guard finds a packet', guard(tla`m \in wire`), 'wire'],
+    ['a guard misses a packet', guard(tla`m \notin wire`), 'wire'],
     ['a guard excludes packets', guard(tla`\A p \in wire : p < m`), 'wire'],
     ['a definition reads a channel', guard('IsQuiet', 'IsQuiet == asks = {}'), 'asks'],
     ['LET reads a channel', guard('LET sent == wire IN Cardinality(sent) < 2'), 'wire'],

@@ -34,10 +34,15 @@ export const generateMonitor = async (
 export const describeMonitor = (path: string, monitor: GeneratedMonitor): string => {
   const line = (title: string, names: readonly string[]): string => `  ${title}: ${names.join(', ') || 'none'}\n`;
   const constants = Object.entries(monitor.constants).map(([name, use]) => `${name} (${use})`);
+  const { outline } = monitor;
+  const needed = Object.keys(outline.constants).filter((name) => outline.constants[name]?.default === undefined);
+  const read = monitor.channels.filter((name) => outline.channels[name]?.isRead);
   return [
     `Wrote ${path}, the monitor of ${monitor.name}. Its link uses these names:\n`,
     line('constants', constants),
+    line('constants without a default', needed),
     line('channels', monitor.channels),
+    line('channels that guards read', read),
     line('actions without a packet', monitor.actions),
     line('variables', monitor.variables),
   ].join('');

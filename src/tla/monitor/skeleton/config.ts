@@ -1,11 +1,12 @@
 /** Writes a first configuration of the model checker for a local module, with a comment on each line. */
+
+import type { ConstantUse } from '../../../refinement/monitor/outline.js';
 import { argOf, type Term } from '../../modules/terms.js';
 import { termsBehind } from '../../prove/claim.js';
 import type { GeneratedMonitor } from '../compile.js';
-import type { ConstantUse } from '../expressions.js';
+import { constantsIn, declarationOf, definitionIn } from '../declarations.js';
 import type { LocalModule } from '../local-module.js';
 import { constantOf, nativeOf, opened, textOf } from '../shapes.js';
-import { constantsIn, declarationOf, definitionIn } from './declarations.js';
 
 type Line = readonly [text: string, comment: string];
 

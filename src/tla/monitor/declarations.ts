@@ -1,13 +1,24 @@
-/** Reads what a local module says about its constants and variables. The skeleton only guesses from this. */
-import { argOf, callOf, type Term } from '../../modules/terms.js';
-import type { LocalModule } from '../local-module.js';
-import { constantOf, nativeOf, opened, partsOf, variableOf } from '../shapes.js';
+/** Reads what a local module says about its constants and variables. No generated action depends on this. */
+import { argOf, callOf, type Term } from '../modules/terms.js';
+import { TlaError } from '../syntax/source.js';
+import type { LocalModule } from './local-module.js';
+import { constantOf, nativeOf, opened, partsOf, variableOf } from './shapes.js';
 
 /** `name \in set`, or `name \subseteq set`. */
 export interface Declaration {
   readonly isSubset: boolean;
   readonly set: Term;
 }
+
+/** Types and assumptions may use what a monitor does not support, such as recursion. They then say nothing here. */
+export const unlessRefused = <T>(read: () => T, otherwise: T): T => {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof TlaError) return otherwise;
+    throw error;
+  }
+};
 
 /** The definition `name`, if the module has one without parameters. */
 export const definitionIn = ({ linked }: LocalModule, name: string): Term | undefined => {
