@@ -4,6 +4,7 @@ import type { Schema } from '../../../network/codec/schema.js';
 import type { ActionProtocol } from '../../../protocol/actions.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
+import type { Tagged } from '../../cluster/cluster.js';
 import type { HostTypes } from '../../system-types.js';
 import type { CompiledModule, Linked, MonitorLink } from '../monitor.js';
 import type { Outline } from '../outline.js';
@@ -14,10 +15,6 @@ import { ModuleValues } from './values.js';
 
 interface WithNodes {
   readonly nodes: readonly EndPoint[];
-}
-
-interface Tagged {
-  readonly tag: string;
 }
 
 type TypesOf<C, S, M, Step> = Omit<HostTypes, 'constants' | 'state' | 'message' | 'step'> & {
@@ -129,7 +126,7 @@ class Namesakes {
       const received = linked.variables[channel] as Table;
       if (received.size <= 2 * (this.#comparedSizes.get(received) ?? 0) + sparePacketsMax) continue;
       const held = this.#valueIn(state, channel, linked.constants) as Table;
-      if (!held.some((element) => !received.has(element))) linked.forget(channel, (element) => !held.has(element));
+      if (!held.some((element) => !received.has(element))) linked.forget?.(channel, (element) => !held.has(element));
       this.#comparedSizes.set(received, received.size);
     }
   }
@@ -182,7 +179,7 @@ export const linkOf = <C extends WithNodes, S, M extends Tagged, Step extends Ta
     node: (me) => me,
     constants: (linked) => namesakes.start(linked),
     packet: (packet, linked) => namesakes.packet(packet, linked),
-    adopt: (state, linked) => namesakes.adopt(state, linked.constants),
+    adopt: (state, linked) => namesakes.adopt(state, linked.constants as WithNodes),
     tidy: (transition, linked) => {
       given.tidy?.(transition, linked);
       namesakes.forgetUnused(transition.after, linked);
