@@ -115,7 +115,7 @@ export class Expressions {
     return code.text;
   }
 
-  /** The test of a guard that has passed `channelsReadBy`. A channel stands for the packets that the node has received. */
+  /** The test of a guard that has passed `channelsReadBy`. A channel stands for the node's received packets. */
   guard(term: Term): string {
     this.#isInGuard = true;
     const test = this.as('Boolean', term);
