@@ -118,7 +118,14 @@ for (const file of filesUnder(root, '.md')) {
   const stem = resolve(dirname(file), beside, basename(file));
   for (const { language, line, text } of blocks) {
     if (language !== 'ts') continue;
-    modules.set(`${stem}.${line}.ts`, { file, line, text: `${text.join('\n')}\nexport {};\n` });
+    // A block that the reader saves keeps its name, so that later blocks can import it.
+    const name = beside === '.' ? undefined : /as `([\w-]+\.ts)`:$/.exec(lines[line - 3] ?? '')?.[1];
+    const saved = name && join(dirname(stem), name);
+    modules.set(saved && !existsSync(saved) ? saved : `${stem}.${line}.ts`, {
+      file,
+      line,
+      text: `${text.join('\n')}\nexport {};\n`,
+    });
   }
 }
 if (modules.size > 0) checkBlocks(modules);

@@ -21,7 +21,9 @@ const monitoredProject: Step = {
   command: `own=$(realpath node_modules/ironkeel)
 cp $own/templates/monitored/* $own/templates/project/tsconfig.json . && rm system.test.ts
 echo '{ "type": "module" }' >package.json
-ln -s $own/node_modules/@types node_modules && ln -s $own/node_modules/.bin/tsc bin`,
+ln -s $own/node_modules/@types node_modules && ln -s $own/node_modules/.bin/tsc bin
+cat >cluster.yaml <<'END_OF_FILE'
+${readFileSync(new URL('../../templates/project/cluster.yaml', import.meta.url), 'utf8').replace('NAME', 'guide')}END_OF_FILE`,
 };
 
 const missing = ['redis-cli', 'curl', 'openssl'].filter(
@@ -39,7 +41,10 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   ],
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
   // test/proofs covers the section on liveness.
-  'proving a protocol': () => guide('prove-a-protocol').filter(({ heading }) => heading !== 'Prove liveness'),
+  'proving a protocol': () => [
+    monitoredProject,
+    ...guide('prove-a-protocol').filter(({ heading }) => heading !== 'Prove liveness'),
+  ],
   'giving a protocol a monitor': () => [monitoredProject, ...guide('monitor-a-protocol')],
   'validating a trace': () => guide('validate-a-trace'),
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
@@ -59,7 +64,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
 
 const leftToCampaigns: Readonly<Record<string, string>> = {
   'evolving a service': 'test/service/versions',
-  'proving a protocol': 'test/proofs',
+  'proving a protocol': 'test/proofs and test/guides/register',
   'giving a protocol a monitor': 'test/proofs/skeleton',
   'changing credentials': 'test/cli/credential',
   'using host names': 'test/cluster/host-names',
