@@ -430,8 +430,9 @@ const requireWorkerFile = (): void => {
 
 /**
  * Like `explore`, on `workers` threads. A complete search has the same totals as on one thread, but may credit a new
- * state to another action, and report any of several equally short violations. A thread computes the states that it takes over
- * from another again, unless the model has `transfer`. Checkpoints are taken between levels. Requires the built package, because threads load JavaScript.
+ * state to another action, and report any of several equally short violations. A thread computes the states that it
+ * takes over from another again, unless the model has `transfer`. Checkpoints are taken between levels. Requires the
+ * built package, because threads load JavaScript.
  */
 export const exploreInParallel = async (
   source: ModelSource,

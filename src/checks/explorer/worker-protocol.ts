@@ -15,8 +15,8 @@ export interface ModelSource {
 }
 
 /**
- * Offsets in the control buffer: the level's next unclaimed state, flags that pause or stop all threads, and a flag that
- * keeps idle threads from asking for work.
+ * Offsets in the control buffer: the level's next unclaimed state, flags that pause or stop all threads, and a flag
+ * that keeps idle threads from asking for work.
  */
 export const controlWords = { cursor: 0, pause: 1, stop: 2, noMoves: 3, count: 4 } as const;
 

@@ -199,7 +199,8 @@ const run = async (
     const { workers, plant } = flags;
     if (workers !== undefined && workers > 1)
       return { ...(await exploreInParallel(source, workers, options)), workers };
-    // A model's own key may merge states with different successors. The counts would then depend on the threads' timing.
+    // A model's own key may merge states with different successors. The counts
+    // would then depend on the threads' timing.
     const staysOnOne = plant !== undefined || (model.key !== undefined && !request.hosts);
     return await exploreOnAllCores(model, source, workers ?? (staysOnOne ? 1 : defaultThreads()), options);
   } catch (error) {

@@ -140,7 +140,8 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     seed: String(runtime.seed),
   };
   const slotCount = variables.length + substitutedVariables.length;
-  // A node's states do not recur, so it would only keep old ones alive. A remembered result would hide its reads of a log.
+  // A node's states do not recur, so it would only keep old ones alive.
+  // A remembered result would also hide its reads of a log.
   const results = options.isLenient === true || readsFiles ? undefined : new Results();
   const compiler = new Compiler(analysis, runtime, variables, { slotCount, levelSlot, readsFiles, results });
   return {
