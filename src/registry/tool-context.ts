@@ -46,7 +46,17 @@ export const openMonitor = async (
   const { ClusterMonitor } = await import('../system/monitoring/cluster-monitor.js');
   const tools = withShards ? await toolsOf(loaded.system) : undefined;
   const shards = await tools?.shards?.(contextOf(loaded));
-  const opened = await ClusterMonitor.open(loaded.config, { userData, shards, needsEveryNode: tools?.needsEveryNode });
+  const { status, needsEveryNode } = tools ?? {};
+  const opened = await ClusterMonitor.open(loaded.config, {
+    userData,
+    shards,
+    needsEveryNode,
+    // The ranges of a sharded system say as much as its status, and need no new socket for each poll.
+    status: status && !shards ? (timeoutMs) => status(contextOf(loaded), timeoutMs) : undefined,
+    readable: userData
+      ? (await import('../replication/tools/readable.js')).readableFor(loaded.config.application)
+      : undefined,
+  });
   if (E.isRight(opened)) return opened.right;
   await shards?.close();
   throw new UsageError(`Cannot open a client socket: ${opened.left}.`);

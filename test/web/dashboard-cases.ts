@@ -79,6 +79,8 @@ export const dashboardCases = (fixture: Fixture): void => {
     expect(await region(page, 'Refused step').innerText()).toMatch(
       /refused step [\d,]+ of r\d[\s\S]*The host (has|sends)/,
     );
+    expect(await region(page, 'Refused step').innerText()).not.toMatch(/value: 0x/);
+    expect(await region(page, 'Recent events').innerText()).not.toContain('was migrated');
     await expectThroughput(page);
     await page.getByRole('heading', { level: 1 }).click();
     await screenshot(page, 'dashboard', ['light', 1280, 870]);
@@ -125,7 +127,7 @@ export const dashboardCases = (fixture: Fixture): void => {
       .waitFor();
     await card(page, 'r3').getByRole('button', { name: 'Move a shard here', disabled: false }).click();
     await region(page, 'Health').getByText('Some keys are unavailable until their move from r1 to r3').waitFor();
-    await healthIs(page, 'The cluster is unavailable');
+    await healthIs(page, 'Some keys are unavailable');
     await screenshot(page, 'stuck-move', ['light', 1440, 900]);
     expect(await card(page, 'r3').getByRole('button', { disabled: true }).allInnerTexts()).toEqual([
       'Move a shard here',
@@ -143,19 +145,19 @@ export const dashboardCases = (fixture: Fixture): void => {
     ]);
   });
 
-  it('shows each group with its nodes, and says which one is unavailable', async () => {
+  it('shows each group with its nodes, and agrees with status on whether clients need a group that has stopped', async () => {
     const { bench, pages } = fixture;
     const nodes = (await bench.ports(2)).map(
       (port, i) => `  - { id: ${'ab'[i]}, address: "127.0.0.1:${port}", group: g${i + 1} }`,
     );
     const config = bench.file('groups.yaml', ['cluster: test', 'system: ironkv', 'nodes:', ...nodes].join('\n'));
-    const [, second] = await bench.serveAll(config, ['a', 'b']);
+    const [first, second] = await bench.serveAll(config, ['a', 'b']);
     const page = await pages.open(await addressOf(bench.start('dashboard', '--config', config)));
     await region(page, 'Group g2').getByText('led by b').waitFor();
     await region(page, 'Key ranges').getByRole('cell', { name: 'g1' }).waitFor();
 
     second?.child.kill('SIGKILL');
-    await healthIs(page, 'The cluster is unavailable');
+    await healthIs(page, 'Serving, but degraded');
     await region(page, 'Group g2').getByText('unavailable', { exact: true }).waitFor();
     await region(page, 'Group g1')
       .getByRole('region', { name: 'Node a' })
@@ -163,6 +165,14 @@ export const dashboardCases = (fixture: Fixture): void => {
       .waitFor();
     await screenshot(page, 'groups', ['light', 1440, 900]);
     expect(await axeViolations(page)).toEqual([]);
+    const status = () => bench.run('status', '--config', config);
+    const degraded = expect.stringContaining('\nServing, but degraded. Group g2: no node answers');
+    await expect.poll(status, patiently).toMatchObject({ code: 0, stdout: degraded });
+
+    first?.child.kill('SIGKILL');
+    await healthIs(page, 'The cluster is unavailable');
+    await region(page, 'Key ranges').getByRole('cell', { name: 'g1 (unavailable)' }).waitFor();
+    expect(await status()).toMatchObject({ code: 4, stdout: expect.stringContaining('\nThe cluster is unavailable.') });
   });
 
   it('shows any cluster read-only, and says when a node, the cluster or its own server is gone', async () => {
@@ -187,6 +197,7 @@ export const dashboardCases = (fixture: Fixture): void => {
     await card(page, 'b').getByText('down', { exact: true }).waitFor();
     await healthIs(page, 'The cluster is unavailable');
     expect(await region(page, 'Health').innerText()).toContain('makes no progress without b');
+    expect(await bench.run('status', '--config', config)).toMatchObject({ code: 4 });
     await region(page, 'Recent events').getByText('Node b does not answer.').first().waitFor();
     await screenshot(page, 'node-down', ['light', 1440, 900]);
     expect(await axeViolations(page)).toEqual([]);

@@ -4,12 +4,14 @@ import { Bench } from '../cli/command-line.js';
 import { chromiumPath, Pages } from './browser.js';
 import { callCases } from './call-cases.js';
 import { dashboardCases } from './dashboard-cases.js';
+import { feedCases } from './feed-cases.js';
 import { navigationCases } from './navigation-cases.js';
 import { outageCases } from './outage-cases.js';
 import { specCases } from './spec-cases.js';
 import { stallCases } from './stall-cases.js';
 import { systemCases } from './system-cases.js';
 import { valueCases } from './value-cases.js';
+import { verdictCases } from './verdict-cases.js';
 import { viewerCases } from './viewer-cases.js';
 
 describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PATH)', () => {
@@ -35,5 +37,7 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
   describe('for every system, the viewer', () => systemCases(fixture));
   describe('the form of ironkeel dev', () => callCases(fixture));
   describe('the dashboard', () => dashboardCases(fixture));
+  describe("the dashboard's verdict", () => verdictCases(fixture));
+  describe("the dashboard's page", () => feedCases(fixture));
   describe('in an outage, the dashboard', () => outageCases(fixture));
 });

@@ -11,16 +11,10 @@ import { Group } from './group.js';
 import { type Act, Buttons, NodeCard } from './nodes.js';
 import { Shards } from './shards.js';
 
-const healths = {
-  healthy: ['good', 'Healthy'],
-  degraded: ['warn', 'Serving, but degraded'],
-  unavailable: ['bad', 'The cluster is unavailable'],
-} as const;
+const tones = { healthy: 'good', degraded: 'warn', full: 'bad', unavailable: 'bad', inconsistent: 'bad' } as const;
 
-const headlineOf = (view: ClusterView, isStale: boolean): readonly [tone: string, text: string] => {
-  if (isStale) return ['warn', 'The state of the cluster is unknown'];
-  return view.mayBeUnavailable ? ['warn', 'Degraded, and possibly unavailable'] : healths[view.health];
-};
+const headlineOf = (view: ClusterView, isStale: boolean): readonly [tone: string, text: string] =>
+  isStale ? ['warn', 'The state of the cluster is unknown'] : [tones[view.health], view.headline];
 
 const summaryOf = ({ nodes, leader, problems, mayBeUnavailable }: ClusterView): string => {
   const members = nodes.filter(({ state }) => state !== 'removed');

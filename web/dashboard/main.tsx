@@ -1,7 +1,7 @@
 /** The dashboard page. */
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ActionResult, Control, DashboardState } from '../../src/cli/dashboard/model.js';
+import type { ActionResult, ClusterPanel, Control, DashboardState } from '../../src/cli/dashboard/model.js';
 import { addressOf, classes, fetchJson, start, TopBar, token } from '../shared/page.js';
 import { Cluster } from './cluster.js';
 import { timeOfDay } from './format.js';
@@ -54,30 +54,60 @@ const useDashboard = (initial: DashboardState): readonly [Received, string | und
   return [received, problem ?? received.state.problem, refresh];
 };
 
+/** The result of a button. */
+interface Outcome {
+  readonly cluster: string;
+  readonly result: ActionResult;
+  /** For a sentence about a node: it stays for `keptMs` once that node is up. */
+  readonly about?: { readonly node: string; readonly keptMs: number };
+}
+
+/** The time to read a sentence about a node that was up all along. */
+const readingMs = 5_000;
+
+const isUpIn = (panel: ClusterPanel | undefined, node: string | undefined): boolean =>
+  panel?.view.nodes.some(({ id, state }) => id === node && state === 'up') === true;
+
+/** A sentence such as "a is starting" must not outlast the start. */
+const useOutcome = (clusters: readonly ClusterPanel[]): readonly [Outcome | undefined, (outcome: Outcome) => void] => {
+  const [outcome, setOutcome] = useState<Outcome>();
+  const panel = clusters.find(({ view }) => view.cluster === outcome?.cluster);
+  const isUp = isUpIn(panel, outcome?.about?.node);
+  useEffect(() => {
+    const timer = isUp ? setTimeout(() => setOutcome(undefined), outcome?.about?.keptMs) : undefined;
+    return () => clearTimeout(timer);
+  }, [outcome, isUp]);
+  return [outcome, setOutcome];
+};
+
+/** The cluster in the address, as in `#cluster=demo`, so that a reload keeps its tab. */
+const linkedCluster = (): string | null => new URLSearchParams(location.hash.slice(1)).get('cluster');
+
 const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => {
   const [{ state, atMs }, failure, refresh] = useDashboard(initial);
   const { clusters } = state;
-  const [tab, setTab] = useState(0);
-  const [result, setResult] = useState<ActionResult>();
-  const panel = clusters[tab];
+  const [chosen, choose] = useState(linkedCluster);
+  const [outcome, setOutcome] = useOutcome(clusters);
+  const panel = clusters.find(({ view }) => view.cluster === chosen) ?? clusters[0];
   const isOld = useIsOld(atMs - (panel?.ageMs ?? 0));
   if (panel === undefined) return <main class="card empty">The clusters are starting.</main>;
   const { cluster, system, timeMs } = panel.view;
   const silence = 'No new figures have arrived. Check that the command is running, and that it is not suspended.';
   const problem = failure ?? (isOld ? silence : undefined);
   const act = async ({ action, node, label }: Control): Promise<void> => {
-    setResult({ ok: true, text: `${label}${node === undefined ? '' : `: ${node}`}…` });
+    setOutcome({ cluster, result: { ok: true, text: `${label}${node === undefined ? '' : `: ${node}`}…` } });
     const address = addressOf('action', { cluster, action, ...(node !== undefined && { node }) });
     const reply = await fetchJson<ActionResult>(address, 'POST').catch(({ message }: Error) => ({
       ok: false,
       text: message,
     }));
     await refresh();
-    setResult(reply);
+    const about = reply.ok && node !== undefined && { node, keptMs: isUpIn(panel, node) ? readingMs : 0 };
+    setOutcome({ cluster, result: reply, ...(about && { about }) });
   };
-  const open = (index: number): void => {
-    setTab(index);
-    setResult(undefined);
+  const open = (name: string): void => {
+    choose(name);
+    history.replaceState(null, '', `#${new URLSearchParams({ cluster: name })}`);
   };
   return (
     <>
@@ -87,8 +117,13 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
         </h1>
         {clusters.length > 1 && (
           <nav class="row" aria-label="Clusters">
-            {clusters.map(({ view }, index) => (
-              <button key={view.cluster} type="button" aria-pressed={index === tab} onClick={() => open(index)}>
+            {clusters.map(({ view }) => (
+              <button
+                key={view.cluster}
+                type="button"
+                aria-pressed={view.cluster === cluster}
+                onClick={() => open(view.cluster)}
+              >
                 {view.system}
               </button>
             ))}
@@ -110,7 +145,7 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
           key={cluster}
           panel={panel}
           isStale={problem !== undefined}
-          result={result}
+          result={outcome?.cluster === cluster ? outcome.result : undefined}
           act={token === null ? undefined : act}
         />
       </main>

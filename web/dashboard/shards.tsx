@@ -1,9 +1,19 @@
 /** The key ranges of a sharded system, with their owners, their load and the moves in progress. */
 import type { VNode } from 'preact';
-import type { ShardsView } from '../../src/system/define/tools/shards-view.js';
+import type { RangeView, ShardsView } from '../../src/system/define/tools/shards-view.js';
 import { bytes, count } from './format.js';
 
 const colors = 6;
+
+/** A range keeps its owner's name while that owner is silent. */
+const nameOf = ({ owner, lastOwner, move }: RangeView): string | undefined => owner ?? lastOwner ?? move?.to;
+
+const ownerWords = (range: RangeView): string => {
+  const { move, isUnavailable } = range;
+  const words = move === undefined ? nameOf(range) : `Moving from ${move.from} to ${move.to}`;
+  if (isUnavailable) return words === undefined ? 'unavailable' : `${words} (unavailable)`;
+  return words ?? 'Moving';
+};
 
 export const Shards = ({
   shards: { ranges, moves },
@@ -14,15 +24,15 @@ export const Shards = ({
   readonly owners: readonly string[];
 }): VNode => {
   const requests = ranges.reduce((sum, range) => sum + range.requests, 0);
-  const colorOf = (owner: string | null): string =>
-    owner === null ? 'unowned' : `owner-${Math.max(0, owners.indexOf(owner)) % colors}`;
+  const colorOf = (range: RangeView): string =>
+    range.isUnavailable ? 'unowned' : `owner-${Math.max(0, owners.indexOf(nameOf(range) ?? '')) % colors}`;
   return (
     <section class="card shards" aria-label="Key ranges">
       <h2>Key ranges</h2>
       <div class="key-space" aria-hidden="true">
-        {ranges.map(({ owner, keys }, i) => (
-          <span key={i} class={colorOf(owner)} style={{ flexGrow: keys + 1 }}>
-            {owner ?? '?'}
+        {ranges.map((range, i) => (
+          <span key={i} class={colorOf(range)} style={{ flexGrow: range.keys + 1 }}>
+            {nameOf(range) ?? '?'}
           </span>
         ))}
       </div>
@@ -49,8 +59,10 @@ export const Shards = ({
                 {range.lo === '' ? 'start' : <code>{range.lo}</code>} →{' '}
                 {range.hi === null ? 'end' : <code>{range.hi}</code>}
               </td>
-              <td class={range.owner === null ? 'failed' : undefined}>{range.owner ?? 'unreachable'}</td>
-              <td>{requests === 0 ? '–' : `${Math.round((100 * range.requests) / requests)} %`}</td>
+              <td class={range.isUnavailable && 'failed'}>{ownerWords(range)}</td>
+              <td>
+                {requests === 0 || range.owner === null ? '–' : `${Math.round((100 * range.requests) / requests)} %`}
+              </td>
               <td>{count(range.owner === null ? undefined : range.keys)}</td>
               <td>{bytes(range.owner === null ? undefined : range.bytes)}</td>
             </tr>

@@ -7,7 +7,7 @@ import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js'
 import { E } from '../../spec/prelude.js';
 import { askConditions } from '../../system/admin/ask-conditions.js';
 import type { ClusterStatus } from '../../system/define/tools/cluster-status.js';
-import { conclude, exitCodes, wholeFlag } from '../../system/define/tools/outcome.js';
+import { conclude, type ExitCode, exitCodes, wholeFlag } from '../../system/define/tools/outcome.js';
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
 import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
@@ -18,6 +18,7 @@ import { type NodeRow, nodeTable } from './status/node-table.js';
 import { quorumAdvice } from './status/quorum-advice.js';
 import { disputeProblem, resultWords } from './status/result-words.js';
 import { divergenceWords, serviceWords } from './status/service-words.js';
+import { isUnsettled, verdictLine } from './status/verdict-line.js';
 
 /** The default of `--timeout`. */
 export const statusTimeoutMsDefault = 1000;
@@ -39,6 +40,9 @@ interface Row extends NodeRow {
 }
 
 const intervalMsDefault = 2000;
+
+/** A node asks its peers once a second, so these looks cover the time in which its report can be out of date. */
+const furtherLooks = { count: 3, pauseMs: 500 };
 
 const clearScreen = '\u001b[H\u001b[2J';
 
@@ -88,9 +92,11 @@ const askCluster = async (loaded: LoadedCluster, timeoutMs: number): Promise<Clu
 const withMajority = (
   { config, system }: LoadedCluster,
   found: ClusterStatus,
-  { nodes }: ClusterView,
+  { nodes, hasQuorum, health }: ClusterView,
 ): ClusterStatus => {
-  if (found.exitCode !== undefined || system.groups === true) return found;
+  // A system that reports its quorum may need fewer nodes than a majority.
+  const isServed = hasQuorum && health !== 'unavailable';
+  if (found.exitCode !== undefined || system.groups === true || isServed) return found;
   const isOutdated = (index: number): boolean =>
     nodes.some(({ address, state }) => state === 'outdated' && address === config.nodes[index]?.address);
   // Such a node answers the request for its report, which the table shows, but not yet its system's.
@@ -100,17 +106,17 @@ const withMajority = (
   return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 
-/** In a cluster with groups, the system's rows describe groups, and each group needs its own quorum. */
+/** In a cluster with groups, the system's rows describe groups. */
 const withGroups = (loaded: LoadedCluster, status: ClusterStatus, cluster: ClusterView): ClusterStatus => {
   const { groups } = cluster;
   if (groups === undefined) return status;
-  const down = groups.filter(({ state }) => state === 'unavailable');
+  const down = cluster.health === 'unavailable' ? groups.filter(({ state }) => state === 'unavailable') : [];
   const { exitCode = exitCodes.ok, problems = [], fields, text = '' } = status;
   const isAnswering = (address: string): boolean =>
     cluster.nodes.some((node) => node.address === address && node.release !== undefined);
   return {
     nodes: loaded.config.nodes.map(({ address }) => (isAnswering(address) ? {} : undefined)),
-    exitCode: exitCode === exitCodes.ok && down.length > 0 ? exitCodes.inconclusive : exitCode,
+    exitCode,
     problems: [...down.map(({ name, problems: [outage] }) => `group ${name}: ${outage}`), ...problems],
     fields: { ...fields, groups: groups.map((group, i) => ({ ...status.nodes[i], ...group })) },
     text: `\n${groupTable(cluster)}${text}`,
@@ -131,6 +137,33 @@ const withDispute = (status: ClusterStatus, { nodes }: ClusterView): ClusterStat
   const problem = disputeProblem(nodes);
   if (problem === undefined) return status;
   return { ...status, exitCode: exitCodes.violation, problems: [problem, ...(status.problems ?? [])] };
+};
+
+const exitCodeOf = ({ health }: ClusterView): ExitCode =>
+  health === 'inconsistent' ? exitCodes.violation : health === 'unavailable' ? exitCodes.inconclusive : exitCodes.ok;
+
+/** The other rules add advice. If none of them has found what the verdict has, its cause is the problem. */
+const withVerdict = (status: ClusterStatus, cluster: ClusterView): ClusterStatus => {
+  const exitCode = exitCodeOf(cluster);
+  const { problems = [] } = status;
+  if (exitCode === exitCodes.ok || status.exitCode === exitCodes.violation) return status;
+  return { ...status, exitCode, problems: problems.length > 0 ? problems : cluster.problems.slice(0, 1) };
+};
+
+const look = (loaded: LoadedCluster, monitor: ClusterMonitor, timeoutMs: number) => {
+  const status = askCluster(loaded, timeoutMs);
+  return Promise.all([status, askConditions(loaded.config, timeoutMs), monitor.poll(timeoutMs, status)]);
+};
+
+/** A script reads one result, so it must not get a problem that has already passed. */
+const settledLook = async (loaded: LoadedCluster, monitor: ClusterMonitor, { timeout, watch }: StatusFlags) => {
+  for (let left = watch === true ? 0 : furtherLooks.count; ; left--) {
+    const result = await look(loaded, monitor, timeout);
+    const [, conditions, cluster] = result;
+    const running = loaded.config.nodes.filter((_, i) => E.isRight(conditions) && conditions.right[i] !== undefined);
+    if (left === 0 || !isUnsettled(cluster, running)) return result;
+    await sleep(furtherLooks.pauseMs);
+  }
 };
 
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
@@ -157,17 +190,10 @@ const commonFields = (view: NodeView) => {
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {
   const { config } = loaded;
-  const [status, conditions, cluster] = await Promise.all([
-    askCluster(loaded, flags.timeout),
-    askConditions(config, flags.timeout),
-    monitor.poll(flags.timeout),
-  ]);
+  const [status, conditions, cluster] = await settledLook(loaded, monitor, flags);
   const clusterIds = E.isLeft(conditions) ? [] : conditions.right.map((condition) => condition?.birth ?? 0);
-  const checked = withClusterIds(
-    loaded,
-    withDispute(withGroups(loaded, withMajority(loaded, status, cluster), cluster), cluster),
-    clusterIds,
-  );
+  const advised = withDispute(withGroups(loaded, withMajority(loaded, status, cluster), cluster), cluster);
+  const checked = withVerdict(withClusterIds(loaded, advised, clusterIds), cluster);
   const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = checked;
   const placeOf = ({ address }: NodeView): number => config.nodes.findIndex((node) => node.address === address);
   const rows = cluster.nodes.map((seen): Row => {
@@ -184,6 +210,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
   if (!json) {
     const heading = `${process.stdout.isTTY ? clearScreen : '\n'}${config.cluster} at ${new Date().toISOString()}\n`;
     const below =
+      verdictLine(cluster) +
       (text === '' || text.endsWith('\n') ? text : `${text}\n`) +
       rows.map(understudyWords).join('') +
       monitorLines(cluster.nodes) +
@@ -193,7 +220,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   // A system with an exit code of its own, such as IronKV without groups, has other reasons for it than a quorum.
-  const lacksQuorum = status.exitCode === undefined && exitCode === exitCodes.inconclusive;
+  const lacksQuorum = status.exitCode === undefined && advised.exitCode === exitCodes.inconclusive;
   for (const problem of [...problems, ...quorumAdvice(cluster, lacksQuorum)])
     process.stderr.write(`ironkeel: ${problem}.\n`);
   if (problems.length > 0 && rows.every(({ waitsFor }) => waitsFor !== undefined))
@@ -212,14 +239,22 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     command: 'status',
     exitCode,
     json,
-    fields: { rows: plain, answered, nodes: listed.length, unlisted, ...fields },
+    fields: {
+      health: cluster.health,
+      causes: cluster.problems,
+      rows: plain,
+      answered,
+      nodes: listed.length,
+      unlisted,
+      ...fields,
+    },
   });
 };
 
 /** Prints the status once, or with `watch` until the process is interrupted or its reader has gone. */
 export const runStatus = async (flags: StatusFlags): Promise<void> => {
   const loaded = await loadAsClient(flags);
-  const monitor = await openMonitor(loaded, { userData: false, withShards: false });
+  const monitor = await openMonitor(loaded, { userData: false });
   let isWatching = flags.watch === true;
   if (isWatching)
     process.stdout.on('error', () => {
@@ -241,7 +276,7 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum, and with 1 if nodes have different cluster IDs or no majority agrees on a service's results. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
+      "Show each node's status, and what clients get. Exits with 4 if some requests cannot be served, for example without a quorum. Exits with 1 if nodes have different cluster IDs, two hosts claim the same range, or no majority agrees on a service's results.",
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

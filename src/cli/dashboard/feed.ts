@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
 import type { ClusterView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterPanel, Percentiles, Sample } from './model.js';
+import { PauseWatch } from './pause-watch.js';
 
 /** A monitor, or the proxy of one in another process. */
 type Polled = Pick<ClusterMonitor, 'poll' | 'close'>;
@@ -11,9 +12,6 @@ const periodMs = 1_000;
 
 /** A busy node can take more than a period to answer, and must not be shown as down then. */
 const timeoutMs = 1_500;
-
-/** Polls end closer together than this, unless the process was suspended or starved. */
-const gapMsMin = 2 * timeoutMs + periodMs;
 
 const keptMs = 5 * 60_000;
 
@@ -29,6 +27,7 @@ export class Feed {
   readonly #requestLatency: (() => Percentiles | undefined) | undefined;
   #samples: Sample[] = [];
   readonly #stop = new AbortController();
+  readonly #pauses = new PauseWatch();
   readonly #loop: Promise<void>;
   #view: ClusterView;
   /** Why the last poll failed, if it did. */
@@ -53,6 +52,7 @@ export class Feed {
   async close(): Promise<void> {
     this.#stop.abort();
     await this.#loop;
+    this.#pauses.close();
     await this.#monitor.close();
   }
 
@@ -61,9 +61,11 @@ export class Feed {
     for (let tookMs = 0; await sleep(Math.max(0, periodMs - tookMs), true, { signal }).catch(() => false);) {
       const startMs = performance.now();
       try {
+        const followsPause = this.#pauses.take();
         const view = await this.#monitor.poll(timeoutMs);
         // A poll that was suspended halfway has old answers under a new time.
-        if (performance.now() - startMs < gapMsMin) this.#add(view);
+        if (this.#pauses.take()) this.#add(await this.#monitor.poll(timeoutMs), true);
+        else this.#add(view, followsPause);
         this.problem = undefined;
       } catch (error) {
         this.problem = `The cluster cannot be polled: ${error instanceof Error ? error.message : String(error)}.`;
@@ -72,9 +74,8 @@ export class Feed {
     }
   }
 
-  #add(view: ClusterView): void {
+  #add(view: ClusterView, isAfterGap: boolean): void {
     const { timeMs } = view;
-    const isAfterGap = timeMs - this.#view.timeMs >= gapMsMin;
     const sample: Sample = {
       timeMs,
       requestsPerSecond: view.requestsPerSecond,

@@ -5,6 +5,7 @@ import { checkOf } from '../../refinement/check-kind.js';
 import { readNodeTrace } from '../../refinement/host/node-trace.js';
 import { fromPlain } from '../../refinement/values/index.js';
 import { systemOf } from '../../registry/systems.js';
+import { readableFor } from '../../replication/tools/readable.js';
 import { E } from '../../spec/prelude.js';
 import { UsageError } from '../../system/define/tools/outcome.js';
 import { counted, type Trace, type TraceStep, violationView } from '../../web/trace/trace.js';
@@ -79,6 +80,7 @@ export const openNodeTrace = async (path: string, parsed: unknown, module: strin
     }),
     numbers: records.map(({ step }) => step),
     decode: await messagesOf(system, trace.version),
+    rename: readableFor(trace.cluster.application ?? undefined),
     violation,
     failing: last < 0 ? undefined : { step: last, verdict },
   };

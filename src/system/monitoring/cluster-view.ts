@@ -40,6 +40,8 @@ export interface NodeView {
   readonly problem?: string;
   /** Why the node's Redis gateway answers `LOADING`, if it does. */
   readonly gatewayLoading?: string;
+  /** The ID of the cluster that it has joined. */
+  readonly clusterId?: number;
   /** The version of Ironkeel. */
   readonly release?: string;
   /** The protocol version in use. */
@@ -175,7 +177,7 @@ export interface RefusalView {
 export interface EventView {
   /** Unique within one monitor, and increasing. */
   readonly id: number;
-  /** Since 1970, by the node's clock. */
+  /** Since 1970, by the monitor's clock. */
   readonly timeMs: number;
   readonly node: string;
   readonly level: 'info' | 'warn' | 'error';
@@ -192,11 +194,18 @@ export interface ClusterView {
   readonly system: string;
   /** When the poll ended, since 1970. */
   readonly timeMs: number;
-  /** `degraded`: the cluster serves, but a member is not up or runs its understudy. */
-  readonly health: 'healthy' | 'degraded' | 'unavailable';
+  /**
+   * What clients get. `degraded`: all requests are served, despite a problem. `full`: writes that do not fit are refused.
+   * `unavailable`: some or all requests are not served. `inconsistent`: the answer depends on the node that is asked.
+   */
+  readonly health: 'healthy' | 'degraded' | 'full' | 'unavailable' | 'inconsistent';
+  /** The health in words, without a final period. */
+  readonly headline: string;
+  /** Whether the system reports the size of its quorum. */
+  readonly hasQuorum: boolean;
   /** Set if the cluster is `degraded`, and its system does not report which nodes it needs to serve. */
   readonly mayBeUnavailable?: true;
-  /** Each problem is one sentence without a final period. */
+  /** The cause of `health` comes first. Each problem is one sentence without a final period. */
   readonly problems: readonly string[];
   /** The ID of the leader. A cluster with groups has one in each group instead. */
   readonly leader?: string;

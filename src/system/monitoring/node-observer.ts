@@ -85,6 +85,7 @@ export class NodeObserver {
   #published = 0;
   #phase: ReportedState['phase'] = 'starting';
   #node: ServedNode | undefined;
+  #clusterId: number | undefined;
   #watch: NodeWatch | undefined;
   #state: { readonly json: string; readonly readMs: number } | undefined;
 
@@ -156,12 +157,13 @@ export class NodeObserver {
       this.#state = { json: JSON.stringify(this.#readState()), readMs: nowMs };
     const unseen = this.#recent.filter(({ number }) => run !== this.#run || number > after);
     const events = unseen.map(({ full, redacted }) => (withUserData ? full : redacted));
-    return `{"state":${this.#state.json},"events":[${events.join(',')}]}`;
+    return `{"timeMs":${Date.now()},"state":${this.#state.json},"events":[${events.join(',')}]}`;
   };
 
   #note(published: NodeEvent): void {
     const { timeMs, level, event } = published;
     this.#counts.set(event, (this.#counts.get(event) ?? 0) + 1);
+    if (published.event === 'ready') this.#clusterId = published.fields.birth;
     if (event === 'returning' && this.#phase === 'starting') this.#phase = 'joining';
     this.#state = undefined;
     const number = ++this.#published;
@@ -190,6 +192,7 @@ export class NodeObserver {
     const { command, step, judge, sync } = this.times;
     return {
       run: this.#run,
+      clusterId: this.#clusterId,
       release: this.#parts.release,
       uptimeMs: Math.round(process.uptime() * 1000),
       phase: this.#phase,

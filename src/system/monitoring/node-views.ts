@@ -158,7 +158,14 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       const { birth, understudy } = answer.condition;
       const problem = 'the node runs a release that sends no reports: upgrade it to see more';
       const state = birth === 0 ? 'starting' : 'up';
-      return withoutUndefined({ id, address, state, problem, understudy: understudy ?? undefined });
+      return withoutUndefined({
+        id,
+        address,
+        state,
+        problem,
+        clusterId: birth || undefined,
+        understudy: understudy ?? undefined,
+      });
     }
     const { state: reported } = answer.report;
     const { health } = reported;
@@ -171,6 +178,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       role: hasRole ? roleOf(address, health, leader) : undefined,
       problem: reported.unready,
       gatewayLoading: reported.gatewayLoading,
+      clusterId: reported.clusterId,
       release: reported.release,
       protocolVersion: reported.protocolVersion,
       lag: health && lagOf(health, answers),

@@ -2,8 +2,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupNameOf, groupsOf } from '../../spec/groups.js';
 import type { ClusterConfig } from '../config/cluster-file.js';
-import type { ShardsView } from '../define/tools/shards-view.js';
-import { healthOf, quorumLossOf, requestRateOf } from './cluster-health.js';
+import { healthOf, type MembersHealth, quorumLossOf, requestRateOf } from './cluster-health.js';
 import type { ClusterView, GroupView, NodeView } from './cluster-view.js';
 import {
   type Answers,
@@ -81,17 +80,17 @@ export const isRemoved = ({ sections, groups }: Layout, address: EndPoint): bool
 
 /** The results of a poll, from which the summary is computed. */
 export interface Findings extends Pick<Poll, 'answers' | 'before'> {
-  readonly shards: ShardsView | undefined;
   /** Why nodes may not answer, if the tool knows. */
   readonly obstacle: string | undefined;
   /** Whether the tool has what it takes to reach a node. */
   readonly canAsk: Parameters<typeof nodeViews>[1];
 }
 
-type Summary = Pick<ClusterView, 'health' | 'problems' | 'leader' | 'requestsPerSecond' | 'nodes' | 'groups'>;
+/** What the nodes' reports show by themselves. */
+export type Summary = MembersHealth & Pick<ClusterView, 'leader' | 'requestsPerSecond' | 'nodes' | 'groups'>;
 
 const sectionSummary = (section: Section, roster: Roster, findings: Findings): Summary => {
-  const { before, shards, obstacle, canAsk } = findings;
+  const { before, obstacle, canAsk } = findings;
   const poll = {
     nodes: nodesOf(section.listed, roster),
     answers: answersOf(section, findings.answers),
@@ -108,7 +107,7 @@ const sectionSummary = (section: Section, roster: Roster, findings: Findings): S
   const leader = nodes.find(({ address }) => address === leaderAddress)?.id;
   const requestsPerSecond = requestRateOf(nodes, roster, leader);
   return {
-    ...healthOf(nodes, roster, section.group === undefined ? shards : undefined, obstacle),
+    ...healthOf(nodes, roster, obstacle),
     ...(leader !== undefined && { leader }),
     ...(requestsPerSecond !== undefined && { requestsPerSecond }),
     nodes,
@@ -136,7 +135,7 @@ const groupView = (section: Section, groups: Roster, summary: Summary): GroupVie
   };
 };
 
-/** The health, the nodes and the groups of a cluster. It is unavailable as soon as one of its groups is. */
+/** The health, the nodes and the groups of a cluster. It counts as unavailable as soon as one of its groups is. */
 export const summaryOf = ({ sections, groups: known }: Layout, findings: Findings): Summary => {
   const nodes: NodeView[] = [];
   const groups: GroupView[] = [];

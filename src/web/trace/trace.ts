@@ -50,7 +50,7 @@ export interface Trace {
   readonly loopFrom?: number | undefined;
   /** Whether the steps include every send since the start, so that a further receipt of a packet is a duplicate. */
   readonly hasAllSends?: boolean;
-  /** Replaces the addresses in a text by the names that the terminal shows. */
+  /** Makes a text readable, for example by replacing its addresses by the names that the terminal shows. */
   readonly rename?: ((text: string) => string) | undefined;
 }
 

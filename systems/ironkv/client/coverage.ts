@@ -96,20 +96,34 @@ interface Span {
   readonly hi: string | null;
 }
 
-/**
- * The ranges that may be in transit: for each move, the range just below its unsent part that the sender's map assigns
- * to the recipient.
- */
+/** The range just below a move's unsent part that the sender's map assigns to the recipient. */
+const sentSpanOf = (
+  statuses: readonly HostStatus[],
+  { from, next, hi: end, recipient }: MoveUnderWay,
+): Pick<Span, 'lo' | 'hi'> | undefined => {
+  const hi = textOfBound(next ?? end);
+  for (const range of statuses[from]?.answer?.ranges ?? []) {
+    if (range.host !== recipient || range.load !== null) continue;
+    const [lo, upTo] = [textOfKey(range.lo), textOfBound(range.hi)];
+    if (isBelow(lo, hi) && lower(upTo, hi) === hi) return { lo, hi };
+  }
+  return undefined;
+};
+
+/** The ranges that may be in transit to a host that answers. */
 const inFlightSpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>
-  movesUnderWay(statuses).flatMap(({ from, next, hi: end, recipient, recipientAnswers }): readonly Span[] => {
-    if (!recipientAnswers) return [];
-    const hi = textOfBound(next ?? end);
-    for (const range of statuses[from]?.answer?.ranges ?? []) {
-      if (range.host !== recipient || range.load !== null) continue;
-      const [lo, upTo] = [textOfKey(range.lo), textOfBound(range.hi)];
-      if (isBelow(lo, hi) && lower(upTo, hi) === hi) return [{ look, host: null, lo, hi }];
-    }
-    return [];
+  movesUnderWay(statuses).flatMap((move): readonly Span[] => {
+    const span = move.recipientAnswers ? sentSpanOf(statuses, move) : undefined;
+    return span === undefined ? [] : [{ look, host: null, ...span }];
+  });
+
+/** The keys that each move has sent or will send, as far as they may not have arrived. Bounds are key texts. */
+export const movingSpans = (
+  statuses: readonly HostStatus[],
+): readonly { readonly from: number; readonly recipient: number; readonly lo: string; readonly hi: string | null }[] =>
+  movesUnderWay(statuses).flatMap((move) => {
+    const lo = sentSpanOf(statuses, move)?.lo ?? textOfBound(move.next);
+    return lo === null ? [] : [{ from: move.from, recipient: move.recipient, lo, hi: textOfBound(move.hi) }];
   });
 
 const claimSpans = (statuses: readonly HostStatus[], look: number): readonly Span[] =>

@@ -3,14 +3,16 @@ import { expect, it } from 'vitest';
 import { groupTable } from '../../../src/cli/commands/status/group-table.js';
 import { nodeTable } from '../../../src/cli/commands/status/node-table.js';
 import { quorumAdvice } from '../../../src/cli/commands/status/quorum-advice.js';
+import { isUnsettled } from '../../../src/cli/commands/status/verdict-line.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress } from '../../../src/spec/groups.js';
 import type { ReportedState } from '../../../src/system/admin/reports/report.js';
 import type { NodeAnswer } from '../../../src/system/admin/reports/report-client.js';
-import { healthOf, requestRateOf, serviceHealthOf } from '../../../src/system/monitoring/cluster-health.js';
+import { healthOf, requestRateOf } from '../../../src/system/monitoring/cluster-health.js';
 import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/system/monitoring/node-views.js';
 import { ratesOf } from '../../../src/system/monitoring/rates.js';
 import { layoutAfter, layoutOf, summaryOf } from '../../../src/system/monitoring/sections.js';
+import { verdictOf } from '../../../src/system/monitoring/verdict.js';
 
 const [a, b, c, d] = [1, 2, 3, 4].map((port) => endPoint(`127.0.0.1:${port}`)) as [
   EndPoint,
@@ -60,7 +62,7 @@ const viewOf = (states: readonly (readonly [EndPoint, ReportedState])[], config:
   );
   const roster = rosterIn(answers, {});
   const nodes = nodeViews({ nodes: nodesOf(config, roster), answers, roster, before: new Map() }, () => true);
-  return { nodes, ...healthOf(nodes, roster, undefined, undefined) };
+  return { nodes, ...healthOf(nodes, roster, undefined) };
 };
 
 it('believes the leader that a quorum follows, and measures lag against the most advanced member', () => {
@@ -162,7 +164,7 @@ const groupsViewOf = (states: readonly (readonly [EndPoint, ReportedState])[]) =
     layoutOf(listed.map((node) => ({ ...node, group: node.id === 'd' ? 'g2' : 'g1' }))),
     answers,
   );
-  return summaryOf(layout, { answers, before: new Map(), shards: undefined, obstacle: undefined, canAsk: () => true });
+  return summaryOf(layout, { answers, before: new Map(), obstacle: undefined, canAsk: () => true });
 };
 
 it('gives each group its own leader, lag and quorum', () => {
@@ -205,16 +207,27 @@ it.each([
 it('reports the outages that a count of the members does not show', () => {
   const up = (id: string, more = {}) => ({ id, address: id, state: 'up', release: '1', ...more }) as const;
   const outage = (nodes, facts = {}) =>
-    serviceHealthOf(
-      { health: 'degraded', problems: [], nodes },
-      { hasQuorum: false, needsEveryNode: false, shards: undefined, shardsBefore: undefined, ...facts },
-    ).problems[0];
+    verdictOf({ health: 'degraded', problems: [], nodes }, { hasQuorum: false, ...facts }).problems[0];
   const isolated = [up('a', { unreachable: ['c'] }), up('b', { unreachable: ['c'] }), up('c')];
   expect(outage(isolated, { needsEveryNode: true })).toContain('no progress without c');
   expect(outage(isolated)).toBeUndefined();
   expect(outage([up('a', { problem: 'no leader' }), up('b', { problem: 'no leader' })])).toContain('no node is ready');
   expect(outage([up('a', { problem: 'no leader' }), up('b')])).toBeUndefined();
   const moving = (lo: string) => ({ ranges: [{ lo, owner: null }], moves: [{ from: 'a', to: 'b' }] });
-  expect(outage([up('a')], { shards: moving('k'), shardsBefore: moving('k') })).toContain('move from a to b');
-  expect(outage([up('a')], { shards: moving('m'), shardsBefore: moving('k') })).toBeUndefined();
+  expect(outage([up('a')], { shards: moving('k'), overdue: new Set(['k']) })).toContain('move from a to b');
+  expect(outage([up('a')], { shards: moving('m'), overdue: new Set(['k']) })).toBeUndefined();
+  expect(outage([up('a', { unreachable: ['b'] }), up('b')], { shards: moving('k') })).toContain('move from a to b');
+  const owned = { ranges: [{ lo: '', owner: 'a' }], moves: [] };
+  expect(outage([up('a', { problem: 'the disk stalls' }), up('b')], { shards: owned })).toContain('keys of node a');
+  expect(outage([up('a'), up('b', { problem: 'the disk stalls' })], { shards: owned })).toBeUndefined();
+});
+
+it('lets status look again only if a problem may have passed already', () => {
+  const up = (id: string, more = {}) => ({ id, address: id, state: 'up', ...more });
+  const looksAgain = (nodes, running = []) => isUnsettled({ health: 'degraded', nodes }, running);
+  const missesB = up('a', { unreachable: ['b'] });
+  expect(looksAgain([missesB, up('b')])).toBe(true);
+  expect(looksAgain([missesB, up('b', { state: 'down' })])).toBe(false);
+  expect(looksAgain([up('a'), up('b', { state: 'down' })], [{ address: 'b' }])).toBe(true);
+  expect(looksAgain([up('a', { understudy: {} }), up('b')])).toBe(false);
 });

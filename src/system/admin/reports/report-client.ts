@@ -44,13 +44,15 @@ const probesMax = 3;
 
 const padding = new Uint8Array(pageBytes);
 
-/** Fetches reports. Each has only the events that this client has not received before. */
+/** Fetches reports. Each has only the events that this client has not received before, at the times of its own clock. */
 export class ReportClient {
   readonly #socket: ReportSocket;
   readonly #wantsUserData: boolean;
   readonly #cursors = new Map<EndPoint, Cursor>();
   /** The nodes that sent a report last time. They need no probe. */
   #reporting: ReadonlySet<EndPoint> = new Set();
+  /** What must be added to each node's clock to get this machine's. */
+  readonly #offsetsMs = new Map<EndPoint, number>();
   #nonce = 0;
 
   constructor(socket: ReportSocket, wantsUserData: boolean) {
@@ -67,18 +69,19 @@ export class ReportClient {
       fetches.set(target, { pages: new Map(), pageCount: 1, requested: 1, roundTripMs: 0, conditions: 0 });
     const startedMs = performance.now();
     return new Promise((resolve) => {
-      const requestAll = (): void => {
-        for (const [target, fetch] of fetches) this.#requestMissing(target, fetch);
-      };
+      let timer: NodeJS.Timeout | undefined;
       const finish = (): void => {
-        clearInterval(retry);
-        clearTimeout(deadline);
+        clearTimeout(timer);
         fetches.clear();
         this.#reporting = new Set([...answers].flatMap(([target, { tag }]) => (tag === 'report' ? [target] : [])));
         resolve(answers);
       };
-      const retry = setInterval(requestAll, retryMs);
-      const deadline = setTimeout(finish, timeoutMs);
+      // Count the timeout down in rounds. If this process is suspended, a single timer for the whole wait would fire
+      // before the replies are read, and healthy nodes would count as down.
+      const round = (leftMs: number): void => {
+        timer = leftMs > retryMs ? setTimeout(round, retryMs, leftMs - retryMs) : setTimeout(finish, leftMs);
+        for (const [target, fetch] of fetches) this.#requestMissing(target, fetch);
+      };
       this.#socket.onAside((source, bytes) => {
         const fetch = fetches.get(source);
         const answer = fetch && this.#receive(source, bytes, fetch, performance.now() - startedMs);
@@ -87,7 +90,7 @@ export class ReportClient {
         fetches.delete(source);
         if ([...fetches.keys()].every((target) => isGone?.(target, answers) === true)) finish();
       });
-      requestAll();
+      round(timeoutMs);
       if (targets.length === 0) finish();
     });
   }
@@ -124,7 +127,16 @@ export class ReportClient {
     if (report === undefined) return undefined;
     const last = report.events.at(-1);
     if (last !== undefined) this.#cursors.set(source, { run: report.state.run, after: last.number });
-    return { tag: 'report', report, roundTripMs: fetch.roundTripMs };
+    return { tag: 'report', report: this.#onOwnClock(source, report, elapsedMs), roundTripMs: fetch.roundTripMs };
+  }
+
+  /** The node wrote the report within the last `elapsedMs`. Its offset changes only as far as that requires. */
+  #onOwnClock(source: EndPoint, report: NodeReport, elapsedMs: number): NodeReport {
+    if (report.timeMs === undefined) return report;
+    const highestMs = Date.now() - report.timeMs;
+    const offsetMs = Math.min(highestMs, Math.max(highestMs - Math.ceil(elapsedMs), this.#offsetsMs.get(source) ?? 0));
+    this.#offsetsMs.set(source, offsetMs);
+    return { ...report, events: report.events.map((event) => ({ ...event, timeMs: event.timeMs + offsetMs })) };
   }
 
   #requestMissing(target: EndPoint, fetch: Fetch): void {

@@ -63,6 +63,8 @@ const results = t.type({
 const state = t.type({
   /** A random ID of the process. Counters and event numbers start again when it changes. */
   run: t.number,
+  /** Absent until the node has joined a cluster. */
+  clusterId: optional(t.number),
   release: t.string,
   uptimeMs: t.number,
   phase: t.keyof({ starting: null, joining: null, serving: null, stopping: null }),
@@ -131,7 +133,8 @@ const event = t.intersection([
   t.partial({ refusal }),
 ]);
 
-const report = t.type({ state, events: t.array(event) });
+/** `timeMs` is the node's clock when it wrote the report, since 1970. */
+const report = t.intersection([t.type({ state, events: t.array(event) }), t.partial({ timeMs: t.number })]);
 
 /** A node's state. */
 export type ReportedState = t.TypeOf<typeof state>;

@@ -16,7 +16,7 @@ export interface SystemTools {
   readonly status?: StatusTool;
   /** The key ranges that the dashboard shows. */
   readonly shards?: ShardsTool;
-  /** Whether the system stops without any one of its nodes. The dashboard then reports an outage. */
+  /** Whether the system stops without any one of its nodes. `status` and the dashboard then report an outage. */
   readonly needsEveryNode?: boolean;
   readonly bench?: BenchTool;
   /** Subcommands by name. A built-in command of the same name takes precedence. */
