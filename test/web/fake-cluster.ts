@@ -61,15 +61,16 @@ export class FakeCluster {
   monitor(options: Partial<MonitorOptions> = {}, cluster = 'test'): ClusterMonitor {
     const nodes = this.nodes.map(({ id, address, group }) => ({ id, address, ...(group && { group }) }));
     let deliver: (source: EndPoint, bytes: Uint8Array) => void;
+    const serverOf = (node: FakeNode): ReportServer => {
+      const reply = (_: EndPoint, bytes: Uint8Array) => setImmediate(deliver, node.address, bytes);
+      const source = ({ after }) => JSON.stringify(this.#reportOf(node, after));
+      return new ReportServer({ sendAside: reply, keyHeardFrom: () => undefined }, () => ({ nodes }), source);
+    };
+    const servers = new Map<FakeNode, ReportServer>();
     const sendAside = (target: EndPoint, bytes: Uint8Array): void => {
       const node = this.nodes.find(({ address }) => address === target);
-      if (!this.onRequest() || node.isDown) return;
-      const transport = {
-        sendAside: (_, reply) => setImmediate(deliver, target, reply),
-        keyHeardFrom: () => undefined,
-      };
-      const source = ({ after }) => JSON.stringify(this.#reportOf(node, after));
-      new ReportServer(transport, () => ({ nodes }), source).receive(endPoint('127.0.0.1:99'), bytes);
+      if (this.onRequest() && !node.isDown)
+        servers.getOrInsertComputed(node, serverOf).receive(endPoint('127.0.0.1:99'), bytes);
     };
     const onAside = (callback: typeof deliver): void => {
       deliver = callback;

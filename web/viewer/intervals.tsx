@@ -55,6 +55,13 @@ const barsOf = (operations: readonly OperationView[], shown: readonly number[]) 
   return { bars, order, clients, columns: times.length };
 };
 
+/** The text in `room` characters. The values matter most: the page shows one key at a time, and most writes succeed. */
+const fitted = ({ text, part }: OperationView, room: number): string => {
+  if (text.length <= room) return text;
+  const withoutKey = part.length > 1 ? text.replace(`(${part}`, '(…') : text;
+  return cut(withoutKey.length > room ? withoutKey.replace(/ -> ok$/, '…') : withoutKey, room);
+};
+
 interface IntervalProps {
   readonly bar: Bar;
   readonly x: (column: number) => number;
@@ -86,7 +93,7 @@ const Interval = ({ bar: { index, operation, row, from, to, point }, x, width, s
       </rect>
       <svg role="presentation" x={left} y={top} width={Math.max(right - left - 4, 0)} height={barHeight}>
         <text x={7} y={18}>
-          {room > 0 && cut(operation.text, room)}
+          {room > 0 && fitted(operation, room)}
         </text>
       </svg>
     </g>

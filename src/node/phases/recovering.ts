@@ -88,8 +88,9 @@ export class Recovering<T extends HostTypes> {
     if (kept === undefined || !passed(this.#recovery?.guard?.begin(kept) ?? kept.begin())) return;
     if (this.#recovery?.guard?.hasOverriddenRefusal === true) listener.onRefusalOverridden?.();
     environment.probes.onWalBegun?.(kept);
-    const { recoveredVersion: from, writtenVersion: to } = kept.store;
-    if (from !== undefined && from < to) listener.onMigrated?.({ from, to });
+    const { recoveredVersion: from, writtenVersion: to, versions } = kept.store;
+    // Even a new cluster's first WAL begins under version 1. A switch that the members agreed on is not a migration.
+    if (from !== undefined && from < to && versions.pinned < to) listener.onMigrated?.({ from, to });
     this.#witness.report();
   }
 
