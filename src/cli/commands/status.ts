@@ -159,9 +159,11 @@ const look = (loaded: LoadedCluster, monitor: ClusterMonitor, timeoutMs: number)
 const settledLook = async (loaded: LoadedCluster, monitor: ClusterMonitor, { timeout, watch }: StatusFlags) => {
   for (let left = watch === true ? 0 : furtherLooks.count; ; left--) {
     const result = await look(loaded, monitor, timeout);
-    const [, conditions, cluster] = result;
+    const [status, conditions, cluster] = result;
     const running = loaded.config.nodes.filter((_, i) => E.isRight(conditions) && conditions.right[i] !== undefined);
-    if (left === 0 || !isUnsettled(cluster, running)) return result;
+    // One late report is enough for an outage of a system that needs every node.
+    const isDoubtful = cluster.health === 'unavailable' && !withMajority(loaded, status, cluster).exitCode;
+    if (left === 0 || !(isDoubtful || isUnsettled(cluster, running))) return result;
     await sleep(furtherLooks.pauseMs);
   }
 };
