@@ -1,4 +1,4 @@
-/** Shortens long texts so that similar ones can still be told apart. It imports nothing, so that `web/` can share it. */
+/** Shortens long texts so that similar ones can be told apart. It imports nothing, so that `web/` can share it. */
 
 /** A page shows a longer value as an excerpt, until the reader opens it. */
 export const briefLengthMax = 240;

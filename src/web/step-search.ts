@@ -7,7 +7,7 @@ export const searchable = (text: string): string =>
     .replaceAll('"', '')
     .replace(/ *[:=] */g, ':');
 
-/** A test of `searchable` texts. A number in the query matches only a whole number, so that `c1` does not find `c12`. */
+/** A test of `searchable` texts. A number in the query matches only a whole number, so `c1` does not find `c12`. */
 export const matcherOf = (query: string): ((text: string) => boolean) => {
   const wanted = searchable(query.trim());
   const before = /^\d/.test(wanted) ? '(?<!\\d)' : '';

@@ -195,7 +195,8 @@ export interface ClusterView {
   /** When the poll ended, since 1970. */
   readonly timeMs: number;
   /**
-   * What clients get. `degraded`: all requests are served, despite a problem. `full`: writes that do not fit are refused.
+   * What clients get. `degraded`: all requests are served, despite a problem. `full`: writes that do not fit are
+   * refused.
    * `unavailable`: some or all requests are not served. `inconsistent`: the answer depends on the node that is asked.
    */
   readonly health: 'healthy' | 'degraded' | 'full' | 'unavailable' | 'inconsistent';

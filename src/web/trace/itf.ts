@@ -129,7 +129,7 @@ const firstNumberOf = ({ writer, meta }: ItfFile): number => {
   return typeof meta.stepsLeftOut === 'number' ? meta.stepsLeftOut : 0;
 };
 
-/** How the trace ends, and the steps that repeat. The step that leads to the first state of a loop is not part of it. */
+/** How the trace ends, and the steps that repeat. The step into the first state of a loop is not part of it. */
 const endOf = (file: ItfFile): { readonly words: string; readonly loopFrom?: number } => {
   const { states, loop, meta, writer, values } = file;
   const last = states.length - 1;

@@ -13,7 +13,7 @@ import { hostId, withHosts } from './ranges.js';
 
 const secondLookMs = 200;
 
-/** Hosts answer at different moments, so a range that moves can seem to have two owners, or none although all answer. */
+/** Hosts answer at different moments, so a moving range can seem to have two owners, or none although all answer. */
 const needsSecondLook = (statuses: readonly HostStatus[]): boolean => {
   const { unserved, contested } = coverageOf([statuses]);
   return contested.length > 0 || (unserved.length > 0 && silentHosts(statuses).length === 0);

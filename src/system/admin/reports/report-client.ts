@@ -44,7 +44,7 @@ const probesMax = 3;
 
 const padding = new Uint8Array(pageBytes);
 
-/** Fetches reports. Each has only the events that this client has not received before, at the times of its own clock. */
+/** Fetches reports. Each has only the events that this client has not received, at the times of its own clock. */
 export class ReportClient {
   readonly #socket: ReportSocket;
   readonly #wantsUserData: boolean;
