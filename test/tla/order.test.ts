@@ -12,12 +12,15 @@ it.each([
   [false, tla`x' \in S`, 'SYMMETRY All'],
   [false, tla`x' = CHOOSE s \in S : s # x`, ''],
   [true, tla`x' = CHOOSE s \in S : s # x`, 'SYMMETRY All'],
+  [false, tla`x' \in S`, 'SYMMETRY All INVARIANT Little'],
+  [true, tla`x' \in S`, 'SYMMETRY All INVARIANT NotFirst'],
   [true, tla`x' \in S`, 'VIEW Little'],
   [true, tla`x' \in S /\ PrintT(x)`, ''],
 ])('the order matters: %s, for %s %s', (isOrdered, next, config) => {
   const body = tla`EXTENDS TLC CONSTANT S VARIABLE x
 All == Permutations(S)
 Little == x \in S
+NotFirst == x # CHOOSE s \in S : TRUE
 Init == x \in S
 Next == ${next}`;
   const spec = specOf(body, `CONSTANT S = {a, b, c} INIT Init NEXT Next ${config}`);

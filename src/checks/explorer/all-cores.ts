@@ -36,6 +36,13 @@ const isLong = <S, A extends ActionValue>({ limits, memory, head }: Handover<S, 
   return size >= long.states && size - head >= long.queued && limits.seconds() >= long.seconds;
 };
 
+/**
+ * Whether one thread might reach another verdict. After a fault, the model may keep state outside its states, so that
+ * its copies disagree. A level may also have both a violation and an error of a spec, and the first of them decides.
+ */
+const isDoubtful = <S, A extends ActionValue>({ fault, found }: Exploration<S, A>, { all }: ExploreOptions): boolean =>
+  fault !== undefined || (all !== true && new Set(found.map(({ code }) => code === 'EVALUATION_ERROR')).size > 1);
+
 /** Like `explore`, but a long search goes on with up to `threads` threads. `workers` is the number that took part. */
 export const exploreOnAllCores = async <S, A extends ActionValue>(
   model: StateModel<S, A>,
@@ -53,9 +60,11 @@ export const exploreOnAllCores = async <S, A extends ActionValue>(
     return search.run() as Promise<Exploration<S, A>>;
   });
   const workers = search?.workers ?? 1;
-  if (result.fault === undefined || workers === 1) return { ...result, workers };
-  // The model may keep state outside its states, so that its copies disagree. One thread shows whether it has an error.
+  if (workers === 1 || !isDoubtful(result, options)) return { ...result, workers };
   const timeLimitMs = (options.timeLimitMs ?? Number.POSITIVE_INFINITY) - 1_000 * result.seconds;
   const again = await explore(model, { ...options, timeLimitMs });
-  return { ...again, seconds: result.seconds + again.seconds, workers: 1 };
+  const seconds = result.seconds + again.seconds;
+  // If a limit or an interrupt ends the second search, the violations of the first still stand.
+  const isCutShort = !again.complete && again.found.length === 0 && again.fault === undefined;
+  return isCutShort && result.found.length > 0 ? { ...result, seconds, workers } : { ...again, seconds, workers: 1 };
 };

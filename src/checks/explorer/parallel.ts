@@ -188,11 +188,9 @@ export class ParallelSearch {
       if (this.#stopped !== undefined) break;
       const before = this.#totals();
       await this.#runLevel(level);
-      if (this.#stopped !== undefined) {
-        this.#save(before);
-        return;
-      }
+      if (this.#stopped !== undefined) this.#save(before);
       if (this.#rests.some(({ explored }) => explored > 0)) this.#depth = this.#level;
+      if (this.#stopped !== undefined) return;
       this.#nextLevel();
       level = 'next';
       if (this.#limits.checkpointDue()) this.#save(this.#totals());

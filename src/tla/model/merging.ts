@@ -11,7 +11,6 @@ import { tlcModules } from '../library/tlc.js';
 import { dependenciesOf, termsUsedBy } from '../modules/dependencies.js';
 import { levels } from '../modules/facts.js';
 import { type Term, type Variable, variableDeclaredBy } from '../modules/terms.js';
-import type { Name } from '../syntax/tree.js';
 import { isSame } from '../values/compare.js';
 import { asFunction } from '../values/expect.js';
 import { entriesOf, functionOfEntries } from '../values/functions.js';
@@ -110,15 +109,15 @@ export const isFinerThanKey = (predicate: Term, { view, group }: Merging): boole
 };
 
 /**
- * Whether another order of the search may give other counts or output. Only the first of the merged states is expanded,
- * so they must all have the same successors. Each thread would also print for itself.
+ * Whether another order of the search may give another verdict, counts or output. Only the first of the merged states
+ * is expanded, so neither a step nor a property may tell them apart. Each thread would also print for itself.
  */
 export const dependsOnOrder = (spec: Spec, { init, next }: Behavior, { view, group }: Merging): boolean => {
   const { CONSTRAINT, ACTION_CONSTRAINT, INVARIANT, PROPERTY } = spec.config.sections;
-  const termsOf = (names: readonly Name[]): Term[] => names.map((name) => termNamed(spec, name, levels.temporal));
-  const steps = [next, ...termsOf([...CONSTRAINT, ...ACTION_CONSTRAINT])];
-  const prints = [...termsUsedBy([init, ...steps, ...termsOf([...INVARIANT, ...PROPERTY])])].some(
+  const names = [...CONSTRAINT, ...ACTION_CONSTRAINT, ...INVARIANT, ...PROPERTY];
+  const terms = [next, ...names.map((name) => termNamed(spec, name, levels.temporal))];
+  const prints = [...termsUsedBy([init, ...terms])].some(
     (term) => term.kind === 'call' && term.operator.native?.isImpure === true,
   );
-  return prints || view !== undefined || (group.length > 1 && !steps.every((term) => isSymmetric(term, group)));
+  return prints || view !== undefined || (group.length > 1 && !terms.every((term) => isSymmetric(term, group)));
 };

@@ -19,6 +19,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 const joined = new URL('./joined', import.meta.url);
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
+const error = { _tag: 'Left', left: { code: 'EVALUATION_ERROR', rule: 'no value', evidence: {} } };
 class Point {
   constructor(digits) { this.digits = digits; }
   get sum() { return this.digits.reduce((a, b) => a + b); }
@@ -53,7 +54,8 @@ export const grid = (flaw, waits) => {
     finerThanKey: [],
     properties: [
       { kind: 'always', name: 'counted', holds: () => ++seen > 0 },
-      { kind: 'always', name: 'low', holds: (p) => flaw !== 'violation' || p.sum < 24 || p.digits[0] !== 3 },
+      { kind: 'always', name: 'low', holds: (p) => !flaw.startsWith('violation') || p.sum < 24 || p.digits[0] !== 3 },
+      { kind: 'always', name: 'defined', holds: (p) => flaw !== 'violation and error' || p.sum < 24 || p.digits[0] > 0 || error },
     ],
   };
 };
@@ -88,12 +90,18 @@ describe('a long search', { timeout: 120_000 }, () => {
   });
 
   it('finds the violation with a shortest trace', async () => {
-    const { found, stopped, workers } = await searched('violation', 2);
+    const { found, stopped, workers, depth } = await searched('violation', 2);
+    expect(depth).toBe((await searched('violation', 1)).depth);
     expect([found.map(({ rule, trace }) => [rule, trace.length]), stopped, workers]).toEqual([
       [['low', 25]],
       'violation',
       2,
     ]);
+  });
+
+  it('has the verdict of one thread if a level has both a violation and an error', async () => {
+    const { found, workers } = await searched('violation and error', 2);
+    expect([found.map(({ rule }) => rule), workers]).toEqual([['low'], 1]);
   });
 
   it('reports what it has covered if another thread runs out of memory', async () => {
