@@ -22,8 +22,6 @@ interface Case {
   readonly names?: readonly string[];
   readonly lemmasMax?: number;
   readonly isInCi?: boolean;
-  /** Whether only a campaign looks for the violation. */
-  readonly isDeep?: boolean;
 }
 
 const own = 'test/tla/infer/specs';
@@ -60,7 +58,6 @@ const cases: readonly Case[] = [
     mistake: 'k.vbal >= m.vbal',
     names: ['ProposalsKeepChoosableVal', 'OneValPerBalInProposals', 'NoVotesSkippedByPromises'],
     lemmasMax: 14,
-    isInCi: true,
   },
   {
     file: `${own}/RaftVote.tla`,
@@ -98,16 +95,12 @@ describe.each(cases)('$file', (one) => {
     expect(lemmas.map((lemma) => lemma.split(' ')[0])).toEqual(expect.arrayContaining(one.names ?? []));
   });
 
-  it.runIf(isCampaign || one.isDeep !== true)(
-    'violates its property without a guard',
-    { timeout: 300_000 },
-    async () => {
-      const { result, text, lemmas } = await inferIn(one, (module) => module.replace(one.guard, one.mistake ?? 'TRUE'));
-      expect(result, text).toBe('counterexample');
-      expect(text).toMatch(/^State 3: .*^counterexample: the invariant \S+ is violated/ms);
-      expect(lemmas).toEqual([]);
-    },
-  );
+  it('violates its property without a guard', { timeout: 300_000 }, async () => {
+    const { result, text, lemmas } = await inferIn(one, (module) => module.replace(one.guard, one.mistake ?? 'TRUE'));
+    expect(result, text).toBe('counterexample');
+    expect(text).toMatch(/^State 3: .*^counterexample: the invariant \S+ is violated/ms);
+    expect(lemmas).toEqual([]);
+  });
 });
 
 it('a time limit that has passed ends the search without a verdict', async () => {

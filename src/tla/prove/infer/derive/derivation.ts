@@ -35,10 +35,10 @@ export class Derivation {
     this.#roles = new Roles(language.vocabulary, this.#relations, (formula) => world.constant(keyOf(formula)) === true);
   }
 
-  /** Whether the module has a ballot, and a quorum or a packet with that ballot. */
+  /** Whether the module has ballots and quorums. Without quorums, the general search is the faster one. */
   get hasBallots(): boolean {
-    const dated = this.#relations.filter(({ terms }) => terms.some(({ type }) => this.#roles.isBallot(type)));
-    return dated.some(({ element }) => element !== undefined || this.#roles.quorumSystems.length > 0);
+    const isDated = this.#relations.some(({ terms }) => terms.some(({ type }) => this.#roles.isBallot(type)));
+    return isDated && this.#roles.quorumSystems.length > 0;
   }
 
   /** The first has the lemmas with at most one plain condition, which are enough for most protocols. */
