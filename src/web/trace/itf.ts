@@ -154,7 +154,9 @@ const violationOf = ({ meta }: ItfFile): ViolationView => {
   const description = textIn(meta, 'description');
   // Quint and Apalache describe the tool, and not the property.
   const rule = description === undefined || /^Created by /.test(description) ? 'the checked property' : description;
-  const [headline, ...picture] = Array.isArray(meta.report) ? meta.report.flatMap((line) => String(line).split('\n')) : [];
+  const [headline, ...picture] = Array.isArray(meta.report)
+    ? meta.report.flatMap((line) => String(line).split('\n'))
+    : [];
   return { rule, ...(headline !== undefined && { headline }), facts: [], evidence: [], picture };
 };
 
