@@ -178,7 +178,7 @@ export class Session {
     const before = this.#good;
     if (before !== build) {
       this.notice = undefined;
-      workspace.releaseClients();
+      workspace.releaseClients(this.clientConfigOf(build));
     }
     this.#good = build;
     this.#refused = undefined;

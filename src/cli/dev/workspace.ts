@@ -108,13 +108,13 @@ export class Workspace {
     }, String);
   }
 
-  releaseClients(): void {
-    if (this.#note !== undefined) rmSync(this.#note, { force: true });
-    this.#note = undefined;
+  /** Also removes the note of an earlier command. After a power failure, the build that it names may still exist. */
+  releaseClients(config: string): void {
+    E.tryCatch(() => rmSync(lastGoodNote(config), { force: true }), String);
   }
 
   close(): void {
-    this.releaseClients();
+    if (this.#note !== undefined) rmSync(this.#note, { force: true });
     rmSync(this.#file('running'), { force: true });
     this.#lock.release();
   }

@@ -1,5 +1,5 @@
 /** `ironkeel dev` on real nodes. test/package/templates.campaign.test.ts runs it on every template. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -60,8 +60,11 @@ it('keeps the data across saves, broken code and SIGKILL, and resets it on a key
   const children = dev.descendants;
   dev.command.child.kill('SIGKILL');
   dev.edit('step.ts', 'for (;;);', '');
+  // A command that is killed while the saved code is broken leaves its note.
+  writeFileSync(lastGoodNote(config), snapshot);
   const next = Developer.start(bench);
   await next.read('with the earlier data');
+  expect(existsSync(lastGoodNote(config))).toBe(false);
   await expect.poll(() => stillAlive(children), patiently).toEqual([]);
   expect(existsSync(snapshot.replace(/(ironkeel-dev-\w+).*/, '$1'))).toBe(false);
   expect(await next.call('add')).toBe('200');
