@@ -42,8 +42,8 @@ Safety == \A a, b \in tickets : a.seat = b.seat => a.guest = b.guest
 TypeOK == /\ votes \subseteq Vote /\ tickets \subseteq Ticket
           /\ voted \in [Nodes -> [Nat -> Guests \cup {None}]]
 \* BEGIN INFERRED LEMMAS. "ironkeel prove --infer --write" replaces them.
-VotesImpliesVoted == \A m \in votes : m.guest = voted[m.voter][m.seat]
-TicketsImpliesBacked == \A m \in tickets : Backed(m)
-Inv == TypeOK /\ Safety /\ VotesImpliesVoted /\ TicketsImpliesBacked
+VotesGuestIsVoted == \A m \in votes : m.guest = voted[m.voter][m.seat]
+TicketsBacked == \A m \in tickets : Backed(m)
+Inv == TypeOK /\ Safety /\ VotesGuestIsVoted /\ TicketsBacked
 \* END INFERRED LEMMAS
 ====

@@ -51,7 +51,8 @@ const runScript = async (directory: string, script: string, timeoutMs: number): 
   const PATH = [join(directory, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter);
   const shell = spawn('bash', ['steps.sh'], {
     cwd: directory,
-    env: { PATH, HOME: directory, IRONKEEL_CACHE_DIR: process.env.IRONKEEL_CACHE_DIR },
+    // Whether a long command logs a progress line depends on the machine's speed, so no page can show them.
+    env: { PATH, HOME: directory, IRONKEEL_CACHE_DIR: process.env.IRONKEEL_CACHE_DIR, IRONKEEL_PROGRESS: '0' },
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true,
   });
