@@ -66,6 +66,12 @@ const cases: readonly Case[] = [
     names: ['GrantedFromVote', 'LeaderImpliesGrantedInQuorum'],
     isInCi: true,
   },
+  {
+    file: `${own}/ZabDiscovery.tla`,
+    guard: 'e > accepted[p]',
+    mistake: 'e >= accepted[p]',
+    names: ['NewleaderBackedByQuorumOfAckepoch'],
+  },
 ];
 
 const inferIn = ({ file, lemmas, safety = 'Safety' }: Case, change: (text: string) => string): Promise<InferResult> => {

@@ -18,7 +18,7 @@ import {
 import { type Place, testsFor } from '../language/patterns.js';
 import { keyOf } from '../language/print.js';
 import type { Bound, Formula, Type } from '../language/tree.js';
-import { isTuple, membersOf, scalarOf, tagOf } from '../language/types.js';
+import { isTuple, membersOf, overlaps, scalarOf, tagOf } from '../language/types.js';
 
 /** Its `terms` are its columns. */
 export interface Relation extends Quantifier {
@@ -48,52 +48,98 @@ const kindOf = (type: Type): string =>
     : '';
 
 /** The relation that ends in `place`, and the relations within it. */
-const relationsAt = (outer: Relation, place: Place): Relation[] => {
+const relationsAt = (outer: Relation, place: Place, stored: readonly Type[]): Relation[] => {
   const parts = fieldsOf(place);
   const columns = parts.filter(({ type }) => type.kind === 'scalar' || type.kind === 'sequence');
   const own = { ...outer, terms: [...outer.terms, ...columns] };
   const parent = own.element === undefined ? own.parent : own;
-  const inner = parts.flatMap((part) => relationsIn({ ...own, element: undefined, parent }, part));
+  const inner = parts.flatMap((part) => relationsIn({ ...own, element: undefined, parent }, part, stored));
   return [...(columns.length > 0 || (own.element !== undefined && own.terms.length > 0) ? [own] : []), ...inner];
 };
 
-const relationsIn = (outer: Relation, { formula, type }: Place): Relation[] => {
+/** The strings of a field that may name the kind of a packet. */
+const stringsIn = (type: Type): readonly Formula[] =>
+  type.kind === 'scalar' && type.sort === undefined && type.values.every(({ name }) => name.startsWith('"'))
+    ? type.values
+    : [];
+
+/** The types of the scalars that a variable holds outside the records of a set. */
+const storedIn = (type: Type): Type[] => {
+  if (type.kind === 'structure') return [...type.fields.values()].flatMap(storedIn);
+  if (type.kind === 'union') return type.members.flatMap(storedIn);
+  if (type.kind === 'set') return membersOf(type.element).filter(({ kind }) => kind === 'scalar');
+  return 'value' in type ? storedIn(type.value) : [type];
+};
+
+/** A kind of element of a set, and the tests that tell it from the others. */
+interface Kind {
+  readonly bound: Bound;
+  readonly tests: readonly Formula[];
+}
+
+/**
+ * A record without a fixed tag has one kind for each string of a field, as in `[kind : {"ask", "vote"}, term : Nat]`.
+ * Strings that the module also stores elsewhere, such as "commit" and "abort", are data and stay a column.
+ */
+const kindsOf = (member: Type, union: Type, stored: readonly Type[]): Kind[] => {
+  const whole: Bound = { type: member };
+  if (member.kind !== 'structure') return [{ bound: whole, tests: [] }];
+  const fields = [...member.fields];
+  const [field, type] =
+    fields.find(([, one]) => stringsIn(one).length > 1 && !stored.some((other) => overlaps(one, other))) ?? [];
+  if (field === undefined || type === undefined || fields.some(([, one]) => tagOf(one) !== undefined))
+    return [{ bound: whole, tests: testsFor(boundTo(whole), member, union) }];
+  const isInAll = membersOf(union).every((one) => one.kind === 'structure' && one.fields.has(field));
+  return stringsIn(type).map((tag) => {
+    const bound: Bound = { type: { ...member, fields: new Map(fields).set(field, scalarOf(undefined, [tag])) } };
+    const hasTag = builtin('=', indexed(boundTo(bound), keyOfField(field)), tag);
+    return { bound, tests: [...(isInAll ? [] : testsFor(boundTo(bound), member, union)), hasTag] };
+  });
+};
+
+const relationsIn = (outer: Relation, { formula, type }: Place, stored: readonly Type[]): Relation[] => {
   if (type.kind === 'union')
     return type.members.flatMap((member) =>
       member.kind === 'structure'
         ? relationsAt(
             { ...outer, tests: [...outer.tests, ...testsFor(formula, member, type)] },
             columnOf(formula, member),
+            stored,
           )
         : [],
     );
   if (type.kind === 'set')
-    return membersOf(type.element).flatMap((element) => {
-      const bound: Bound = { type: element };
-      const tests = element.kind === 'structure' ? testsFor(boundTo(bound), element, type.element) : [];
-      const kind = tests.length > 0 ? kindOf(element) : '';
-      const topic = /^[A-Z]/.test(kind) ? kind : outer.topic + kind;
-      const ranges = [...outer.ranges, { bound, set: formula }];
-      return relationsAt(
-        { ...outer, topic, element, ranges, tests: [...outer.tests, ...tests] },
-        columnOf(boundTo(bound), element),
-      );
-    });
+    return membersOf(type.element)
+      .flatMap((member) => kindsOf(member, type.element, stored))
+      .flatMap(({ bound, tests }) => {
+        const element = bound.type;
+        const kind = tests.length > 0 ? kindOf(element) : '';
+        const topic = /^[A-Z]/.test(kind) ? kind : outer.topic + kind;
+        const ranges = [...outer.ranges, { bound, set: formula }];
+        return relationsAt(
+          { ...outer, topic, element, ranges, tests: [...outer.tests, ...tests] },
+          columnOf(boundTo(bound), element),
+          stored,
+        );
+      });
   if (type.kind !== 'function' || type.key.kind !== 'scalar' || type.key.sort === undefined) return [];
   const bound: Bound = { type: scalarOf(type.key.sort) };
   const key = columnOf(boundTo(bound), bound.type);
   const ranges = [...outer.ranges, { bound, set: type.key.sort.set }];
   const rows = { ...outer, ranges, keys: [...outer.keys, key], terms: [...outer.terms, key] };
-  return relationsAt(rows, columnOf(indexed(formula, key.formula), type.value));
+  return relationsAt(rows, columnOf(indexed(formula, key.formula), type.value), stored);
 };
 
-export const relationsOf = (variables: ReadonlyMap<string, Type>): Relation[] =>
-  [...variables].flatMap(([name, type]) =>
+export const relationsOf = (variables: ReadonlyMap<string, Type>): Relation[] => {
+  const stored = [...variables.values()].flatMap(storedIn);
+  return [...variables].flatMap(([name, type]) =>
     relationsAt(
       { topic: capitalized(name), ranges: [], tests: [], terms: [], keys: [] },
       columnOf({ kind: 'variable', name, args: [] }, type),
+      stored,
     ),
   );
+};
 
 /** Values for some columns of a relation. */
 export type Match = ReadonlyMap<Place, Formula>;

@@ -16,7 +16,7 @@ import { type Roles, sortOf } from './roles.js';
 export const weights = { condition: 0, conclusion: 2.2, costMax: 6.39, never: 100 } as const;
 
 export interface Topic extends Relation {
-  /** Its columns, and the state of the node that holds it. */
+  /** Its columns and, unless it is a packet with a ballot, the state of the node that holds it. */
   readonly local: readonly Place[];
   /** The rest of the state that its columns lead to. */
   readonly context: readonly Place[];
@@ -55,9 +55,7 @@ export class Topics {
   plainAtomsOf(topic: Topic, initialOf: (column: Place) => readonly number[]): Atom[] {
     const { local, context } = topic;
     const terms = [...local, ...context];
-    // A packet with a ballot of its own needs no comparison between the variables of two nodes.
-    const isDated = topic.element !== undefined && topic.terms.some(({ type }) => this.#roles.isBallot(type));
-    const comparisons = (isDated ? topic.terms : local).flatMap((a, i) =>
+    const comparisons = local.flatMap((a, i) =>
       terms.slice(i + 1).flatMap((b) => this.#comparisons(a, b, topic.terms.includes(b))),
     );
     return [...terms.flatMap((term) => conditionsOn(term, initialOf)), ...comparisons, ...this.#guardsOf(topic)];
@@ -84,8 +82,12 @@ export class Topics {
     const seen = new Set<string>();
     const unseen = (list: readonly Place[]): Place[] =>
       list.filter(({ formula }) => seen.size < seen.add(keyOf(formula, bounds)).size);
+    // A packet with a ballot of its own says the same, whatever the node that holds it does later.
+    const isDated = relation.element !== undefined && terms.some(({ type }) => this.#roles.isBallot(type));
     const held =
-      relation.parent === undefined ? state.filter(({ holes }) => holes.length > 0 || ranges.length === 0) : [];
+      relation.parent === undefined && !isDated
+        ? state.filter(({ holes }) => holes.length > 0 || ranges.length === 0)
+        : [];
     const local = unseen([...terms, ...this.#filled(held, keys)]);
     const owners = unseen(this.#filled([...constant, ...this.#roles.owners], local));
     const ownersOfRow = owners.filter(({ formula }) => readBy(formula).length === 0);

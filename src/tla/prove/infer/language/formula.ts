@@ -63,7 +63,9 @@ export const bodyOf = (call: Formula): Formula =>
 
 /** A name or a string as a part of a lemma's name. */
 export const capitalized = (name: string): string =>
-  (name.match(/[A-Za-z\d]+/g) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
+  (name.match(/[A-Za-z\d]+/g) ?? [])
+    .map((word) => word.charAt(0).toUpperCase() + (/[a-z]/.test(word) ? word : word.toLowerCase()).slice(1))
+    .join('');
 
 /** Replaces each outermost part for which `replace` returns a formula. */
 export const rewritten = (formula: Formula, replace: (part: Formula) => Formula | undefined): Formula =>
