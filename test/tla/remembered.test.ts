@@ -13,6 +13,7 @@ import { sequenceOf } from '../../src/tla/values/functions.js';
 import { hashA, hashB } from '../../src/tla/values/hash.js';
 import { show } from '../../src/tla/values/show.js';
 import type { Value } from '../../src/tla/values/value.js';
+import { JudgedCluster, systemWith } from '../mpcal/judged-cluster.js';
 import { monitorsOf } from './monitor/comparison.js';
 import { checked, directoryWith, moduleText, specOf, termOf, verdictsOf } from './specs.js';
 
@@ -56,6 +57,17 @@ Spec == Init /\ [][Next]_x`;
     const allows = (pair: number[]): boolean =>
       O.isSome(service.next({ x: 0 }, { action: { name: 'Count', args: [pair] }, next: { x: 1 } }));
     expect([zeros, twin, zeros].map(allows)).toEqual([true, false, true]);
+  });
+
+  it('get their own results on a node that runs PlusCal', async () => {
+    const calls = [zeros, twin, zeros].map((pair) => `IsZero(<<${pair.join(', ')}>>)`);
+    const body = `EXTENDS Naturals\n${isZero}
+(* --mpcal spec { archetype A() variable results = <<>>; { a: results := <<${calls.join(', ')}>>; }
+process (P = 1) == instance A(); } *)`;
+    const system = await systemWith(moduleText('spec', body), 'deployment: { processes: { P: 1 } }');
+    const cluster = await JudgedCluster.start(system, 1);
+    cluster.run();
+    expect(cluster.stateOf(1).processes[0]?.locals.results).toEqual([true, false, true]);
   });
 
   it('get their own results in a monitor', () => {
