@@ -37,8 +37,11 @@ const commandRows: Readonly<Record<string, readonly [Cluster, string, 'all' | 'b
   rebalance: ['groups', '--apply --periods 1', 'none'],
 };
 
-/** `client` sends the operations below, and `dashboard` the requests of `status`. `serve` takes only a node's key. */
-const otherCommands = ['client', 'dashboard', 'serve'];
+/**
+ * `client` sends the operations below, `dashboard` the requests of `status`, and the page of `dev` both. `serve` takes
+ * only a node's key.
+ */
+const otherCommands = ['client', 'dashboard', 'dev', 'serve'];
 
 it('the table has a row for every command that takes a key', async () => {
   const withKey = withDescendants(await loadProgram()).filter(({ options }) =>
