@@ -96,6 +96,8 @@ it.each([
     await cluster.caughtUp();
     await cluster.deploy('c');
     await eventually(async () => expect(await cluster.ask('name')).toBe('next'));
+    // The reply shows only that the leader has switched.
+    await cluster.caughtUp();
     await cluster.deploy('ab', 'SIGKILL');
   }
   await cluster.showUntilStopped('ab');
