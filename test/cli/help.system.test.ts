@@ -48,7 +48,9 @@ describe('--help', () => {
   });
 
   it('lists each command with the first sentence of its description', () => {
-    expect(commands.find((command) => command.name() === 'status')?.summary()).toBe("Show each node's status");
+    expect(commands.find((command) => command.name() === 'status')?.summary()).toBe(
+      "Show each node's status, and what clients get",
+    );
   });
 
   it('groups the commands by purpose', () => {
