@@ -2,7 +2,7 @@
  * Every pair of Redis commands, repeated on one long value, is charged about the bytes that Redis would touch, and has
  * the replies that the commands have one by one.
  */
-import { describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { payloadOf } from '../../src/checks/redis/model/payloads.js';
 import { Budget, type Charges, overBudget, requestBudgetBytes } from '../../src/key-value/budget.js';
 import type { Command } from '../../src/key-value/commands.js';
@@ -20,6 +20,10 @@ import { byText, draftOf } from '../../systems/ironkv/client/drafts.js';
 const valueBytes = 6000;
 const valueBytesMax = 2 ** 20;
 const rounds = 6;
+
+// PEXPIRETIME adds a TTL to the date, which must not advance between the two runs of a pair.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }));
+afterEach(() => void vi.useRealTimers());
 
 const linesIn = (text: string): string[] => text.trim().split(/,\s+/);
 
