@@ -3,65 +3,83 @@
  * `test/repository/imports.package.test.ts` shows that each of them can fail.
  */
 const { layerFiles } = require('./scripts/layer-files.cjs');
+const { folders } = require('./scripts/source-folders.cjs');
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
 
-/** `from`, apart from `except`, may import only `may`. All but the spec may also import `src/platform`. */
-const layer = (name, from, may, except = '') => ({
+/** The files of a folder, or one file. A place is a pattern below `src`. */
+const within = (place) => `^src/${place}(/|\\.ts$)`;
+
+/** `from` may import only itself and `may` of the project. The files that match `except` are left to other rules. */
+const importsOnly = (name, from, may, except = []) => ({
   name,
-  comment: `${from} imports only ${may.join(', ')} of the project`,
+  comment: `src/${from} imports only itself${may.map((place) => `, ${place}`).join('')}`,
   severity: 'error',
-  from: except === '' ? { path: `^${from}/` } : { path: `^${from}/`, pathNot: `^${except}/` },
-  to: {
-    path: '^(src|systems|test|bench)/',
-    pathNot: [...may, ...(from === 'src/spec' ? [] : ['src/platform'])].map((place) => `^${place}(/|\\.ts$)`),
-  },
+  from: { path: within(from), ...(except.length > 0 && { pathNot: except }) },
+  to: { path: '^(src|test|bench)/', pathNot: [from, ...may].map(within) },
 });
 
 /** The files that may name a system: the registry, the list of plants and the demo. */
-const tables = '^src/registry/systems\\.ts$|^src/cli/(plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
+const tables = '^src/cluster/registry/systems\\.ts$|^src/cli/(plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
 
-const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
+/** What a folder imports against the order. Each is loaded on use, by a name in the user's configuration. */
+const laterImports = { replication: ['etcd'], cluster: ['index'] };
 
-/** `src/system` and everything that it may import. */
-const belowTools = [
-  'src/system',
-  'src/bootstrap',
-  'src/checks',
-  'src/client',
-  'src/redis',
-  'src/key-value',
-  'src/node',
-  'src/ports',
-  'src/storage',
-  ...judged,
-];
+const folderRules = Object.entries(folders).map(([folder, may]) =>
+  importsOnly(`${folder}-imports-only-earlier-folders`, folder, [...may, ...(laterImports[folder] ?? [])]),
+);
 
-const nodeRuntime = ['src/bootstrap', 'src/client', 'src/node', 'src/storage'];
+const core = ['spec', 'platform', 'protocol', 'network(?!/ports)', 'host', 'refinement'];
+const nodeRuntime = ['node', 'client'];
+const operations = (...parts) => parts.map((part) => `operations/${part}`);
+const checks = (...parts) => parts.map((part) => `checks/${part}`);
 
-/** The parts of `src/system`, lowest first. Each may import the core, and the parts and directories it lists. */
-const systemParts = [
-  ['modules', [], []],
-  ['config', ['modules'], ['src/client']],
-  ['admin', ['config'], nodeRuntime],
-  ['service', ['modules'], ['src/checks', ...nodeRuntime]],
-  ['builds', ['modules', 'admin', 'service'], nodeRuntime],
-  ['limiter', ['config', 'builds'], []],
-  ['backup', ['config', 'admin', 'builds', 'limiter'], nodeRuntime],
-  [
-    'real-node',
-    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup'],
-    ['src/key-value', 'src/redis', ...nodeRuntime],
+/** `define` without the folders that combine systems, and everything before it. */
+const upToDefine = ['define(?!/(compose|layers|transformers))', ...folders.define];
+
+/** The order inside the folders that have one. Each part may import itself and what it lists. */
+const parts = {
+  'platform/text': ['platform'],
+  'network/ports': ['spec', 'platform', 'network/event-loop'],
+  'node/bootstrap': core,
+  'node/storage': [...core, 'node/bootstrap'],
+  'checks/linearizability': ['spec', 'platform'],
+  'checks/explorer': [...core, ...checks('linearizability', 'simulator/light/message-kind', 'simulator/users/service')],
+  'checks/simulator': [...core, ...nodeRuntime, ...checks('linearizability')],
+  'checks/plants': [...core, ...checks('simulator')],
+  'checks/bootstrap': [...core, 'node/bootstrap', ...checks('explorer', 'plants')],
+  'checks/audit': [...core, 'node/bootstrap', ...checks('linearizability', 'simulator')],
+  'checks/counterexamples': [...core, 'node/bootstrap', 'web', ...checks('linearizability', 'simulator')],
+  'checks/scenarios': [...core, ...checks('simulator', 'counterexamples')],
+  'checks/episodes': [
+    ...core,
+    'node/bootstrap',
+    'client',
+    ...checks('linearizability', 'simulator', 'counterexamples'),
   ],
-  [
-    'define',
-    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup', 'real-node'],
-    ['src/checks', ...nodeRuntime],
-  ],
-  [
-    'monitoring',
-    ['modules', 'config', 'admin', 'service', 'builds', 'limiter', 'backup', 'real-node', 'define'],
-    nodeRuntime,
-  ],
+  'checks/suite': [...core, 'node/bootstrap', ...checks('linearizability', 'simulator', 'counterexamples', 'episodes')],
+  'services/modules': core,
+  'operations/config': [...core, 'client', 'services/modules'],
+  'operations/admin': [...core, ...nodeRuntime, ...operations('config')],
+  'operations/builds': [...core, ...nodeRuntime, 'services', ...operations('admin')],
+  'operations/limiter': [...core, ...operations('config', 'builds')],
+  'operations/backup': [...core, ...nodeRuntime, ...operations('config', 'admin', 'builds', 'limiter')],
+  'operations/real-node': [...core, ...nodeRuntime, 'key-value', 'redis', 'services', 'operations'],
+  'define/compose': upToDefine,
+  'define/layers': [...upToDefine, 'define/compose'],
+  'define/transformers': [...core, 'checks', 'services', 'operations', 'define(?!/layers)'],
+  'tools/status': [...core, ...nodeRuntime, 'services', 'operations', 'define(?!/(compose|layers|transformers))'],
+  'tools/campaign': [...upToDefine, 'define/layers', 'tools'],
+};
+
+const partRules = [
+  ...Object.entries(parts).map(([part, may]) => importsOnly(`${part.replace('/', '-')}-keeps-to-its-place`, part, may)),
+  importsOnly('tla-stands-on-the-model-checker', 'tla(?!/mpcal)', [...core, 'checks/explorer']),
+  importsOnly(
+    'replication-stands-on-define',
+    'replication',
+    [...upToDefine, 'tools/status', 'etcd'],
+    [within('replication/tools')],
+  ),
 ];
 
 const exactly = (path) => `^${path.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`;
@@ -89,105 +107,26 @@ const layerEntryPointsOf = (system) =>
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
   forbidden: [
-    layer('spec-stands-alone', 'src/spec', ['src/spec']),
-    layer('platform-stands-alone', 'src/platform', ['src/platform']),
-    layer('text-stands-alone', 'src/text', ['src/text']),
-    layer('protocol-knows-spec', 'src/protocol', ['src/protocol', 'src/spec']),
-    layer('network-knows-spec', 'src/network', ['src/network', 'src/spec']),
-    layer('host-knows-network-and-spec', 'src/host', ['src/host', 'src/network', 'src/spec']),
-    layer('storage-stands-on-the-judge', 'src/storage', ['src/storage', 'src/bootstrap', ...judged]),
-    layer('node-stands-on-storage', 'src/node', ['src/node', 'src/storage', 'src/bootstrap', ...judged]),
-    layer('client-knows-host-network-and-spec', 'src/client', ['src/client', 'src/host', 'src/network', 'src/spec']),
-    layer('refinement-knows-what-it-judges', 'src/refinement', judged),
-    layer('linearizability-stands-alone', 'src/checks/linearizability', [
-      'src/checks/linearizability',
-      'src/spec',
-      'src/text',
-    ]),
-    layer('explorer-knows-the-judges', 'src/checks/explorer', [
-      'src/checks/explorer',
-      'src/checks/simulator/light/message-kind',
-      'src/checks/simulator/users/service',
-      'src/checks/linearizability',
-      ...judged,
-    ]),
-    layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', 'src/checks/simulator', ...judged]),
-    layer('simulator-knows-the-judges', 'src/checks/simulator', [
-      'src/checks/simulator',
-      'src/bootstrap',
-      'src/checks/linearizability',
-      'src/client',
-      'src/node',
-      'src/storage',
-      ...judged,
-    ]),
-    ...['audit', 'counterexamples', 'episodes', 'suite'].map((room) =>
-      layer(`${room}-stands-on-the-simulator`, `src/checks/${room}`, [
-        `src/checks/${room}`,
-        ...(room === 'counterexamples' ? ['src/web'] : []),
-        ...(room === 'episodes' ? ['src/checks/counterexamples', 'src/client'] : []),
-        ...(room === 'suite' ? ['src/checks/episodes', 'src/checks/counterexamples'] : []),
-        'src/checks/simulator',
-        'src/bootstrap',
-        'src/checks/linearizability',
-        ...judged,
-      ]),
-    ),
-    layer('scenarios-stand-on-counterexamples', 'src/checks/scenarios', [
-      'src/checks/scenarios',
-      'src/checks/counterexamples',
-      'src/checks/simulator',
-      ...judged,
-    ]),
-    layer('bootstrap-stands-on-the-judge', 'src/bootstrap', ['src/bootstrap', ...judged], 'src/bootstrap/checks'),
-    layer('checks-of-bootstrap-know-the-explorer', 'src/bootstrap/checks', [
-      'src/bootstrap',
-      'src/checks/explorer',
-      'src/checks/plants',
-      ...judged,
-    ]),
-    layer('key-value-knows-network-and-spec', 'src/key-value', [
-      ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
-    ]),
-    layer('web-knows-the-judges', 'src/web', ['src/web', 'src/system/modules', ...judged]),
-    layer('ports-know-no-protocol', 'src/ports', ['src/ports', 'src/network/event-loop', 'src/spec']),
-    layer('redis-stands-on-key-value', 'src/redis', [
-      'src/ports',
-      'src/redis',
-      'src/key-value',
-      'src/network/event-loop',
-      'src/spec',
-    ]),
-    layer('tla-stands-on-the-model-checker', 'src/tla', ['src/tla', 'src/checks/explorer', ...judged]),
+    ...folderRules,
+    ...partRules,
+    {
+      name: 'every-folder-has-a-place',
+      comment: 'give a new folder of src its place in scripts/source-folders.cjs and in ARCHITECTURE.md',
+      severity: 'error',
+      from: { path: '^src/', pathNot: [...Object.keys(folders), 'index'].map(within) },
+      to: {},
+    },
     {
       name: 'tla-loads-on-use',
       comment: 'other commands must not pay for loading the TLA+ compiler: reach it through import(...)',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(tla|mpcal|vitest|cli/commands/(explore|check)/tla)/' },
+      from: { path: '^src/', pathNot: '^src/(tla|vitest|cli/commands/(explore|check)/tla)/' },
       to: {
-        path: '^src/(tla|mpcal|cli/commands/(explore|check)/tla)/',
+        path: '^src/(tla|cli/commands/(explore|check)/tla)/',
         dynamic: false,
         dependencyTypesNot: ['type-only'],
       },
     },
-    layer('system-stands-below-the-command-line', 'src/system', belowTools),
-    ...systemParts.map(([part, earlier, others]) =>
-      layer(`system-${part}-imports-only-lower-parts`, `src/system/${part}`, [
-        ...[part, ...earlier].map((name) => `src/system/${name}`),
-        ...others,
-        ...judged,
-      ]),
-    ),
-    layer('mpcal-stands-on-system', 'src/mpcal', ['src/mpcal', 'src/tla', 'src/harness', ...belowTools]),
-    layer('compose-stands-on-system', 'src/compose', ['src/compose', ...belowTools]),
-    layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/compose', ...belowTools]),
-    layer(
-      'replication-stands-on-system',
-      'src/replication',
-      ['src/replication', 'src/etcd', ...belowTools],
-      'src/replication/tools',
-    ),
-    layer('etcd-stands-on-replication', 'src/etcd', ['src/etcd', 'src/replication', ...belowTools]),
     {
       name: 'etcd-loads-on-use',
       comment: 'other clusters must not pay for loading protobuf and gRPC: reach src/etcd through import(...)',
@@ -195,31 +134,11 @@ module.exports = {
       from: { path: '^(src|systems)/', pathNot: '^src/etcd/' },
       to: { path: '^src/etcd/', dynamic: false, dependencyTypesNot: ['type-only'] },
     },
-    layer('replication-tools-use-the-harness', 'src/replication/tools', [
-      'src/replication',
-      'src/harness',
-      ...belowTools,
-    ]),
-    layer('campaign-stands-below-the-command-line', 'src/campaign', [
-      'src/campaign',
-      'src/harness',
-      'src/layers',
-      ...belowTools,
-    ]),
-    layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
-    layer('transformers-know-systems-as-values', 'src/transformers', [
-      'src/transformers',
-      'src/compose',
-      'src/system',
-      'src/checks',
-      ...judged,
-    ]),
     {
-      name: 'library-never-imports-the-command-line',
-      comment: 'move code that both need into src/registry, src/server or below',
+      name: 'vitest-uses-one-command-line',
+      comment: 'the contract suite tests a system through the commands that its operators run, and only that file may',
       severity: 'error',
-      // The contract suite tests a system through the commands that its operators run.
-      from: { path: '^src/', pathNot: ['^src/cli/', exactly('src/vitest/contract/command.ts')] },
+      from: { path: '^src/vitest/', pathNot: exactly('src/vitest/contract/command.ts') },
       to: { path: '^src/cli/' },
     },
     {
@@ -284,14 +203,14 @@ module.exports = {
       comment: 'the harness starts processes and loads, which no layer of a system does',
       severity: 'error',
       from: { path: '^systems/', pathNot: systemTools },
-      to: { path: '^src/harness/' },
+      to: { path: '^src/tools/(?!status/)' },
     },
     {
       name: 'systems-stand-below-the-command-line',
       comment: 'a system works without the command line',
       severity: 'error',
       from: { path: '^systems/' },
-      to: { path: '^(src/(cli|registry|server)|test|bench)/' },
+      to: { path: '^(src/(cli|cluster)|test|bench)/' },
     },
     {
       name: 'host-never-imports-what-judges-it',
@@ -339,15 +258,15 @@ module.exports = {
       name: 'only-the-queue-imports-nats',
       comment: 'the NATS client is an optional peer dependency, so the rest of the package must load without it',
       severity: 'error',
-      from: { path: '^(src|systems)/', pathNot: '^src/campaign/nats/' },
+      from: { path: '^(src|systems)/', pathNot: '^src/tools/campaign/nats/' },
       to: { path: '(^|/)node_modules/@nats-io/' },
     },
     {
       name: 'queue-loads-on-use',
       comment: '`ironkeel --help` loads every command, also without the NATS client: reach it through import(...)',
       severity: 'error',
-      from: { path: '^(src|systems)/', pathNot: '^src/campaign/nats/' },
-      to: { path: '^src/campaign/nats/', dynamic: false, dependencyTypesNot: ['type-only'] },
+      from: { path: '^(src|systems)/', pathNot: '^src/tools/campaign/nats/' },
+      to: { path: '^src/tools/campaign/nats/', dynamic: false, dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'prelude-alone-names-fp-ts',
@@ -367,7 +286,7 @@ module.exports = {
       name: 'package-lists-what-it-uses',
       comment: 'what the package needs at run time is in its dependencies',
       severity: 'error',
-      from: { path: '^(src|systems)/', pathNot: '^src/(vitest|campaign/nats)/' },
+      from: { path: '^(src|systems)/', pathNot: '^src/(vitest|tools/campaign/nats)/' },
       to: { dependencyTypes: ['npm-dev', 'npm-no-pkg', 'npm-unknown'], dependencyTypesNot: ['type-only'] },
     },
   ],

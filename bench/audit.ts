@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import { binFile } from '../src/platform/package-root.js';
 import { findLeader } from '../src/replication/tools/leader.js';
-import { binFile } from '../src/system/modules/package-root.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { openClosedLoop } from './replication/closed-loop.js';
 

@@ -5,9 +5,9 @@
 
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { connect } from '../src/index.js';
-import { packageRoot } from '../src/system/modules/package-root.js';
+import { packageRoot } from '../src/platform/package-root.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 
 const { values: flags } = parseArgs({
   options: { system: { type: 'string', default: 'ironrsm' }, rounds: { type: 'string', default: '6' } },

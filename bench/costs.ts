@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { benchedSystem, runBenchmark } from '../src/cli/commands/bench/run-bench.js';
 import { svgOf } from '../src/cli/output/plot.js';
-import { medianOf } from '../src/harness/bench/median.js';
-import type { LoadSettings } from '../src/system/define/tools/bench.js';
+import type { LoadSettings } from '../src/define/tools/bench.js';
+import { medianOf } from '../src/tools/bench/median.js';
 import { measureJudge } from '../systems/ironrsm/tools/bench-judge.js';
 
 const { values: flags } = parseArgs({

@@ -5,7 +5,7 @@
 import { loadavg } from 'node:os';
 import { explore, exploreInParallel, type StateModel } from '../src/checks/explorer/index.js';
 import { successorsOf } from '../src/checks/explorer/model.js';
-import { loadExplorations, modelNamed } from '../src/registry/explorations.js';
+import { loadExplorations, modelNamed } from '../src/cluster/registry/explorations.js';
 
 const explorations = await loadExplorations();
 
@@ -52,7 +52,7 @@ for (const text of asked.length > 0
   const operations = entry.operations?.default ?? 0;
   const request = JSON.stringify({ size: Number(size), bound, operations, hosts: false, property: '' });
   const cpu = process.cpuUsage();
-  const module = new URL('../src/registry/explorations.js', import.meta.url).href;
+  const module = new URL('../src/cluster/registry/explorations.js', import.meta.url).href;
   const result =
     workers > 1
       ? await exploreInParallel({ module, name: 'modelNamed', args: [name, request] }, workers)

@@ -7,7 +7,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { packageRoot } from '../src/system/modules/package-root.js';
+import { packageRoot } from '../src/platform/package-root.js';
 import { writeCheckpoints, writeCounterexamples } from './fixtures/checker-files.js';
 import { writeConditionalFormats } from './fixtures/conditional-formats.js';
 import { writeDataDirectories } from './fixtures/data-directories.js';

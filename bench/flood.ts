@@ -18,7 +18,6 @@ import { basename } from 'node:path';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../src/host/real-time.js';
 import { kindOf } from '../src/network/encryption/datagrams.js';
 import { keysOfClient } from '../src/network/encryption/key-ring.js';
@@ -27,6 +26,7 @@ import { openTransport } from '../src/network/transport.js';
 import { wireName } from '../src/network/wire-name.js';
 import { addressOf, type EndPoint, portOf } from '../src/spec/endpoint.js';
 import { E } from '../src/spec/prelude.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { openClosedLoop } from './replication/closed-loop.js';
 

@@ -4,8 +4,8 @@
  */
 import { parseArgs } from 'node:util';
 import { benchedSystem, runBenchmark } from '../src/cli/commands/bench/run-bench.js';
-import { medianOf } from '../src/harness/bench/median.js';
-import { table } from '../src/system/define/tools/table.js';
+import { table } from '../src/define/tools/table.js';
+import { medianOf } from '../src/tools/bench/median.js';
 
 const { values: flags } = parseArgs({
   options: {

@@ -5,11 +5,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { requestTimeoutMs } from '../src/harness/bench/closed-loop.js';
-import { LoadClients } from '../src/harness/bench/load-clients.js';
-import { medianOf } from '../src/harness/bench/median.js';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { requestsOf } from '../src/replication/tools/bench.js';
+import { requestTimeoutMs } from '../src/tools/bench/closed-loop.js';
+import { LoadClients } from '../src/tools/bench/load-clients.js';
+import { medianOf } from '../src/tools/bench/median.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import * as rsm from '../systems/ironrsm/index.js';
 
 const { values } = parseArgs({

@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { freePorts, releasePorts } from '../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../src/tools/processes/free-ports.js';
 import { type Image, nodeFlags, serviceFile, unpack } from './libraries/image.js';
 import { libraries, recordable } from './libraries/table.js';
 import { earlierBuild, lastRelease } from './upgrade/earlier-build.js';

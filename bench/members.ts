@@ -7,10 +7,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { loadAsClient } from '../src/cli/client-flags.js';
-import type { NodeProcess } from '../src/harness/processes/node-process.js';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import type { MemberChange, MembershipAdmin } from '../src/operations/admin/membership-admin.js';
 import { E } from '../src/spec/prelude.js';
-import type { MemberChange, MembershipAdmin } from '../src/system/admin/membership-admin.js';
+import type { NodeProcess } from '../src/tools/processes/node-process.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({

@@ -4,8 +4,8 @@
  */
 
 import { parseArgs } from 'node:util';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { connect } from '../src/index.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 
 const { values: flags } = parseArgs({
   options: { system: { type: 'string', default: 'ironrsm' }, rounds: { type: 'string', default: '10' } },

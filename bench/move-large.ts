@@ -7,10 +7,10 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import type { NodeProcess } from '../src/harness/processes/node-process.js';
-import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
-import { checkLevelOf } from '../src/server/flags.js';
+import { checkLevelOf } from '../src/cluster/server/flags.js';
 import { E } from '../src/spec/prelude.js';
+import type { NodeProcess } from '../src/tools/processes/node-process.js';
+import { type NodeReport, ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import { Administrator, KvStoreClient } from '../systems/ironkv/index.js';
 
 const { values: flags } = parseArgs({

@@ -9,9 +9,9 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
-import { checkLevelOf } from '../src/server/flags.js';
+import { checkLevelOf } from '../src/cluster/server/flags.js';
 import { E } from '../src/spec/prelude.js';
+import { type NodeReport, ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import { Administrator, type ClientOptions, KvStoreClient } from '../systems/ironkv/index.js';
 import {
   type Answer,

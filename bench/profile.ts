@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { table } from '../src/system/define/tools/table.js';
+import { table } from '../src/define/tools/table.js';
 import { unbundled } from './profile/bundle.js';
 import { type Profile, parts, sharesOf } from './profile/shares.js';
 

@@ -11,7 +11,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { svgOf } from '../src/cli/output/plot.js';
-import { recordBytes, recordsDefault } from '../src/harness/bench/workload.js';
+import { recordBytes, recordsDefault } from '../src/tools/bench/workload.js';
 import { buildEtcdLoad, measureEtcd } from './peers/etcd.js';
 import { type Bar, barsSvgOf } from './raftkvs/bars.js';
 import { measureFailover } from './raftkvs/failover.js';

@@ -5,9 +5,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import type { CheckLevel } from '../src/operations/real-node/serve.js';
 import { preload, requestsOf } from '../src/replication/tools/bench.js';
-import type { CheckLevel } from '../src/system/real-node/serve.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { openClosedLoop } from './replication/closed-loop.js';
 

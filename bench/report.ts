@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { assertRedisPrograms, redisPrograms } from '../src/cli/commands/bench/redis-programs.js';
-import { wholeFlag } from '../src/system/define/tools/outcome.js';
+import { wholeFlag } from '../src/platform/outcome.js';
 import { buildEtcdLoad } from './peers/etcd.js';
 import { comparisons, headlineComparisons, type Report } from './report/comparisons.js';
 import { growthTable, measureSize, type Size } from './report/growth.js';

@@ -9,10 +9,10 @@
  * answered that was asked for after that. Clients ask as fast as they are answered, or `--rate` times a second.
  */
 import { parseArgs } from 'node:util';
-import type { NodeProcess } from '../src/harness/processes/node-process.js';
-import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { askStatus } from '../src/replication/client/status.js';
 import { E } from '../src/spec/prelude.js';
+import type { NodeProcess } from '../src/tools/processes/node-process.js';
+import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({

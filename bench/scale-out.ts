@@ -3,8 +3,8 @@
  * clusters take turns, so that a busy machine disturbs both alike. `npm run bench -- scale-out`.
  */
 import { parseArgs } from 'node:util';
-import { medianOf } from '../src/harness/bench/median.js';
-import { table } from '../src/system/define/tools/table.js';
+import { table } from '../src/define/tools/table.js';
+import { medianOf } from '../src/tools/bench/median.js';
 import { loadedGroups } from './scale-out/loaded-groups.js';
 
 const { values: flags } = parseArgs({

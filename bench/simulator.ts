@@ -7,7 +7,7 @@
 import type { Simulation } from '../src/checks/simulator/campaign/campaign.js';
 import { faultNames } from '../src/checks/simulator/faults/faults.js';
 import type { RunOptions } from '../src/checks/simulator/run-result.js';
-import { simulationNamed, systemNames } from '../src/registry/systems.js';
+import { simulationNamed, systemNames } from '../src/cluster/registry/systems.js';
 
 const loaded = (system: string): Promise<Simulation> => simulationNamed(system, 'host');
 

@@ -60,7 +60,7 @@ const plugin = {
           : call,
       );
     // Systems import the package's entry points, which also export the checkers. Nodes use next to none of those.
-    return { code, moduleSideEffects: /^src\/(checks|harness)\//.test(file) ? false : undefined };
+    return { code, moduleSideEffects: /^src\/(checks|tools)\//.test(file) ? false : undefined };
   },
 };
 

@@ -2,6 +2,6 @@
 
 /** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
 const layerFiles = (names) =>
-  `^(systems/[^/]+|systems/[^/]+/public|src/compose|src/transformers/[^/]+|src/layers/stack|src/bootstrap|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
+  `^(systems/[^/]+|systems/[^/]+/public|src/define/compose|src/define/transformers/[^/]+|src/define/layers/stack|src/node/bootstrap|src/replication|src/tla/mpcal|src/tla/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
 
 module.exports = { layerFiles };

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { transform } from 'sucrase';
 import { onTestFinished } from 'vitest';
-import { packageRoot } from '../src/system/modules/package-root.js';
+import { packageRoot } from '../src/platform/package-root.js';
 
 const transpileTo = (directory: string): void => {
   for (const name of ['src', 'systems']) symlinkSync(join(packageRoot, 'dist', name), join(directory, name));

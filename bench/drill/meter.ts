@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSystemError } from '../../src/host/disk.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import type { Program } from '../links/program.js';
 import { cpuMsOf } from '../report/usage.js';

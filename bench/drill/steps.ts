@@ -1,6 +1,6 @@
 /** What an operator does in the drill, with the documented commands. Failures hit the first three nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { binFile } from '../../src/system/modules/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
 import type { LinkedCluster } from '../links/cluster.js';
 import { type LinkedNode, until } from '../links/node.js';
 

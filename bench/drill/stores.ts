@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { rangeRequest, rangeResponse, txnRequest } from '../../src/etcd/api/messages.js';
 import { connect } from '../../src/index.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { EtcdClient } from '../links/clients.js';
 import type { ClusterOptions, LinkedCluster } from '../links/cluster.js';
 import { type LinkedNode, ports } from '../links/node.js';

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import type { Call, Result } from '../../src/checks/linearizability/index.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
-import { RecordedLoad } from '../../src/harness/recorded-load.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
+import { RecordedLoad } from '../../src/tools/recorded-load.js';
 
 /** The number of counters. */
 export const countersCount = 120;

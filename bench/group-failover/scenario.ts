@@ -3,15 +3,15 @@
  * One of them restarts from its disk, and the other with an empty one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
-import { awaitedLater, judgeHistory, lostIncrements } from '../../src/harness/service.js';
+import { type LoadedCluster, loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { openMonitor } from '../../src/cluster/registry/tool-context.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
-import { type LoadedCluster, loadCluster } from '../../src/registry/cluster-config.js';
-import { openMonitor } from '../../src/registry/tool-context.js';
+import { GroupAdmin } from '../../src/operations/admin/groups/group-admin.js';
 import { groupAddress } from '../../src/spec/groups.js';
 import { E } from '../../src/spec/prelude.js';
-import { GroupAdmin } from '../../src/system/admin/groups/group-admin.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, totalsOf } from '../../src/tools/processes/process-cluster.js';
+import { awaitedLater, judgeHistory, lostIncrements } from '../../src/tools/service.js';
 import { openAdministrator } from '../../systems/ironkv/tools/client.js';
 import { counterKey, countersCount, RedisLoad } from './redis-load.js';
 

@@ -1,7 +1,7 @@
 /** An application that uses some libraries, as a directory that a deployment replaces whole. */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import type { Library } from './table.js';
 
 /** One release of the application. */

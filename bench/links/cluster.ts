@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { newKeyFile, nodeKeyFile } from '../../src/operations/config/key-file.js';
+import { binFile } from '../../src/platform/package-root.js';
 import { E } from '../../src/spec/prelude.js';
-import { newKeyFile, nodeKeyFile } from '../../src/system/config/key-file.js';
-import { binFile } from '../../src/system/modules/package-root.js';
 import { addressOf, EmulatedNetwork, type Link } from './network.js';
 import { LinkedNode, ports, until } from './node.js';
 import type { Program } from './program.js';

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { binFile } from '../../src/system/modules/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
 import { addressOf } from './network.js';
 import type { Program } from './program.js';
 

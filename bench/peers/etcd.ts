@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { operationsOf } from '../../src/harness/bench/workload.js';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
+import { operationsOf } from '../../src/tools/bench/workload.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import type { Measurement, Run } from '../raftkvs/measure.js';
 
 /** A workload first writes its records. Without one, the clients repeat `op`, by default a write. */

@@ -2,7 +2,7 @@
 import type { Profiler } from 'node:inspector';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 
 /** A profile as `node --cpu-prof` writes it. */
 export type Profile = Pick<Profiler.Profile, 'nodes' | 'samples' | 'timeDeltas'>;
@@ -19,9 +19,12 @@ const owners: readonly (readonly [part: string, files: RegExp])[] = [
   ['comparison', /^src\/refinement\/host\/component-comparison\./],
   ['protocol', new RegExp(`^src/refinement/(host|run)/|${layerFiles('protocol')}`)],
   ['host code', new RegExp(layerFiles('host'))],
-  ['records', /^src\/(host\/journal|storage)\//],
-  ['network', /^src\/network\/(?!codec\/)/],
-  ['gateway', /^src\/(redis|ports|client|etcd\/(gateway|server))\/|^(src\/replication|systems\/[^/]+)\/client\//],
+  ['records', /^src\/(host\/journal|node\/storage)\//],
+  ['network', /^src\/network\/(?!(codec|ports)\/)/],
+  [
+    'gateway',
+    /^src\/(redis|network\/ports|client|etcd\/(gateway|server))\/|^(src\/replication|systems\/[^/]+)\/client\//,
+  ],
 ];
 
 /** What has no caller in JavaScript, and what has none of `owners`. */

@@ -2,18 +2,18 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HistoryVerdict } from '../../src/checks/linearizability/index.js';
-import { diskOf } from '../../src/harness/bench/disk.js';
-import { scrambledZipfian } from '../../src/harness/bench/zipfian.js';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
-import { RecordedLoad } from '../../src/harness/recorded-load.js';
-import { judgeHistory } from '../../src/harness/service.js';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { contextOf, toolsOf } from '../../src/registry/tool-context.js';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { contextOf, toolsOf } from '../../src/cluster/registry/tool-context.js';
+import { withClient } from '../../src/define/tools/answer.js';
+import type { ToolContext } from '../../src/define/tools/context.js';
+import type { StoreClient, StoreTool } from '../../src/define/tools/store.js';
 import { E } from '../../src/spec/prelude.js';
-import { withClient } from '../../src/system/define/tools/answer.js';
-import type { ToolContext } from '../../src/system/define/tools/context.js';
-import type { StoreClient, StoreTool } from '../../src/system/define/tools/store.js';
+import { diskOf } from '../../src/tools/bench/disk.js';
+import { scrambledZipfian } from '../../src/tools/bench/zipfian.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, totalsOf } from '../../src/tools/processes/process-cluster.js';
+import { RecordedLoad } from '../../src/tools/recorded-load.js';
+import { judgeHistory } from '../../src/tools/service.js';
 import { type Run, withDeployment } from './measure.js';
 
 export interface FailoverRun extends Omit<Run, 'workload' | 'nodes' | 'seconds'> {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { benchedSystem, runBenchmark } from '../../src/cli/commands/bench/run-bench.js';
-import type { MeasuredTime, Workload } from '../../src/system/define/tools/bench.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import type { MeasuredTime, Workload } from '../../src/define/tools/bench.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 
 /** A load, and the cluster that it runs on. */
 export interface Run extends MeasuredTime {

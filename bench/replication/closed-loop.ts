@@ -1,11 +1,11 @@
 /** A closed loop of IronRSM clients. */
 
-import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
 import type { ClientKeys } from '../../src/network/encryption/key-ring.js';
 import * as rsm from '../../src/replication/client/client.js';
 import { defaultServiceParameters } from '../../src/replication/shared/configuration.js';
 import type { LoadRequests } from '../../src/replication/tools/bench.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
+import { ClosedLoop } from '../../src/tools/bench/closed-loop.js';
 
 /** What clients of IronRSM ask. */
 export interface LoadOptions extends LoadRequests {

@@ -1,11 +1,11 @@
 /** What the report compares. Each comparison starts its servers once, warms them up, and loads them in turn. */
 import { join } from 'node:path';
 import type { RedisLoad } from '../../src/cli/commands/bench/redis-programs.js';
-import { diskOf } from '../../src/harness/bench/disk.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { CheckLevel } from '../../src/operations/real-node/serve.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
-import type { CheckLevel } from '../../src/system/real-node/serve.js';
+import { diskOf } from '../../src/tools/bench/disk.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { EtcdCluster, type EtcdServers } from '../peers/etcd.js';
 import { etcdFailover, ironkeelFailover } from './failover.js';
 import { etcdFigure, type Load, usingCluster, usingEngine } from './loads.js';

@@ -1,7 +1,8 @@
 /** The time from SIGKILL of the leader until a write through a follower succeeds. The old leader is then restarted. */
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+
 import { findLeader } from '../../src/replication/tools/leader.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import type { EtcdCluster } from '../peers/etcd.js';
 import { awaitReply } from './resp-servers.js';
 import type { Figure } from './table.js';

@@ -1,12 +1,12 @@
 /** One closed-loop load, for a running cluster of Ironkeel or of etcd. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { benchedSystem } from '../../src/cli/commands/bench/run-bench.js';
-import { diskOf } from '../../src/harness/bench/disk.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { configuredName } from '../../src/registry/systems.js';
-import { contextOf } from '../../src/registry/tool-context.js';
-import type { LoadSettings, MeasuredLoad } from '../../src/system/define/tools/bench.js';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { configuredName } from '../../src/cluster/registry/systems.js';
+import { contextOf } from '../../src/cluster/registry/tool-context.js';
+import type { LoadSettings, MeasuredLoad } from '../../src/define/tools/bench.js';
+import { diskOf } from '../../src/tools/bench/disk.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
 import { assertNoRecompilationLoop, tracing } from './recompilations.js';
 import type { Figure } from './table.js';

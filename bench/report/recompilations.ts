@@ -2,7 +2,7 @@
  * Finds functions that V8 compiles again and again. Such a function runs unoptimized and keeps a compiler thread busy,
  * which a rate shows only as noise. Deoptimizations alone are harmless if V8 keeps the compiled code.
  */
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 
 /**
  * The option that makes a node print each deoptimization to its log, with the ID of the compilation that it leaves.

@@ -1,9 +1,9 @@
 /** How long short commands take, beside a Node.js process that does nothing. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { medianOf } from '../../src/harness/bench/median.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
-import { binFile } from '../../src/system/modules/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
+import { medianOf } from '../../src/tools/bench/median.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import type { Figure, Pair } from './table.js';
 import { childrenCpuMs } from './usage.js';
 

@@ -1,5 +1,5 @@
 /** The rows of the report, and their Markdown. */
-import { medianOf } from '../../src/harness/bench/median.js';
+import { medianOf } from '../../src/tools/bench/median.js';
 
 /** One measurement of one side. */
 export interface Figure {

@@ -5,10 +5,10 @@
  * the last one the cluster switches to the new protocol version, if any, and both clients go on.
  */
 
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import * as ironkv from '../../systems/ironkv/index.js';
 import * as ironrsm from '../../systems/ironrsm/index.js';
 import { type Increment, Load, longestPauseMs, mistakeIn } from '../restarts/load.js';

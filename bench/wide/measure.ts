@@ -1,6 +1,6 @@
 /** Measures the CPU time of features at two sizes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { medianOf } from '../../src/harness/bench/median.js';
+import { medianOf } from '../../src/tools/bench/median.js';
 import { childrenCpuMs, threadsCpuMs } from '../report/usage.js';
 
 /** One operation on prepared data. Only `run` is measured. */

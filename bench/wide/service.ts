@@ -1,7 +1,7 @@
 /** The features of a user's service (players.mjs), through the client library. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
-import type { Connection } from '../../src/connect/connection.js';
+import type { Connection } from '../../src/cluster/connect/connection.js';
 import { watch } from '../../src/index.js';
 import { type Feature, range, type Trial } from './measure.js';
 

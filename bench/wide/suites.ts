@@ -1,11 +1,11 @@
 /** Starts each store, and measures the features of one of its interfaces. */
 import { join } from 'node:path';
-import { diskOf } from '../../src/harness/bench/disk.js';
-import { graceMsDefault } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { connect } from '../../src/index.js';
+import { binFile, packageRoot } from '../../src/platform/package-root.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
-import { binFile, packageRoot } from '../../src/system/modules/package-root.js';
+import { diskOf } from '../../src/tools/bench/disk.js';
+import { graceMsDefault } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { EtcdCluster } from '../peers/etcd.js';
 import { usingCluster } from '../report/loads.js';
 import { tracing } from '../report/recompilations.js';

@@ -48,7 +48,7 @@ const hrefOf = (...path) => pathToFileURL(join(setup.dist, ...path)).href;
 
 /** The simulation of mutant `number`, where hosts act or the protocol; that of the system as it is for -1. */
 const simulationOf = async (number, runner = 'host') => {
-  const { isSystem } = await import(hrefOf('src/registry/systems.js'));
+  const { isSystem } = await import(hrefOf('src/cluster/registry/systems.js'));
   const exported = await import(`${hrefOf('systems', setup.system, 'system.js')}?mutant=${number}`);
   return Object.values(exported).find(isSystem).simulation(runner);
 };

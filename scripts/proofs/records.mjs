@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { systemNamed, systemNames } from '../../dist/src/registry/systems.js';
+import { systemNamed, systemNames } from '../../dist/src/cluster/registry/systems.js';
 import { proveTla } from '../../dist/src/tla/prove/prove.js';
 import { digestsOf } from './digests.mjs';
 

@@ -1,13 +1,13 @@
 /** Loads the cluster configuration and the secret key of a command that connects to a cluster. */
 
+import { type LoadedCluster, loadCluster } from '../cluster/registry/cluster-config.js';
+import { clientConfigFor } from '../cluster/registry/last-good-config.js';
+import { keyIn, noKeys, withKeys } from '../cluster/registry/secret-key.js';
 import type { ClientKeys } from '../network/encryption/key-ring.js';
 import type { NameOptions } from '../network/names/options.js';
-import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
-import { clientConfigFor } from '../registry/last-good-config.js';
-import { keyIn, noKeys, withKeys } from '../registry/secret-key.js';
-import { unlistedClientAdvice } from '../system/config/client-config.js';
-import { isReachableByAll, readersOf } from '../system/config/key-file.js';
-import { UsageError } from '../system/define/tools/outcome.js';
+import { unlistedClientAdvice } from '../operations/config/client-config.js';
+import { isReachableByAll, readersOf } from '../operations/config/key-file.js';
+import { UsageError } from '../platform/outcome.js';
 
 /** The `--key` flag of every command that connects to a cluster. */
 export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;

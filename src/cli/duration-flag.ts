@@ -1,6 +1,6 @@
 /** Flags that take a duration. */
-import { quantityIn } from '../system/config/units.js';
-import { UsageError } from '../system/define/tools/outcome.js';
+import { quantityIn } from '../operations/config/units.js';
+import { UsageError } from '../platform/outcome.js';
 
 /** Node.js runs a longer timer at once. */
 const timerMsMax = 2 ** 31 - 1;

@@ -1,8 +1,8 @@
 /** Flags from the environment: `IRONKEEL_DATA_DIR=x` is `--data-dir x` (docs/configuration.md). */
 import { EventEmitter } from 'node:events';
 import type { Command, Option } from 'commander';
-import { environmentFlagsSwitch } from '../harness/processes/environment.js';
-import { UsageError } from '../system/define/tools/outcome.js';
+import { UsageError } from '../platform/outcome.js';
+import { environmentFlagsSwitch } from '../tools/processes/environment.js';
 
 /** Variables with a meaning of their own. A system's command may have a flag of such a name. */
 const reserved: ReadonlySet<string> = new Set([

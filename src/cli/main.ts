@@ -1,14 +1,14 @@
 /** The command line: loads the command that was called, runs it, and turns its outcome into an exit code. */
 import { Command, CommanderError } from 'commander';
-import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
+import { addSystems } from '../cluster/registry/systems.js';
 import { preventHangAtExit } from '../platform/exit.js';
+import { exitCodes, UsageError } from '../platform/outcome.js';
+import { packageVersion } from '../platform/package-root.js';
+import { printable } from '../platform/text/printable.js';
 import { containDetachedErrors } from '../protocol/purity/detached-errors.js';
 import { ImpureStep } from '../protocol/purity/pure.js';
-import { addSystems } from '../registry/systems.js';
-import { exitCodes, UsageError } from '../system/define/tools/outcome.js';
-import { ModuleFault } from '../system/modules/modules.js';
-import { packageVersion } from '../system/modules/package-root.js';
-import { printable } from '../text/printable.js';
+import { ModuleFault } from '../services/modules/modules.js';
+import { PlantNeeded, runPlanted } from '../tools/processes/planted-process.js';
 import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-process.js';
 import { environmentNotes, withEnvironmentFlags } from './environment-flags.js';
 import { completeHelp } from './help/help.js';

@@ -5,9 +5,9 @@
 import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, join, resolve, sep } from 'node:path';
 import type { Command } from 'commander';
-import { UsageError } from '../system/define/tools/outcome.js';
-import { fileChunks } from '../text/file.js';
-import { dataExtensions } from '../text/limits.js';
+import { UsageError } from '../platform/outcome.js';
+import { fileChunks } from '../platform/text/file.js';
+import { dataExtensions } from '../platform/text/limits.js';
 
 /** The flags that name a file to create or replace. Add the flag of any new output here. */
 const fileOutputs: ReadonlySet<string> = new Set([

@@ -1,12 +1,12 @@
 /** The subcommands that systems bring. A command is looked up in the system of the cluster that `--config` names. */
 import { Argument, type Command, Option } from 'commander';
-import { loadCluster } from '../registry/cluster-config.js';
-import { systemNamed, systemNames } from '../registry/systems.js';
-import { contextOf, toolsOf } from '../registry/tool-context.js';
-import type { System } from '../system/define/define-system.js';
-import type { CommandContext, CommandFlag, SystemCommand } from '../system/define/tools/commands.js';
-import { conclude, UsageError, wholeFlag } from '../system/define/tools/outcome.js';
-import { ModuleFault } from '../system/modules/modules.js';
+import { loadCluster } from '../cluster/registry/cluster-config.js';
+import { systemNamed, systemNames } from '../cluster/registry/systems.js';
+import { contextOf, toolsOf } from '../cluster/registry/tool-context.js';
+import type { System } from '../define/define-system.js';
+import type { CommandContext, CommandFlag, SystemCommand } from '../define/tools/commands.js';
+import { conclude, UsageError, wholeFlag } from '../platform/outcome.js';
+import { ModuleFault } from '../services/modules/modules.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from './client-flags.js';
 import { configPathIn } from './config-flag.js';
 import { setExamples } from './help/help.js';

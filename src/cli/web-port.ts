@@ -1,9 +1,9 @@
 /** The flags and the life cycle that the commands with a web page share. */
 import type { Command } from 'commander';
-import { type GatewayAddress, gatewayAddressOf } from '../ports/address.js';
+import { type GatewayAddress, gatewayAddressOf } from '../network/ports/address.js';
+import { UsageError } from '../platform/outcome.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { UsageError } from '../system/define/tools/outcome.js';
 import { type ServerOptions, WebServer } from '../web/server.js';
 import { onInterrupt } from './output/interrupt.js';
 

@@ -1,7 +1,7 @@
 /**
  * Filters a member's incoming datagrams by cluster ID (`birth`) and incarnation ID (`life`); see
- * src/bootstrap/README.md. Otherwise a member that lost its state, and with it its promises, could still count toward a
- * quorum.
+ * src/node/bootstrap/README.md. Otherwise a member that lost its state, and with it its promises, could still count
+ * toward a quorum.
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import type { DatagramDrop } from './counters.js';

@@ -7,9 +7,9 @@ import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { DurableNode } from '../storage/durable-node.js';
-import { restoredFrom } from '../storage/origin.js';
 import { journalIdentity, type NamedCluster } from './node-journal.js';
+import type { DurableNode } from './storage/durable-node.js';
+import { restoredFrom } from './storage/origin.js';
 
 /** The node that an audit journal belongs to, and its directory. */
 export interface AuditJournalParts<T extends HostTypes> {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as t from 'io-ts';
 import { type Disk, isTransientError, readUpTo, writeAll } from '../host/disk.js';
-import type { ClockAnchor } from '../storage/node-clock.js';
-import { clockFileName } from '../storage/set-aside.js';
+import type { ClockAnchor } from './storage/node-clock.js';
+import { clockFileName } from './storage/set-aside.js';
 
 const fileBytesMax = 4096;
 

@@ -4,10 +4,10 @@ import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError } from '../host/disk.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
 import { E } from '../spec/prelude.js';
-import { resumeClock, type StoredClock } from '../storage/node-clock.js';
-import { clockFileName } from '../storage/set-aside.js';
 import { readClockAnchor, writeClockAnchor } from './clock-file.js';
 import type { Machine } from './machine.js';
+import { resumeClock, type StoredClock } from './storage/node-clock.js';
+import { clockFileName } from './storage/set-aside.js';
 
 /** The minimum interval between syncs of steps that send nothing. */
 const idleSyncPeriodMs = 500;

@@ -1,5 +1,5 @@
 /** Lets code in a node's process read its state without revealing steps that are unchecked or not yet durable. */
-import type { GroupCommit } from '../storage/group-commit.js';
+import type { GroupCommit } from './storage/group-commit.js';
 
 /** The steps of a running node. */
 export interface JudgedSteps {

@@ -1,10 +1,11 @@
 /** The events that a node reports to the program that runs it. */
-import type { Refusal } from '../bootstrap/host.js';
-import type { Waiting } from '../bootstrap/participation.js';
+
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import type { SetAside } from '../storage/storage-guard.js';
+import type { Refusal } from './bootstrap/host.js';
+import type { Waiting } from './bootstrap/participation.js';
 import type { MonitorStatus } from './node-monitor.js';
+import type { SetAside } from './storage/storage-guard.js';
 
 /** A refused step, for the log, and its trace. */
 export interface RefusedStep {

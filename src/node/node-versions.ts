@@ -1,13 +1,14 @@
 /** Connects the agreement on protocol versions to a node: its transport, its data directory and its protocol. */
-import { VersionAgreement } from '../bootstrap/version-agreement.js';
+
 import { JournalWriteError } from '../host/journal/index.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { baseVersion, currentVersion } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import type { NodeStore } from '../storage/node-store.js';
+import { VersionAgreement } from './bootstrap/version-agreement.js';
 import { type Environment, every } from './environment.js';
 import type { NodeEvents } from './node-events.js';
+import type { NodeStore } from './storage/node-store.js';
 
 /** A second on a real node. */
 const askPeriodsPerTick = 10;

@@ -1,14 +1,15 @@
 /** Chooses how a node enters its cluster: through the bootstrap protocol, or by asking a running member. */
-import type { ControlTransport } from '../bootstrap/control-channel.js';
-import type { Refusal } from '../bootstrap/host.js';
-import { JoiningNode } from '../bootstrap/joining-node.js';
-import type { BootstrapRecord, Term } from '../bootstrap/messages.js';
-import { Participation, type Waiting } from '../bootstrap/participation.js';
+
 import type { LoopTime } from '../host/main-loop.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
+import type { ControlTransport } from './bootstrap/control-channel.js';
+import type { Refusal } from './bootstrap/host.js';
+import { JoiningNode } from './bootstrap/joining-node.js';
+import type { BootstrapRecord, Term } from './bootstrap/messages.js';
+import { Participation, type Waiting } from './bootstrap/participation.js';
 import type { Environment } from './environment.js';
 import { isNewAmong } from './rejoin-rules.js';
 

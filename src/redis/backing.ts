@@ -1,5 +1,5 @@
 /** The store behind a port's connections. It is absent at startup, and may then take time to become ready. */
-import type { StartupHold } from '../ports/startup-hold.js';
+import type { StartupHold } from '../network/ports/startup-hold.js';
 import { E } from '../spec/prelude.js';
 import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';

@@ -6,9 +6,9 @@
 import type { Socket } from 'node:net';
 import type { Command } from '../key-value/commands.js';
 import { eventLoop } from '../network/event-loop.js';
-import { unmapped } from '../ports/address.js';
-import type { ClientMemory } from '../ports/memory/client-memory.js';
-import { Upload, uploadBytesMin } from '../ports/memory/upload.js';
+import { unmapped } from '../network/ports/address.js';
+import type { ClientMemory } from '../network/ports/memory/client-memory.js';
+import { Upload, uploadBytesMin } from '../network/ports/memory/upload.js';
 import type { Args } from './arguments.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import { type ConnectionState, type GatewayMetrics, masterNamesOf } from './connection-state.js';

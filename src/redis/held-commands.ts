@@ -1,5 +1,5 @@
 /** Which commands wait for a starting node. Probes, Sentinel queries and a client's handshake are answered at once. */
-import { StartupHold } from '../ports/startup-hold.js';
+import { StartupHold } from '../network/ports/startup-hold.js';
 import { type Args, lower } from './arguments.js';
 import { keyCommands } from './commands.js';
 import { keySpaceCommands } from './key-space-commands.js';

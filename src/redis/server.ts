@@ -1,9 +1,9 @@
 /** The gateway's listening socket and its connections. */
 import { createServer, type Server, type Socket } from 'node:net';
-import type { GatewayAddress } from '../ports/address.js';
-import { ClientMemory } from '../ports/memory/client-memory.js';
-import type { StartupHold } from '../ports/startup-hold.js';
-import type { Handshake } from '../ports/tls.js';
+import type { GatewayAddress } from '../network/ports/address.js';
+import { ClientMemory } from '../network/ports/memory/client-memory.js';
+import type { StartupHold } from '../network/ports/startup-hold.js';
+import type { Handshake } from '../network/ports/tls.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { Backing, type Relaxations } from './backing.js';

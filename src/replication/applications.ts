@@ -2,11 +2,11 @@
 
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ConfiguredBuild } from '../operations/builds/service-code.js';
 import { joinPiece, pieceOf } from '../protocol/values/pieces.js';
+import { isService } from '../services/api.js';
+import { importApart } from '../services/modules/modules.js';
 import { E } from '../spec/prelude.js';
-import type { ConfiguredBuild } from '../system/builds/service-code.js';
-import { importApart } from '../system/modules/modules.js';
-import { isService } from '../system/service/api.js';
 import { withResultHistory } from './confirmed-application.js';
 import { compatiblePiece, serviceApplication } from './service/application.js';
 import type { AnyApplication, Application } from './shared/application.js';
@@ -56,7 +56,7 @@ export const applicationApart = async (place: string, copy: string): Promise<E.E
   if (isOwn) return E.right(loaded.right[exported] as AnyApplication);
   const value = loaded.right[exported];
   const [application, build] = isService(value)
-    ? await (await import('../system/builds/configured-build.js')).configuredBuild(value, path, exported, copy)
+    ? await (await import('../operations/builds/configured-build.js')).configuredBuild(value, path, exported, copy)
     : [value];
   return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(application, build));
 };

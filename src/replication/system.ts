@@ -1,7 +1,7 @@
 /** The parts of a system that every engine shares. */
 
 import { handOversOption } from '../checks/simulator/system-options.js';
-import type { SystemParts } from '../system/define/define-system.js';
+import type { SystemParts } from '../define/define-system.js';
 import { applications, etcdApplication, isBuiltIn } from './applications.js';
 import type { ServiceRoles } from './host/service-host.js';
 import { messagePermits } from './key-limits.js';

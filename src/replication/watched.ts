@@ -1,8 +1,8 @@
 /** Gives watches access to a replica's application state. */
 
 import { Budget } from '../key-value/budget.js';
-import type { RespStoreParts } from '../system/real-node/serve.js';
-import type { Watched } from '../system/service/watch/watch-server.js';
+import type { RespStoreParts } from '../operations/real-node/serve.js';
+import type { Watched } from '../services/watch/watch-server.js';
 import type { ServiceRoles } from './host/service-host.js';
 import { permitsOperation } from './key-limits.js';
 import type { ServiceTypes } from './refinement/types.js';

@@ -1,9 +1,9 @@
 /** The search of a service's own logic as a case of the refinement suite. */
 import { type SuiteCase, SuiteFailure } from '../checks/suite/suite-case.js';
-import { evidenceLines, violationHeadline } from '../system/monitoring/violation-words.js';
-import type { AnyService } from '../system/service/api.js';
-import { definitionOf } from '../system/service/definition.js';
-import { searchService, upTo } from '../system/service/search.js';
+import type { AnyService } from '../services/api.js';
+import { definitionOf } from '../services/definition.js';
+import { searchService, upTo } from '../services/search.js';
+import { evidenceLines, violationHeadline } from '../tools/status/violation-words.js';
 
 export const serviceCase = (api: AnyService, seed: number, requestsMax: number): SuiteCase => ({
   name: 'the service passes a search of its own logic',

@@ -1,5 +1,5 @@
 /** Checks a TLA+ or PlusCal spec in a test. */
-import { printableLines } from '../text/printable.js';
+import { printableLines } from '../platform/text/printable.js';
 import type { TlaCheckOptions, TlaCheckResult } from '../tla/check-file.js';
 import type { TlaProofOptions, TlaProofResult } from '../tla/prove/api.js';
 

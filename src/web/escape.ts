@@ -1,5 +1,5 @@
 /** Makes users' text safe to put on a page. */
-import { escapeMarkup } from '../text/quote.js';
+import { escapeMarkup } from '../platform/text/quote.js';
 
 /** Shows control characters and unusual spaces by their number, because they can hide a difference or reorder text. */
 const visible = (text: string): string =>

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../system/modules/package-root.js';
+import { packageRoot } from '../platform/package-root.js';
 import { escapeHtml, pageJson } from './escape.js';
 
 export interface PageParts {

@@ -1,7 +1,7 @@
 /** IronKV's system definition, from which the command line, the checks and the tests are built. */
 
-import { entry, hosts } from '../../src/system/define/checks/exploration-entry.js';
-import { defineSystem } from '../../src/system/define/define-system.js';
+import { entry, hosts } from '../../src/define/checks/exploration-entry.js';
+import { defineSystem } from '../../src/define/define-system.js';
 import { plainIronkv } from './checks/plain-constants.js';
 import { kvPermits } from './key-limits.js';
 import { ironkvCluster } from './refinement/cluster.js';

@@ -1,9 +1,9 @@
 /** IronRSM's system definition, which the CLI, the checks and the tests use. */
 
+import { entry, hosts } from '../../src/define/checks/exploration-entry.js';
+import { defineSystem } from '../../src/define/define-system.js';
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { serviceParts } from '../../src/replication/system.js';
-import { entry, hosts } from '../../src/system/define/checks/exploration-entry.js';
-import { defineSystem } from '../../src/system/define/define-system.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes, ironrsmParameters } from './nodes.js';
 import { withPromiseAdmission } from './promise-admission.js';

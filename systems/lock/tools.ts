@@ -1,8 +1,9 @@
 /** The lock's workload for `ironkeel plants --everywhere`. */
-import { RecordedLoad } from '../../src/harness/recorded-load.js';
-import { serviceTimeoutMs } from '../../src/harness/service.js';
+
+import type { ServiceTool } from '../../src/define/tools/service.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
-import type { ServiceTool } from '../../src/system/define/tools/service.js';
+import { RecordedLoad } from '../../src/tools/recorded-load.js';
+import { serviceTimeoutMs } from '../../src/tools/service.js';
 
 /** The lock has no clients. A watcher polls the nodes, and each new epoch counts as a reply. */
 export const service: ServiceTool = {

@@ -1,14 +1,14 @@
 /** LockServ as one value, and the same behind each of two transformers. */
 import { leadsTo, noDeadlock, sometimes } from '../../src/checks/explorer/index.js';
 import { onceEach } from '../../src/checks/simulator/checkers/progress.js';
+import { shortExploration } from '../../src/define/checks/short-exploration.js';
+import { defineSystem } from '../../src/define/define-system.js';
+import { membersOf } from '../../src/define/members.js';
+import { reliable } from '../../src/define/transformers/reliable.js';
+import { seqNum } from '../../src/define/transformers/seq-num.js';
 import type { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { networks } from '../../src/protocol/network.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
-import { shortExploration } from '../../src/system/define/checks/short-exploration.js';
-import { defineSystem } from '../../src/system/define/define-system.js';
-import { membersOf } from '../../src/system/define/members.js';
-import { reliable } from '../../src/transformers/reliable.js';
-import { seqNum } from '../../src/transformers/seq-num.js';
 import { lockServCluster } from './invariants.js';
 import { lockServProtocol, type Node } from './protocol.js';
 import { lockServSchema, parameterTable } from './shared.js';

@@ -1,7 +1,8 @@
 /** The pair as one value: what the command line, the checks and its tests are made from. */
+
+import { defineSystem } from '../../src/define/define-system.js';
+import { membersOf } from '../../src/define/members.js';
 import { networks } from '../../src/protocol/network.js';
-import { defineSystem } from '../../src/system/define/define-system.js';
-import { membersOf } from '../../src/system/define/members.js';
 import { parameterTable } from './configuration.js';
 import { counterCluster } from './invariants.js';
 import { counterSchema } from './messages.js';

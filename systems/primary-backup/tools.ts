@@ -1,8 +1,9 @@
 /** What primary-backup adds to the command line: its clients in `ironkeel plants --everywhere`. */
-import { RecordedLoad } from '../../src/harness/recorded-load.js';
-import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../src/harness/service.js';
+
+import type { ServiceTool } from '../../src/define/tools/service.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ServiceTool } from '../../src/system/define/tools/service.js';
+import { RecordedLoad } from '../../src/tools/recorded-load.js';
+import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../src/tools/service.js';
 
 const counterClients = 4;
 

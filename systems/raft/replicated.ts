@@ -1,6 +1,7 @@
 /** `replicated(system)`: runs each host of a system as the state machine of a Raft group (GROUPS.md). */
 
 import { type ActionModel, type ActionValue, type Claims, handOversOption } from '../../src/checks/index.js';
+import { type PartTable, wrapSystem } from '../../src/define/transformers/index.js';
 import {
   type ActionTypes,
   type ClientParts,
@@ -18,7 +19,6 @@ import {
   type TypedSystem,
 } from '../../src/index.js';
 import type { MonitorLink } from '../../src/refinement/index.js';
-import { type PartTable, wrapSystem } from '../../src/transformers/index.js';
 import type { GroupModelParts } from './checks/groups/model.js';
 import { plainGroups } from './checks/groups/plain.js';
 import type { GroupSimulationOptions } from './checks/groups/simulation.js';

@@ -1,10 +1,10 @@
 /** What the system `raft` adds to the command line: the replication library's tools, and `transfer-leadership`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineCommand, exitCodes, type ServiceTool, type ToolContext, UsageError } from '../../src/harness/index.js';
 import { codecOf, E, type EndPoint } from '../../src/host/index.js';
 import { administratorRefusal, askStatus, openAdministrator } from '../../src/replication/index.js';
 import { ballotSpan } from '../../src/replication/shared/index.js';
 import { serviceTools } from '../../src/replication/tools/index.js';
+import { defineCommand, exitCodes, type ServiceTool, type ToolContext, UsageError } from '../../src/tools/index.js';
 import { raftSchema } from './shared/replica.js';
 
 const tools = serviceTools({ label: 'Raft' });

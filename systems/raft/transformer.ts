@@ -1,6 +1,7 @@
 /** `raft(stateMachine)`: replicates any deterministic state machine (README.md, "The transformer"). */
 
 import { type Call, type CallModel, checkedBy, handOversOption, type Result } from '../../src/checks/index.js';
+import { type StateMachine, stateMachineParts } from '../../src/define/transformers/index.js';
 import {
   type AskArguments,
   type ClientParts,
@@ -14,7 +15,6 @@ import {
   wordsOf,
 } from '../../src/index.js';
 import { withConfirmResults } from '../../src/replication/refinement/index.js';
-import { type StateMachine, stateMachineParts } from '../../src/transformers/index.js';
 import { machineExplorations } from './checks/models.js';
 import { type MachineServer, machineProtocol } from './protocol/machine.js';
 import { configOf, hasVoter } from './protocol/quorum.js';

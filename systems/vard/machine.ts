@@ -1,6 +1,7 @@
 /** The state machine of VarD, Verdi's key-value store (README.md). Requests and replies are JSON. */
+
+import type { StateMachine } from '../../src/define/transformers/index.js';
 import { PersistentMap } from '../../src/protocol/index.js';
-import type { StateMachine } from '../../src/transformers/index.js';
 
 /** The arguments of each request. */
 export const vardArguments: Readonly<Record<string, readonly string[]>> = {

@@ -12,7 +12,7 @@ import {
   toolResultOf,
   UsageError,
   withSharedClient,
-} from '../../src/harness/index.js';
+} from '../../src/tools/index.js';
 import { LogClient, type LogReply } from './client.js';
 
 export { service } from './tools/service.js';

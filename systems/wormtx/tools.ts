@@ -7,7 +7,7 @@ import {
   toolResultOf,
   UsageError,
   withSharedClient,
-} from '../../src/harness/index.js';
+} from '../../src/tools/index.js';
 import { type Account, TxClient, type TxReply } from './client.js';
 
 const accountIn = (word = ''): Account => {

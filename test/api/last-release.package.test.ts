@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 
 describe.skipIf(whyNoBuild(lastRelease) !== undefined)('the last release', () => {
   let release: string;

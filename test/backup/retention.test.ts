@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { readSnapshotsAt } from '../../src/operations/backup/backup-directory.js';
+import { BackupSeries } from '../../src/operations/backup/retention.js';
 import { E } from '../../src/spec/prelude.js';
-import { readSnapshotsAt } from '../../src/system/backup/backup-directory.js';
-import { BackupSeries } from '../../src/system/backup/retention.js';
 
 const dayMs = 86_400_000;
 

@@ -1,8 +1,8 @@
 /** When a node with `--auto-join` leaves the bootstrap. */
 import { expect, it } from 'vitest';
-import { ClusterSearch } from '../../src/bootstrap/cluster-search.js';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
+import { ClusterSearch } from '../../src/node/bootstrap/cluster-search.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 
 const me = endPoint('127.0.0.1:1');

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { type ControlReceiver, ControlTable } from '../../src/bootstrap/control-table.js';
-import { encodeIncarnations } from '../../src/bootstrap/incarnations-message.js';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
+import { type ControlReceiver, ControlTable } from '../../src/node/bootstrap/control-table.js';
+import { encodeIncarnations } from '../../src/node/bootstrap/incarnations-message.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
 import { encodeDigest } from '../../src/node/digest-message.js';
+import { CodeQuery } from '../../src/operations/builds/guard/exchange.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { CodeQuery } from '../../src/system/builds/guard/exchange.js';
 
 const peer = endPoint('10.0.0.1:7000');
 const names: ControlReceiver[] = ['witness', 'confirmation', 'comparison', 'peers', 'codeGuard', 'participation'];

@@ -2,10 +2,10 @@
  * The birth of a cluster without joined steps: every packet ever sent may be delivered at any time, each by itself, and
  * every number is drawn anew. What it can reach must be what the joined steps of the model can reach.
  */
-import { type Cluster, nameOf } from '../../src/bootstrap/checks/cluster.js';
-import type { BootstrapMessage } from '../../src/bootstrap/messages.js';
-import { bootstrapProtocol, type Member, type MemberStep } from '../../src/bootstrap/protocol.js';
+import { type Cluster, nameOf } from '../../src/checks/bootstrap/cluster.js';
 import type { ActionModel } from '../../src/checks/explorer/index.js';
+import type { BootstrapMessage } from '../../src/node/bootstrap/messages.js';
+import { bootstrapProtocol, type Member, type MemberStep } from '../../src/node/bootstrap/protocol.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { digestOfSettings } from '../../src/bootstrap/constants.js';
-import type { BootstrapMessage, BootstrapRecord, Message } from '../../src/bootstrap/messages.js';
+import { digestOfSettings } from '../../src/node/bootstrap/constants.js';
+import type { BootstrapMessage, BootstrapRecord, Message } from '../../src/node/bootstrap/messages.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import {
   askPeriodMs,

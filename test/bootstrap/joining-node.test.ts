@@ -1,10 +1,10 @@
 /** A replica that remembers its birth looks round before it goes on in it. */
 import { expect, test } from 'vitest';
-import { digestOfSettings } from '../../src/bootstrap/constants.js';
-import { JoiningNode } from '../../src/bootstrap/joining-node.js';
-import { type BootstrapMessage, bootstrapCodec } from '../../src/bootstrap/messages.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
 import { newCounters } from '../../src/network/counters.js';
+import { digestOfSettings } from '../../src/node/bootstrap/constants.js';
+import { JoiningNode } from '../../src/node/bootstrap/joining-node.js';
+import { type BootstrapMessage, bootstrapCodec } from '../../src/node/bootstrap/messages.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 
 const [me, other] = [endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')];

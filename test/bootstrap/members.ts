@@ -1,10 +1,10 @@
 /** Members of one cluster in one process, on a clock and a network that the test moves by hand. */
 import { expect } from 'vitest';
-import { type BootstrapAction, BootstrapHost } from '../../src/bootstrap/host.js';
-import { type BootstrapMessage, bootstrapCodec, type Term } from '../../src/bootstrap/messages.js';
-import { type BootstrapTypes, bootstrapRefinement } from '../../src/bootstrap/refinement.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../src/network/inbox.js';
+import { type BootstrapAction, BootstrapHost } from '../../src/node/bootstrap/host.js';
+import { type BootstrapMessage, bootstrapCodec, type Term } from '../../src/node/bootstrap/messages.js';
+import { type BootstrapTypes, bootstrapRefinement } from '../../src/node/bootstrap/refinement.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import { holds } from '../../src/spec/check.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';

@@ -1,7 +1,7 @@
 /** The joined steps of the model of a cluster's birth leave nothing out of what single packets can bring about. */
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../../src/bootstrap/checks/cluster.js';
-import { bootstrapModel } from '../../src/bootstrap/checks/model.js';
+import type { Cluster } from '../../src/checks/bootstrap/cluster.js';
+import { bootstrapModel } from '../../src/checks/bootstrap/model.js';
 import { type ActionModel, type ActionValue, always, explore } from '../../src/checks/explorer/index.js';
 import { Random } from '../../src/platform/random.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';

@@ -1,6 +1,6 @@
 /** Every state of a cluster's birth within bounds; that the model leaves nothing out is in model.campaign.test.ts. */
 import { expect, test } from 'vitest';
-import { bootstrapModel } from '../../src/bootstrap/checks/model.js';
+import { bootstrapModel } from '../../src/checks/bootstrap/model.js';
 import { explore } from '../../src/checks/explorer/index.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 

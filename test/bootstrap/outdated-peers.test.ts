@@ -1,8 +1,8 @@
 /** How a node tells a peer of a release before 0.7.0 from a later one. */
 import { expect, it } from 'vitest';
-import { incarnationsQuestion } from '../../src/bootstrap/incarnations-message.js';
-import { type BootstrapMessage, bootstrapCodec, settingsDigestBytes } from '../../src/bootstrap/messages.js';
-import { OutdatedPeers } from '../../src/bootstrap/outdated-peers.js';
+import { incarnationsQuestion } from '../../src/node/bootstrap/incarnations-message.js';
+import { type BootstrapMessage, bootstrapCodec, settingsDigestBytes } from '../../src/node/bootstrap/messages.js';
+import { OutdatedPeers } from '../../src/node/bootstrap/outdated-peers.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ControlTransport } from '../../src/bootstrap/control-channel.js';
-import { type BootstrapMessage, bootstrapCodec } from '../../src/bootstrap/messages.js';
-import { PeerWatch } from '../../src/bootstrap/peer-watch.js';
+import type { ControlTransport } from '../../src/node/bootstrap/control-channel.js';
+import { type BootstrapMessage, bootstrapCodec } from '../../src/node/bootstrap/messages.js';
+import { PeerWatch } from '../../src/node/bootstrap/peer-watch.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
-import { type Peer, PeerWatch } from '../../src/bootstrap/peer-watch.js';
-import { quorumOf } from '../../src/bootstrap/quorum.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
+import { type Peer, PeerWatch } from '../../src/node/bootstrap/peer-watch.js';
+import { quorumOf } from '../../src/node/bootstrap/quorum.js';
 import type { Incarnations } from '../../src/refinement/health.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 

@@ -1,14 +1,14 @@
 /** Witnesses on a network in memory, whose time passes by hand. */
 import { describe, expect, it } from 'vitest';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
 import {
   type ProgressMark,
   type RollbackEvidence,
   type StrictCheck,
   type WalPosition,
   Witness,
-} from '../../src/bootstrap/rollback-witness.js';
-import { advertisementCodec } from '../../src/bootstrap/version-agreement.js';
+} from '../../src/node/bootstrap/rollback-witness.js';
+import { advertisementCodec } from '../../src/node/bootstrap/version-agreement.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
-import { type AgreedVersions, advertisementCodec, VersionAgreement } from '../../src/bootstrap/version-agreement.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
+import {
+  type AgreedVersions,
+  advertisementCodec,
+  VersionAgreement,
+} from '../../src/node/bootstrap/version-agreement.js';
 import { Random } from '../../src/platform/random.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';

@@ -17,7 +17,7 @@ import { Budget as WorkBudget } from '../../src/etcd/store/work.js';
 import { Account, CallAccount } from '../../src/etcd/transport/accounts.js';
 import type { ServerCall } from '../../src/etcd/transport/call.js';
 import { Budget } from '../../src/key-value/budget.js';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
 import { inTurn } from '../../src/replication/client/local-service.js';
 import { LocalStore } from '../etcd/local-store.js';
 

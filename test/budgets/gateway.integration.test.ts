@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { expect, it } from 'vitest';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { redis } from '../../src/vitest/contract/redis.js';
 import { expectHealthy, patiently, startStore } from '../quota/processes.js';
 

@@ -1,9 +1,9 @@
 /** A batch, a step of a host, and a step of the understudy each do a bounded amount of work. */
 import { describe, expect, it } from 'vitest';
 import { costlyCommands } from '../../src/checks/key-value/costly.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { overBudget } from '../../src/key-value/budget.js';
 import type { Command } from '../../src/key-value/commands.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { type KvOperation, operationCodec, operationReplyCodec } from '../../src/replication/shared/applications/kv.js';
 import { joined } from '../../src/replication/shared/messages.js';
 import { natMax } from '../../src/spec/nat.js';

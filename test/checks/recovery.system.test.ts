@@ -9,11 +9,11 @@ import { execute } from '../../src/checks/counterexamples/scheduled-run.js';
 import { counterexampleOf } from '../../src/checks/episodes/finding.js';
 import { searchEpisodes } from '../../src/checks/episodes/search.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { handlers } from '../../src/define/transformers/index.js';
 import type { ActionRecord, Host, StepIo } from '../../src/host/index.js';
 import { defineSystem, type EndPoint, messagesOf } from '../../src/index.js';
 import { Random } from '../../src/platform/random.js';
 import { actionsOf, protocolOf } from '../../src/protocol/index.js';
-import { handlers } from '../../src/transformers/index.js';
 import { must } from '../upgrade/fixtures.js';
 
 const variant = (changes: object): typeof watermark => handlers({ ...parts, ...changes });

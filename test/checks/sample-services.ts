@@ -1,6 +1,7 @@
 /** Small services for the tests of the default clients, written as a user would write them. */
+
+import { type HandlerParts, handlers } from '../../src/define/transformers/index.js';
 import { type EndPoint, networks, schema } from '../../src/index.js';
-import { type HandlerParts, handlers } from '../../src/transformers/index.js';
 
 const value = schema((S) => S.nullable(S.text(8)));
 const messages = schema((S) => S.sum('tag')({ copy: S.struct({ tag: S.literal('copy'), value: value(S) }) }));

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { figuresIn } from '../../src/cli/commands/bench/redis-programs.js';
 import { svgOf } from '../../src/cli/output/plot.js';
-import { medianOf } from '../../src/harness/bench/median.js';
+import { medianOf } from '../../src/tools/bench/median.js';
 import { Bench } from './command-line.js';
 
 describe('ironkeel bench compare', () => {

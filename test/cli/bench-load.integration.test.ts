@@ -1,14 +1,14 @@
 /** What `ironkeel bench` asks, when, and how it counts: with clients whose answers the test gives. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
-import type { LoopPort, Operation } from '../../src/harness/bench/load-clients.js';
-import { OpenLoop } from '../../src/harness/bench/open-loop.js';
-import type { Ending } from '../../src/harness/bench/tally.js';
-import { operationsOf, type StoreRequests } from '../../src/harness/bench/workload.js';
-import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/harness/bench/zipfian.js';
+import type { Workload } from '../../src/define/tools/bench.js';
 import { Random } from '../../src/platform/random.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Workload } from '../../src/system/define/tools/bench.js';
+import { ClosedLoop } from '../../src/tools/bench/closed-loop.js';
+import type { LoopPort, Operation } from '../../src/tools/bench/load-clients.js';
+import { OpenLoop } from '../../src/tools/bench/open-loop.js';
+import type { Ending } from '../../src/tools/bench/tally.js';
+import { operationsOf, type StoreRequests } from '../../src/tools/bench/workload.js';
+import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/tools/bench/zipfian.js';
 import { Bench } from './command-line.js';
 
 const drawing = (seed: number): (() => number) => {

@@ -1,10 +1,10 @@
-/** How a measurement ends its cluster (src/harness/bench/measure.ts). */
+/** How a measurement ends its cluster (src/tools/bench/measure.ts). */
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { measured } from '../../src/harness/bench/measure.js';
-import { Tally } from '../../src/harness/bench/tally.js';
-import { graceMsDefault } from '../../src/harness/processes/node-process.js';
-import { type ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
+import { measured } from '../../src/tools/bench/measure.js';
+import { Tally } from '../../src/tools/bench/tally.js';
+import { graceMsDefault } from '../../src/tools/processes/node-process.js';
+import { type ProcessCluster, totalsOf } from '../../src/tools/processes/process-cluster.js';
 
 /** Measures a cluster of one node, as large as this process, which needs so long to stop. */
 const measure = (node: { readonly gone: boolean; readonly stopsAfterMs: number }) => {

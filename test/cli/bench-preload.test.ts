@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { preloadRecords } from '../../src/harness/bench/preload.js';
 import { E } from '../../src/spec/prelude.js';
+import { preloadRecords } from '../../src/tools/bench/preload.js';
 
 const overloaded = E.left({ message: 'OVERLOADED' });
 

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { LinkedChunks } from '../../src/cli/bundle/chunks.js';
 import { isBundled } from '../../src/cli/bundle/commands.js';
 import { needsOnlyBundle } from '../../src/cli/bundle/entry.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { applications } from '../../src/replication/applications.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, type RunOptions } from './command-line.js';
 

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { vi } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 
 const bin = fileURLToPath(new URL('../../bin/ironkeel.js', import.meta.url));
 const main = new URL('../../dist/src/cli/main.js', import.meta.url).href;

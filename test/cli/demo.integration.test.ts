@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Ledger } from '../../src/harness/ledger.js';
+import { Ledger } from '../../src/tools/ledger.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 

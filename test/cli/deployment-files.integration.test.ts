@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { FileChanges } from '../../src/cli/commands/config/file-changes.js';
-import { decodeText, encodeText } from '../../src/text/decode.js';
+import { decodeText, encodeText } from '../../src/platform/text/decode.js';
 import { compose, kubernetes } from '../cluster/example-deployment.js';
 import { Bench } from './command-line.js';
 

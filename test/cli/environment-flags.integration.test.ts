@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { environmentValue } from '../../src/cli/environment-flags.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { issue } from '../redis/certificates.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 

@@ -31,7 +31,7 @@ const run = (bin: string, id: string) => {
 };
 
 it('reports the nodes that exited if there is no understudy', () => {
-  const bin = changedPackage(bench.folder, 'src/harness/processes/node-process.js', (source) =>
+  const bin = changedPackage(bench.folder, 'src/tools/processes/node-process.js', (source) =>
     source.replace("['--in-memory']", "['--in-memory', '--on-violation', 'stop']"),
   );
   const { status, json } = run(bin, 'R47');

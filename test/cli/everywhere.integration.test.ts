@@ -1,8 +1,8 @@
 /** Bugs of host code in every node of a running cluster: `ironkeel plants --everywhere`. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isOfHostAlone } from '../../src/checks/plants/plant.js';
-import { systemNamed } from '../../src/registry/systems.js';
-import { toolsOf } from '../../src/registry/tool-context.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
+import { toolsOf } from '../../src/cluster/registry/tool-context.js';
 import { corpus } from '../plants/corpus.js';
 import { Bench, lastJson } from './command-line.js';
 

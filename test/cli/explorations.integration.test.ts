@@ -15,7 +15,7 @@ afterEach(() => bench.clean());
 
 /** Runs `explore ... --json` in a build that `patch` changed. */
 const exploredWith = async (patch: Patch, ...args: readonly string[]) => {
-  const hooks = new URL('../../dist/src/campaign/plants/plant-hooks.js', import.meta.url).href;
+  const hooks = new URL('../../dist/src/tools/campaign/plants/plant-hooks.js', import.meta.url).href;
   const loader = `import { registerPatches } from '${hooks}'; registerPatches(${JSON.stringify([patch])});`;
   const execArgv = ['--import', `data:text/javascript,${encodeURIComponent(loader)}`];
   const { code, stdout } = await bench.startWith({ execArgv }, ['explore', ...args, '--json']).ended;

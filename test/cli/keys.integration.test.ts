@@ -2,9 +2,9 @@
 import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { askStatus, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { keyPair } from '../network/encryption/keys.js';
 import { Bench, lastJson, logLines } from './command-line.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { installedFrom } from '../../src/cli/commands/new/dependency.js';
-import { packageVersion } from '../../src/system/modules/package-root.js';
+import { packageVersion } from '../../src/platform/package-root.js';
 
 it.each([
   ['git+ssh://git@example.com/ironkeel.git#0a1b', 'git+ssh://git@example.com/ironkeel.git#0a1b'],

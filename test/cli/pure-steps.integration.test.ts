@@ -108,7 +108,7 @@ it('loads a module with side effects once, and keeps a write from a file that is
     setTimeout(() => console.log('timer'), 0, Date.now());
     export default protocolOf('p', () => ({ n: 0 }), { add: actionsOf().when(add) });`,
   );
-  const program = `import { importModule } from './dist/src/system/modules/modules.js';
+  const program = `import { importModule } from './dist/src/services/modules/modules.js';
     const { init, step } = (await importModule(${JSON.stringify(module)})).right.default;
     console.error('n is', step(init(), { tag: 'add' }).value.state.n);`;
   expect(await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])).toEqual({

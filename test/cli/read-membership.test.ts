@@ -1,8 +1,8 @@
 /** How admin commands read the membership from nodes that answer late. */
 import { expect, it, vi } from 'vitest';
 import { type Membership, readMembership } from '../../src/cli/commands/admin.js';
+import { UsageError } from '../../src/platform/outcome.js';
 import { E } from '../../src/spec/prelude.js';
-import { UsageError } from '../../src/system/define/tools/outcome.js';
 
 const view = { members: [] };
 

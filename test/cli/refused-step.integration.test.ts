@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RsmClient } from '../../src/replication/client/client.js';
-import { endPoint } from '../../src/spec/endpoint.js';
-import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
-import { violationWords } from '../../src/system/monitoring/violation-words.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 import {
   InitViolation,
   type RefusedStep,
   type ServedNode,
   type ServeOptions,
   serveNode,
-} from '../../src/system/real-node/serve.js';
+} from '../../src/operations/real-node/serve.js';
+import { RsmClient } from '../../src/replication/client/client.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import { violationWords } from '../../src/tools/status/violation-words.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 import { Bench } from './command-line.js';
 

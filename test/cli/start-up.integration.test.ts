@@ -22,5 +22,7 @@ it('prints the version without loading a command or a system', async () => {
 it('sends a request without loading the code of nodes, monitors or checkers', async () => {
   const { stderr } = await run('client', '--config', await bench.cluster(1), '--timeout', '1', 'get', 'key');
   expect(stderr).toContain('/dist/src/replication/client/client.js');
-  expect(stderr).not.toMatch(/\/dist\/src\/(storage|bootstrap|redis|ports|checks\/explorer)\/|cluster-monitor\.js/);
+  expect(stderr).not.toMatch(
+    /\/dist\/src\/(node\/(storage|bootstrap)|redis|network\/ports|checks\/explorer)\/|cluster-monitor\.js/,
+  );
 });

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { covers } from '../../src/compose/needs.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
+import { covers } from '../../src/define/compose/needs.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { busy } from '../../src/protocol/network.js';
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
 import { Bench, type Running } from './command-line.js';
 
 let bench: Bench;

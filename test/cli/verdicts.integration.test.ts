@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { Bench, type Ended } from './command-line.js';
 
 let bench: Bench;
@@ -171,7 +171,7 @@ describe('a system with "eventually"', () => {
   const greeter = (liveUnder: string, wrapper = ''): string =>
     bench.file(
       'greeter.mjs',
-      `import { seqNum } from '${distFile('src/transformers/index.js')}';
+      `import { seqNum } from '${distFile('src/define/transformers/index.js')}';
        import { greeter } from '${pathToFileURL(join(packageRoot, 'test/checks/episodes/timed-systems.ts'))}';
        export default ${wrapper}(greeter(100, { liveUnder: ${liveUnder} }));`,
     );

@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AskingCore } from '../../src/client/asking.js';
+import { askedOf, askForms, isAsk, wordsOf } from '../../src/define/clients/ask-words.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { askedOf, askForms, isAsk, wordsOf } from '../../src/system/define/clients/ask-words.js';
 
 const [a, b, c] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1'), endPoint('10.0.0.3:1')];
 

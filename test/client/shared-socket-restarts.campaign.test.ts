@@ -1,7 +1,7 @@
 /** Clients that share a socket, and with it its seals, while the processes of their cluster end and come back. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { E } from '../../src/spec/prelude.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 
 const timeoutMs = 60_000;

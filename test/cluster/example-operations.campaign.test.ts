@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { placeOfFile } from '../../src/storage/wal-recovery.js';
+import { placeOfFile } from '../../src/node/storage/wal-recovery.js';
 import { lastJson, type Running } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 import { deploy } from './example-deployment.js';

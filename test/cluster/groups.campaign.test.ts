@@ -3,9 +3,9 @@
  * because starting its processes is most of their cost.
  */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { newKeyFile, readKeyFile } from '../../src/operations/config/key-file.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { newKeyFile, readKeyFile } from '../../src/system/config/key-file.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { Bench, type Ended, lastJson, logLines, type Running } from '../cli/command-line.js';
 import { DurableClusters, ironkv } from './durable-clusters.js';

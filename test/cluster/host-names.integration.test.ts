@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { gatewayAddressOf } from '../../src/ports/address.js';
+import { gatewayAddressOf } from '../../src/network/ports/address.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 
 let bench: Bench;

@@ -9,17 +9,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { bootstrapSchema } from '../../src/bootstrap/messages.js';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { type ClientKeys, keysOfClient } from '../../src/network/encryption/key-ring.js';
 import { openTransport } from '../../src/network/transport.js';
 import { wireName } from '../../src/network/wire-name.js';
+import { bootstrapSchema } from '../../src/node/bootstrap/messages.js';
 import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { addressOf, type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import {
   askStatus,
   digestOf,

@@ -2,8 +2,8 @@
 
 import { appendFileSync, readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { GapRecorder } from '../../src/harness/gap-recorder.js';
 import { E } from '../../src/spec/prelude.js';
+import { GapRecorder } from '../../src/tools/gap-recorder.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { Bench, type Running } from '../cli/command-line.js';
 import { addressesIn, keyNamed, kvCluster, patient } from './kv-load.js';

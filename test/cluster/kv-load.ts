@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { opened, RecordedLoad } from '../../src/harness/recorded-load.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { opened, RecordedLoad } from '../../src/tools/recorded-load.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { type Bench, lastJson } from '../cli/command-line.js';
 

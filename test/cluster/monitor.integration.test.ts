@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { serve } from '../../src/server/embedded/serve.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { serve } from '../../src/cluster/server/embedded/serve.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { Bench, type Ended, lastJson, logLines, type Running, type RunOptions } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, type Running, type RunOptions } from '../cli/command-line.js';
 import { DurableClusters, end } from './durable-clusters.js';
@@ -66,7 +66,7 @@ const serves = async (): Promise<void> => {
 beforeAll(async () => {
   bench = new Bench();
   clusters = new DurableClusters(bench);
-  const hooks = pathToFileURL(join(packageRoot, 'dist/src/campaign/plants/plant-hooks.js')).href;
+  const hooks = pathToFileURL(join(packageRoot, 'dist/src/tools/campaign/plants/plant-hooks.js')).href;
   const loader = `import { registerPatches } from '${hooks}';\nregisterPatches(${JSON.stringify(patches)});\n`;
   faulty = {
     env: { IRONKEEL_BUNDLE: 'off' },

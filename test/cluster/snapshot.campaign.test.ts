@@ -2,9 +2,9 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { readSnapshotFile, type SnapshotFile } from '../../src/operations/backup/snapshots.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { readSnapshotFile, type SnapshotFile } from '../../src/system/backup/snapshots.js';
 import { type HostState, ironkvProtocol, KvStoreClient, kvConfiguration } from '../../systems/ironkv/index.js';
 import { ironkvSnapshots } from '../../systems/ironkv/refinement/snapshots.js';
 import { decodeCount, type Replica, RsmClient } from '../../systems/ironrsm/index.js';

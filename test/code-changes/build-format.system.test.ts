@@ -3,7 +3,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import {
   buildPath,
   readBuild,
@@ -11,9 +10,10 @@ import {
   storedBuilds,
   version,
   writeBuild,
-} from '../../src/system/builds/build-files.js';
-import { loadCopy } from '../../src/system/builds/copy/stored-copy.js';
-import { textDigest } from '../../src/system/builds/tokens.js';
+} from '../../src/operations/builds/build-files.js';
+import { loadCopy } from '../../src/operations/builds/copy/stored-copy.js';
+import { textDigest } from '../../src/operations/builds/tokens.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { configured, scratch } from './recorded.js';
 
 afterAll(() => forgetUserCode());

@@ -4,14 +4,14 @@ import { compileFunction } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { requestScreen } from '../../src/node/request-screen.js';
+import { Deployment } from '../../src/operations/builds/deployment.js';
 import { stackSlots, withLessStack } from '../../src/protocol/purity/call-stack.js';
 import { writesTo } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { joined } from '../../src/replication/shared/requests.js';
-import { Deployment } from '../../src/system/builds/deployment.js';
-import { definitionOf } from '../../src/system/service/definition.js';
+import { definitionOf } from '../../src/services/definition.js';
 
 /** Outside strict mode, like lodash's `set`. */
 const sloppySet = compileFunction('object.n = n; return object', ['object', 'n']);

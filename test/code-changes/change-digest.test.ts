@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { changeDigest } from '../../src/node/storage/change-digest.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { copied, equalValues } from '../../src/refinement/values/index.js';
-import { changeDigest } from '../../src/storage/change-digest.js';
 
 const key = fc.constantFrom('a', 'b', 'constructor');
 const { value } = fc.letrec<{ value: unknown }>((tie) => ({

@@ -1,7 +1,7 @@
 /** Which changes a start finds between two releases of the same code, each in its own directory. */
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { changesBetween } from '../../src/system/builds/guard/changed-inputs.js';
+import { changesBetween } from '../../src/operations/builds/guard/changed-inputs.js';
 import { asking, configured } from './recorded.js';
 
 const head = "import fs from 'node:fs'; const here = (name) => new URL(name, import.meta.url);";

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { shapeMistake } from '../../src/system/service/edit-check.js';
-import { lostNumberMistake } from '../../src/system/service/lost-numbers.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { shapeMistake } from '../../src/services/edit-check.js';
+import { lostNumberMistake } from '../../src/services/lost-numbers.js';
 
 const mapOf = (fields: object) => PersistentMap.of(Object.entries(fields));
 

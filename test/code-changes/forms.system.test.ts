@@ -4,13 +4,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { machineLimits } from '../../src/define/transformers/state-machine/limits.js';
+import { sampledCode } from '../../src/operations/builds/guard/sampled-code.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { machineOf } from '../../src/services/machine.js';
+import { importModule } from '../../src/services/modules/modules.js';
 import { versionSource } from '../../src/spec/version-source.js';
-import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
-import { importModule } from '../../src/system/modules/modules.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { machineOf } from '../../src/system/service/machine.js';
-import { machineLimits } from '../../src/transformers/state-machine/limits.js';
 
 afterAll(() => forgetUserCode());
 

@@ -8,7 +8,7 @@ import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { breaksWriteRule } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
-import { definitionOf } from '../../src/system/service/definition.js';
+import { definitionOf } from '../../src/services/definition.js';
 
 const lodash = createRequire(import.meta.url)('lodash');
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { Image } from '../../bench/libraries/image.js';
 import { type Library, libraries, recordable } from '../../bench/libraries/table.js';
 import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { type Entry, ids, LibraryCluster } from './library-cluster.js';
 

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { E, PersistentMap } from '../../src/index.js';
+import { copiedFile } from '../../src/operations/builds/copied-file.js';
 import { turnsToCover } from '../../src/protocol/values/sample.js';
 import { Cluster } from '../../src/replication/host/cluster.js';
 import { Comparison, StateDiffers } from '../../src/replication/host/comparison.js';
 import type { CopiedBatches } from '../../src/spec/copied-batches.js';
-import { copiedFile } from '../../src/system/builds/copied-file.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { replicaAt } from '../ironrsm/recorder.js';
 

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { loadCopy } from '../../src/operations/builds/copy/stored-copy.js';
+import { recordBuild } from '../../src/operations/builds/recording/recorder.js';
+import { serviceCodeOf } from '../../src/operations/builds/service-code.js';
 import { applicationApart } from '../../src/replication/applications.js';
-import { loadCopy } from '../../src/system/builds/copy/stored-copy.js';
-import { recordBuild } from '../../src/system/builds/recording/recorder.js';
-import { serviceCodeOf } from '../../src/system/builds/service-code.js';
-import { definitionOf } from '../../src/system/service/definition.js';
+import { definitionOf } from '../../src/services/definition.js';
 
 export const scratch = (): string => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'ironkeel-test-')));

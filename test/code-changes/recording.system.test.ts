@@ -4,10 +4,10 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { buildBytesMax } from '../../src/operations/builds/build.js';
+import { Enclosure } from '../../src/operations/builds/copy/enclosure.js';
+import { textDigest } from '../../src/operations/builds/tokens.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
-import { buildBytesMax } from '../../src/system/builds/build.js';
-import { Enclosure } from '../../src/system/builds/copy/enclosure.js';
-import { textDigest } from '../../src/system/builds/tokens.js';
 import { asking, configured, replayed, scratch, unpack } from './recorded.js';
 
 afterAll(() => forgetUserCode());

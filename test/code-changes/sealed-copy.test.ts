@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { sealedLoader, takeOutsideUse } from '../../src/system/builds/guard/sealed-copy.js';
+import { sealedLoader, takeOutsideUse } from '../../src/operations/builds/guard/sealed-copy.js';
 
 afterEach(() => void vi.unstubAllGlobals());
 

@@ -2,12 +2,12 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { BuildGuard } from '../../src/operations/builds/guard/build-guard.js';
+import { LoadedCode } from '../../src/operations/builds/guard/loaded-code.js';
+import { sampledCode } from '../../src/operations/builds/guard/sampled-code.js';
+import { editedModule, moduleDigests } from '../../src/operations/builds/tokens.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { applicationApart } from '../../src/replication/applications.js';
-import { BuildGuard } from '../../src/system/builds/guard/build-guard.js';
-import { LoadedCode } from '../../src/system/builds/guard/loaded-code.js';
-import { sampledCode } from '../../src/system/builds/guard/sampled-code.js';
-import { editedModule, moduleDigests } from '../../src/system/builds/tokens.js';
 import { asking, configured, scratch, unpack } from './recorded.js';
 
 afterAll(() => forgetUserCode());

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { systemNamed } from '../../src/registry/systems.js';
-import { Deployment } from '../../src/system/builds/deployment.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
+import { Deployment } from '../../src/operations/builds/deployment.js';
 import { campaignOnly } from '../campaign-size.js';
 import { runOf } from '../transformers/runs.js';
 

@@ -1,7 +1,7 @@
 /** A wrapper keeps the decision rules of its inner systems, or its report says that it does not. */
 import { afterEach, expect, it, vi } from 'vitest';
+import { seqNum } from '../../src/define/transformers/index.js';
 import { simulate, stack, systemOf } from '../../src/index.js';
-import { seqNum } from '../../src/transformers/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { raftSystem } from '../../systems/raft/system.js';
 import { cellsWith, votingWith } from '../layers/cells.js';

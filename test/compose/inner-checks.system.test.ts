@@ -1,6 +1,6 @@
 /** A wrapper passes its steps on to the checks of the inner system's simulation. */
 import { expect, it } from 'vitest';
-import { seqNum } from '../../src/transformers/index.js';
+import { seqNum } from '../../src/define/transformers/index.js';
 import { ironkv } from '../../systems/ironkv/index.js';
 import { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import { ironrsm } from '../../systems/ironrsm/index.js';

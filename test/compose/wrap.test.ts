@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { type PartTable, wrapSystem } from '../../src/define/transformers/index.js';
+import { SeqNumHost } from '../../src/define/transformers/seq-num/host.js';
+import type { Numbered } from '../../src/define/transformers/seq-num/messages.js';
 import { type ActionRecord, endPoint, type Host, type StepIo, type TypesOf } from '../../src/index.js';
-import { type PartTable, wrapSystem } from '../../src/transformers/index.js';
-import { SeqNumHost } from '../../src/transformers/seq-num/host.js';
-import type { Numbered } from '../../src/transformers/seq-num/messages.js';
 import { primaryBackup } from '../../systems/primary-backup/system.js';
 
 type Types = TypesOf<typeof primaryBackup>;

@@ -1,11 +1,11 @@
 /** The histories of applications over bytes, and the digests of `primaryBackup`. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { primaryBackup } from '../../src/define/transformers/index.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { primaryBackup } from '../../src/transformers/index.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

@@ -1,7 +1,7 @@
 /** An engine inside a transformer cannot confirm results, so a new node needs the operator's consent. */
 import { expect, it } from 'vitest';
-import { assertFitForNewNode } from '../../src/server/unsafe-systems.js';
-import { seqNum } from '../../src/transformers/index.js';
+import { assertFitForNewNode } from '../../src/cluster/server/unsafe-systems.js';
+import { seqNum } from '../../src/define/transformers/index.js';
 import { raftSystem } from '../../systems/raft/system.js';
 
 const starting =

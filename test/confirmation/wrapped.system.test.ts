@@ -2,9 +2,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
+import { primaryBackup, reliable, seqNum } from '../../src/define/transformers/index.js';
 import { S, service } from '../../src/index.js';
 import { HeldResults } from '../../src/node/confirmation/held-results.js';
-import { primaryBackup, reliable, seqNum } from '../../src/transformers/index.js';
 import { raft } from '../../systems/raft/transformer.js';
 import { sized } from '../campaign-size.js';
 import { goodRuns } from '../transformers/runs.js';

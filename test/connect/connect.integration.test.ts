@@ -9,9 +9,9 @@ import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { api as register } from '../../examples/abd.js';
 import { store } from '../../examples/handlers-store.js';
 import { api } from '../../examples/seats.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { CallError, type Connection, connect, readClusterConfig } from '../../src/index.js';
-import { newKeyFile } from '../../src/system/config/key-file.js';
+import { newKeyFile } from '../../src/operations/config/key-file.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { must } from '../layers/processes.js';
 

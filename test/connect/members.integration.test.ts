@@ -5,8 +5,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { lookMsDefault } from '../../src/client/member-discovery.js';
 import { MemberList } from '../../src/client/member-list.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { type Connection, connect, watch } from '../../src/index.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
 
 const patience = { timeout: 30_000 };

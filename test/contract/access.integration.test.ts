@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { loadAsClient } from '../../src/cli/client-flags.js';
-import { freePorts } from '../../src/harness/processes/free-ports.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
-import { contextOf } from '../../src/registry/tool-context.js';
+import { contextOf } from '../../src/cluster/registry/tool-context.js';
 import { E } from '../../src/spec/prelude.js';
+import { freePorts } from '../../src/tools/processes/free-ports.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
 import { campaignOnly } from '../campaign-size.js';
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
-import { capabilityNames } from '../../src/system/define/capabilities.js';
-import { systemOf } from '../../src/system/define/define-system.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
+import { capabilityNames } from '../../src/define/capabilities.js';
+import { systemOf } from '../../src/define/define-system.js';
 import { lock } from '../../systems/lock/system.js';
 import { exampleFile } from '../mpcal/examples/models.js';
 

@@ -1,10 +1,10 @@
 /** Each scenario of the deadline check passes a store with deadlines, and fails if its client gives up too early. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { contextOf } from '../../src/registry/tool-context.js';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { contextOf } from '../../src/cluster/registry/tool-context.js';
+import type { StoreTool } from '../../src/define/tools/store.js';
 import { E } from '../../src/spec/prelude.js';
-import type { StoreTool } from '../../src/system/define/tools/store.js';
 import { ContractCluster, patienceMs } from '../../src/vitest/contract/cluster.js';
 import { deadlines } from '../../src/vitest/contract/deadlines.js';
 import { subjectOf } from '../../src/vitest/contract/subject.js';

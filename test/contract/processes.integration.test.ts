@@ -1,6 +1,6 @@
 /** Every registered system and compiled example meets the contract on real processes. */
 import { expect, it } from 'vitest';
-import { systemNames } from '../../src/registry/systems.js';
+import { systemNames } from '../../src/cluster/registry/systems.js';
 import { type ContractOptions, contractSuite } from '../../src/vitest/index.js';
 import { isCampaign } from '../campaign-size.js';
 import { exampleFile } from '../mpcal/examples/models.js';

@@ -1,7 +1,7 @@
 /** Sizes the refinement suite: two short runs in CI. A campaign has more, and must reach every goal. */
 import { fileURLToPath } from 'node:url';
+import type { System } from '../../src/define/define-system.js';
 import type { ActionTypes, SystemTypes, TypedSystem } from '../../src/index.js';
-import type { System } from '../../src/system/define/define-system.js';
 import { type RefinementSuiteOptions, refinementSuite } from '../../src/vitest/index.js';
 import { sized } from '../campaign-size.js';
 

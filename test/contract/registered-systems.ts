@@ -1,5 +1,5 @@
 /** The refinement suites of the registered systems, in three parts that workers can run side by side. */
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
 import type { RefinementSuiteOptions } from '../../src/vitest/index.js';
 import { sizedSuite } from './refinement.js';
 

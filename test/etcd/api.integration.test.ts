@@ -5,7 +5,7 @@ import { connect as connectTcp } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { isCampaign } from '../campaign-size.js';
 import { patiently } from './client.js';
 import { begin, follow, post, replyTo } from './json-client.js';

@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import { etcd } from '../../src/etcd/store/application.js';
 import type { StepRecord } from '../../src/host/step/step-io.js';
+import type { Replay } from '../../src/node/storage/replay.js';
+import { editIn } from '../../src/node/storage/state-digests.js';
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import type { HostTypes } from '../../src/refinement/system-types.js';
 import { isBuiltIn } from '../../src/replication/applications.js';
@@ -9,8 +11,6 @@ import { counter } from '../../src/replication/shared/applications/counter.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { serviceParts } from '../../src/replication/system.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
-import type { Replay } from '../../src/storage/replay.js';
-import { editIn } from '../../src/storage/state-digests.js';
 
 test("a user's module is not built in, whatever it calls itself", () => {
   const modules = ['etcd', etcd.name].map((name) => ({ ...counter, name, isBuiltIn: true }));

@@ -2,7 +2,7 @@
 import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { nested } from '../../src/etcd/api/protobuf.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { isCampaign } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
 import { patiently } from './client.js';

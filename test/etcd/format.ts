@@ -91,7 +91,7 @@ export const etcdRestoreFormat = () => {
   return {
     name: `${etcd.name}-restore`,
     version: 9,
-    versionIn: 'the protocol version of a restored data directory, src/system/backup/new-node.ts',
+    versionIn: 'the protocol version of a restored data directory, src/operations/backup/new-node.ts',
     parts: { kinds: commandKinds.join(' '), piece, refusal, dated },
   };
 };

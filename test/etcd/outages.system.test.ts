@@ -1,12 +1,12 @@
 /** Leases and gateways through outages, and the operator's settings, step by step. */
 import { expect, test } from 'vitest';
+import { checkEtcdFlags, type EtcdFlags } from '../../src/cluster/server/etcd-port.js';
+import { retentionOf } from '../../src/cluster/server/etcd-settings.js';
 import { errors } from '../../src/etcd/api/errors.js';
 import { grantRequest, leaseRequest } from '../../src/etcd/api/messages.js';
 import { AutoCompaction } from '../../src/etcd/gateway/auto-compaction.js';
 import { etcd } from '../../src/etcd/store/application.js';
 import { equalValues } from '../../src/refinement/values/index.js';
-import { checkEtcdFlags, type EtcdFlags } from '../../src/server/etcd-port.js';
-import { retentionOf } from '../../src/server/etcd-settings.js';
 import { E } from '../../src/spec/prelude.js';
 import { LocalStore } from './local-store.js';
 

@@ -15,9 +15,9 @@ import { readRange } from '../../src/etcd/store/range.js';
 import type { EtcdState } from '../../src/etcd/store/state.js';
 import { Budget, completed } from '../../src/etcd/store/work.js';
 import { systemDisk } from '../../src/host/disk.js';
+import { readSnapshot, writeSnapshot } from '../../src/node/storage/state-file.js';
 import { Random } from '../../src/platform/random.js';
 import { equalValues } from '../../src/refinement/values/index.js';
-import { readSnapshot, writeSnapshot } from '../../src/storage/state-file.js';
 import { scratch } from './processes.js';
 
 const random = new Random(1);

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, vi } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { patiently, TestClient } from './client.js';
 import { post } from './json-client.js';
 

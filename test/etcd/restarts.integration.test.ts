@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import type { ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { patiently, TestClient } from './client.js';
 import { post } from './json-client.js';

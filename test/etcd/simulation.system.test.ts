@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { loadSystem } from '../../src/cluster/registry/systems.js';
 import { deleteRequest, grantRequest, keyValue, txnRequest, watchResponse } from '../../src/etcd/api/messages.js';
 import { EtcdMonitor, etcdGoals } from '../../src/etcd/checks/monitor.js';
 import { tracedEtcd } from '../../src/etcd/checks/traced.js';
 import { commandOf } from '../../src/etcd/store/commands.js';
 import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
-import { loadSystem } from '../../src/registry/systems.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import type { AnySystem } from '../upgrade/behavior.js';
 

@@ -7,7 +7,7 @@ import { ServerCall } from '../../src/etcd/transport/call.js';
 import { GrpcWire } from '../../src/etcd/transport/grpc.js';
 import { Http2Connections } from '../../src/etcd/transport/http2.js';
 import { narrowBytes } from '../../src/etcd/transport/upload-window.js';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
 import { patiently } from './client.js';
 
 const requestBytes = 1_000_000;

@@ -1,7 +1,7 @@
 /** The lease example passes the simulator, and its plant is caught. */
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 

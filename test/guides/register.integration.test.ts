@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { compileMonitor } from '../../src/tla/monitor/compile.js';
 import { Bench } from '../cli/command-line.js';
 import { blocksIn } from '../package/read-document.js';

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
-import { RecordedLoad } from '../../src/harness/recorded-load.js';
-import { judgeHistory, lostIncrements } from '../../src/harness/service.js';
 import { E } from '../../src/spec/prelude.js';
+import { RecordedLoad } from '../../src/tools/recorded-load.js';
+import { judgeHistory, lostIncrements } from '../../src/tools/service.js';
 
 const timeout = E.left({ tag: 'Timeout', message: 'no reply' });
 

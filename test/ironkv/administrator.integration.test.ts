@@ -1,8 +1,8 @@
 /** An administrator and recipients that do not answer: keys that are handed over to a host that has ended are lost. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../src/harness/processes/free-ports.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { freePorts } from '../../src/tools/processes/free-ports.js';
 import { Administrator } from '../../systems/ironkv/client/administrator.js';
 import { bytes } from './host-cluster.js';
 import { LoopbackCluster } from './loopback-cluster.js';

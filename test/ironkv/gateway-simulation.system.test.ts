@@ -2,9 +2,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimulatedGateway } from '../../src/checks/redis/gateway.js';
 import type { RunResult } from '../../src/checks/simulator/run-result.js';
+import { simulationNamed } from '../../src/cluster/registry/systems.js';
 import { eventLoop } from '../../src/network/event-loop.js';
 import { KeyOrder } from '../../src/redis/sharded/key-order.js';
-import { simulationNamed } from '../../src/registry/systems.js';
 import { Outages } from '../../systems/ironkv/client/outages.js';
 import { ReadRuns } from '../../systems/ironkv/client/read-runs.js';
 import { campaignOnly } from '../campaign-size.js';

@@ -1,9 +1,9 @@
 /** What a new cluster takes over from snapshots of the members of groups. */
 import { expect, it } from 'vitest';
+import type { SnapshotParts } from '../../src/node/storage/snapshot-parts.js';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { SnapshotParts } from '../../src/storage/snapshot-parts.js';
 import { given } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import type { ReplicatedKvTypes } from '../../systems/ironkv/replicated/types.js';

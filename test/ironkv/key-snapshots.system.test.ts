@@ -1,7 +1,7 @@
 /** Key snapshots in simulated clusters. */
 import { afterEach, expect, test, vi } from 'vitest';
 import type { RunResult } from '../../src/checks/simulator/run-result.js';
-import { simulationNamed } from '../../src/registry/systems.js';
+import { simulationNamed } from '../../src/cluster/registry/systems.js';
 import { snapshotGoals } from '../../systems/ironkv/checks/simulation/key-snapshots.js';
 import { KeySpace } from '../../systems/ironkv/client/key-space.js';
 import { isCampaign, sized } from '../campaign-size.js';

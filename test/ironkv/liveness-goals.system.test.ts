@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { allFaultNames, selectFaults } from '../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
-import { simulationNamed } from '../../src/registry/systems.js';
+import { simulationNamed } from '../../src/cluster/registry/systems.js';
 
 const run = async (seed: number) => {
   const simulation = await simulationNamed('ironkv', 'host');

@@ -1,6 +1,5 @@
 /** Hosts of IronKV in this process, on real sockets of the loopback interface, each judged on every step. */
 import { vi } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { startNode } from '../../src/host/bare-node.js';
 import type { StepEvent } from '../../src/host/step/step-io.js';
 import type { NetworkCounters } from '../../src/network/counters.js';
@@ -10,6 +9,7 @@ import type { Violation } from '../../src/spec/check.js';
 import { type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { versionSource } from '../../src/spec/version-source.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { Administrator } from '../../systems/ironkv/client/administrator.js';
 import { type ClientOptions, KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { KvHost } from '../../systems/ironkv/host/host.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
-import { loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
+import { loadCluster, nodeIn } from '../../src/cluster/registry/cluster-config.js';
 import { E } from '../../src/spec/prelude.js';
 import { defaultParameters } from '../../systems/ironkv/index.js';
 

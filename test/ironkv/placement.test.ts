@@ -1,14 +1,14 @@
 /** The maps of restored clusters. Nodes of different releases must compute the same ones. */
 import { expect, it } from 'vitest';
-import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
-import { endPoint } from '../../src/spec/endpoint.js';
-import { E } from '../../src/spec/prelude.js';
 import {
   defaultPlacements,
   namedPlacement,
   namedPlacementTerm,
   placementTerm,
-} from '../../src/system/backup/placements.js';
+} from '../../src/operations/backup/placements.js';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
 import { layoutOf } from '../../systems/ironkv/refinement/placement.js';
 import { kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
 

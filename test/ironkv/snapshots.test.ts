@@ -1,9 +1,9 @@
 /** What a new cluster begins with, from snapshots of hosts that were not taken at one moment. */
 import { describe, expect, it } from 'vitest';
+import type { Beginning, NodeThen } from '../../src/node/storage/snapshot-parts.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Beginning, NodeThen } from '../../src/storage/snapshot-parts.js';
 import { given, type HostState, initHost, type Peer, unackedKey } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvSnapshots } from '../../systems/ironkv/refinement/snapshots.js';
 import { type Configuration, kvConfiguration } from '../../systems/ironkv/shared/configuration.js';

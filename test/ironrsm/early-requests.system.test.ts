@@ -2,9 +2,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import type { RunOptions } from '../../src/checks/simulator/run-result.js';
 import { earlyRequestLost } from '../../src/checks/simulator/storage/storage-goals.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { MainLoop } from '../../src/host/main-loop.js';
 import { ClusterJudge } from '../../src/refinement/cluster/cluster-judge.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { EarlyRequests } from '../../systems/ironrsm/host/early.js';
 import { ironrsmMonitor } from '../../systems/ironrsm/proof/monitor.js';
 import { sized } from '../campaign-size.js';

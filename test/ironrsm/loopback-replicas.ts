@@ -3,7 +3,6 @@
  * on every step.
  */
 import { vi } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { type RunningNode, startNode } from '../../src/host/bare-node.js';
 import { wireName } from '../../src/network/wire-name.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
@@ -11,6 +10,7 @@ import type { Violation } from '../../src/spec/check.js';
 import { type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { versionSource } from '../../src/spec/version-source.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { type ReplicaAction, ReplicaHost } from '../../systems/ironrsm/host/host.js';
 import { ironrsmConstants } from '../../systems/ironrsm/nodes.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';

@@ -1,11 +1,11 @@
 /** What a new cluster begins with, from snapshots of replicas that were not all alike. */
 import { describe, expect, it } from 'vitest';
+import type { NodeThen } from '../../src/node/storage/snapshot-parts.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { applications } from '../../src/replication/applications.js';
 import { batchIn, ran } from '../../src/replication/protocol/machine.js';
 import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { E } from '../../src/spec/prelude.js';
-import type { NodeThen } from '../../src/storage/snapshot-parts.js';
 import { initReplica, type Replica, type Vote } from '../../systems/ironrsm/protocol/protocol.js';
 import { ironrsmSnapshots } from '../../systems/ironrsm/refinement/snapshots.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';

@@ -12,7 +12,7 @@ import {
   schema,
   stack,
 } from '../../src/index.js';
-import { parseConfig } from '../../src/system/config/cluster-file.js';
+import { parseConfig } from '../../src/operations/config/cluster-file.js';
 import { cell, cellsWith, votingWith } from './cells.js';
 
 describe('the monitor of an object', () => {

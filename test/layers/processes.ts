@@ -1,8 +1,8 @@
 /** A durable cluster of real processes whose nodes have roles. */
 
 import { expect, onTestFinished } from 'vitest';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { E, readClusterConfig, type System } from '../../src/index.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { type Bench, lastJson } from '../cli/command-line.js';
 
 /** The value of a reply that must not be a failure. */

@@ -1,8 +1,8 @@
 /** The lock in parts, for tests that change one of them. */
 import type { AuditedSystem } from '../../src/checks/audit/index.js';
+import type { TypesOf } from '../../src/define/define-system.js';
+import { membersOf } from '../../src/define/members.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
-import type { TypesOf } from '../../src/system/define/define-system.js';
-import { membersOf } from '../../src/system/define/members.js';
 import { parameterTable } from '../../systems/lock/configuration.js';
 import { lockExploration as explorationOf } from '../../systems/lock/exploration.js';
 import { lockHosts as hostsOf } from '../../systems/lock/host-exploration.js';

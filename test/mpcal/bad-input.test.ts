@@ -1,10 +1,10 @@
 /** Requests of the wrong type, and deployment sections that YAML reads differently from their authors. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { resultIn } from '../../src/mpcal/clients.js';
-import { ClientsHost } from '../../src/mpcal/resources/clients/host.js';
-import { sessionsMax } from '../../src/mpcal/resources/clients/settings.js';
-import { mismatch } from '../../src/mpcal/values/index.js';
-import { parseYaml } from '../../src/text/yaml.js';
+import { parseYaml } from '../../src/platform/text/yaml.js';
+import { resultIn } from '../../src/tla/mpcal/clients.js';
+import { ClientsHost } from '../../src/tla/mpcal/resources/clients/host.js';
+import { sessionsMax } from '../../src/tla/mpcal/resources/clients/settings.js';
+import { mismatch } from '../../src/tla/mpcal/values/index.js';
 import { client, constantsOf, JudgedCluster, systemWith } from './judged-cluster.js';
 
 const adding = 'r := requests; n := n + r.amount; replies := n;';

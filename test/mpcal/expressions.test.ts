@@ -1,8 +1,8 @@
 /** Both back ends share their lowering and their values, so the model checker checks those instead of the judge. */
 import { describe, expect, it } from 'vitest';
-import { dataIn, same, show, textOf } from '../../src/mpcal/values/index.js';
-import { fromValue } from '../../src/mpcal/values/library.js';
 import { loadSpec, termNamed } from '../../src/tla/model/spec.js';
+import { dataIn, same, show, textOf } from '../../src/tla/mpcal/values/index.js';
+import { fromValue } from '../../src/tla/mpcal/values/library.js';
 import { Source } from '../../src/tla/syntax/source.js';
 import { JudgedCluster, systemWith } from './judged-cluster.js';
 

@@ -3,19 +3,19 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import type { Runner, TypedSystem } from '../../src/define/define-system.js';
 import type { ActionRecord } from '../../src/host/action-record.js';
 import type { Host } from '../../src/host/host.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
-import type { CompiledNode } from '../../src/mpcal/host/node.js';
-import type { NodeState } from '../../src/mpcal/protocol/state.js';
-import type { NodeTypes } from '../../src/mpcal/refinement.js';
-import type { NodeMessage } from '../../src/mpcal/shared/messages.js';
-import { deployedSystem } from '../../src/mpcal/system.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Runner, TypedSystem } from '../../src/system/define/define-system.js';
+import type { CompiledNode } from '../../src/tla/mpcal/host/node.js';
+import type { NodeState } from '../../src/tla/mpcal/protocol/state.js';
+import type { NodeTypes } from '../../src/tla/mpcal/refinement.js';
+import type { NodeMessage } from '../../src/tla/mpcal/shared/messages.js';
+import { deployedSystem } from '../../src/tla/mpcal/system.js';
 
 export const client = endPoint('10.0.1.1:1');
 

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/key-value/commands.js';
-import { execute, executeAll, limits, type Send } from '../../src/mpcal/key-value/commands.js';
-import { bytesOfString, stringOfBytes } from '../../src/mpcal/key-value/strings.js';
 import { E } from '../../src/spec/prelude.js';
+import { execute, executeAll, limits, type Send } from '../../src/tla/mpcal/key-value/commands.js';
+import { bytesOfString, stringOfBytes } from '../../src/tla/mpcal/key-value/strings.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const key = bytes('k');

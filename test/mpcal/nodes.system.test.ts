@@ -1,11 +1,11 @@
 /** Compiled nodes, step by step: with the generated host under its judge, and with the protocol alone. */
 import { describe, expect, it } from 'vitest';
-import { storedForm } from '../../src/mpcal/stored.js';
-import { lengthOf, sizeOf } from '../../src/mpcal/values/index.js';
 import { fromPlain, toPlain } from '../../src/protocol/values/plain.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { storedForm } from '../../src/tla/mpcal/stored.js';
+import { lengthOf, sizeOf } from '../../src/tla/mpcal/values/index.js';
 import { client, JudgedCluster, relay, systemWith } from './judged-cluster.js';
 
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => String(i));

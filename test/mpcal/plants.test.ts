@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parseAst } from 'vitest/node';
 import { applyPatch } from '../../src/checks/plants/plant.js';
-import { plants } from '../../src/mpcal/plants.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
+import { plants } from '../../src/tla/mpcal/plants.js';
 
 it('gives each plant an id of its own', () => {
   expect(new Set(plants.map(({ id }) => id)).size).toBe(plants.length);

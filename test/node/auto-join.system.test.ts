@@ -1,12 +1,12 @@
 /** `--auto-join` on simulated disks and networks. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ClusterSearch } from '../../src/bootstrap/cluster-search.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { steered } from '../../src/checks/simulator/steered.js';
 import { SimulatedStore } from '../../src/checks/simulator/storage/simulated-store.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { JournalWriteError } from '../../src/host/journal/index.js';
-import { systemNamed } from '../../src/registry/systems.js';
-import { NodeStore } from '../../src/storage/node-store.js';
+import { ClusterSearch } from '../../src/node/bootstrap/cluster-search.js';
+import { NodeStore } from '../../src/node/storage/node-store.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { autoJoiningNodes } from './auto-joining-nodes.js';
 

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
+import { type CheckLevel, InitViolation, serveNode } from '../../src/operations/real-node/serve.js';
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
-import { type CheckLevel, InitViolation, serveNode } from '../../src/system/real-node/serve.js';
 import { lock } from '../../systems/lock/system.js';
 import { type LockTypes, lockSystem } from '../lock/lock.js';
 

@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { command, RawClient } from '../redis/raw-client.js';

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { type Ended, Outside } from './outside.js';
 
 const deploy = fileURLToPath(new URL('../../examples/deploy/', import.meta.url));

@@ -1,7 +1,7 @@
 /** A developer's first edits of each template, under `npm run dev`. */
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { Running } from '../cli/command-line.js';
 import { Developer, patiently, stillAlive } from '../cli/dev/developer.js';
 import type { Outside } from './outside.js';

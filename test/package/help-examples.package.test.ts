@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { examplesOf } from '../../src/cli/help/help.js';
-import { releasePorts } from '../../src/harness/processes/free-ports.js';
+import { releasePorts } from '../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../campaign-size.js';
 import { NatsServer, natsServerProgram } from '../cli/campaign/nats-server.js';
 import { Bench, type Running } from '../cli/command-line.js';

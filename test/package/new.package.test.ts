@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
 import { applyDiff, type Block, blocksIn } from './read-document.js';

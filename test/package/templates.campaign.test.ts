@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { binFile } from '../../src/system/modules/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
 import { expectReloads } from './develop.js';
 import { Outside } from './outside.js';
 import { applyDiff, blocksIn } from './read-document.js';

@@ -2,7 +2,7 @@
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import type { Outside } from './outside.js';
 
 /** What `client.js` prints on a new cluster. */

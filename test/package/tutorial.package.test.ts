@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
 import { applyDiff } from './read-document.js';

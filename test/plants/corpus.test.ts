@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAst } from 'vitest/node';
-import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { applyPatch, kindOf, PatchMismatch } from '../../src/checks/plants/plant.js';
 import { explorationPlants, patchesOf, plants } from '../../src/cli/plants/plants.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
+import { recordedSeedOf } from '../../src/tools/campaign/plants/seeds.js';
 import { corpus, seeded } from './corpus.js';
 
 const names = [

@@ -1,9 +1,9 @@
 /** The plants of the built-in systems, and what tests demand of them. */
 
 import { expect } from 'vitest';
-import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
 import { kindOf } from '../../src/checks/plants/plant.js';
 import { explorationPlants, locatedPlants, plants } from '../../src/cli/plants/plants.js';
+import type { LocatedPlant } from '../../src/tools/campaign/plants/located-plant.js';
 
 /** All simulation plants. */
 export const corpus: readonly LocatedPlant[] = (await Promise.all(Object.keys(plants).map(locatedPlants))).flatMap(

@@ -1,8 +1,8 @@
 /** A node's monitor refuses the consensus bugs that host and protocol share, before any other check sees harm. */
 import { expect, it } from 'vitest';
-import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
-import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { locatedPlants } from '../../src/cli/plants/plants.js';
+import type { LocatedPlant } from '../../src/tools/campaign/plants/located-plant.js';
+import { tryInChild } from '../../src/tools/campaign/plants/trial.js';
 import { campaignOnly } from '../campaign-size.js';
 
 const views = { nodes: 3, mixed: true, parameters: { viewTimeoutMs: { from: 15, to: 30 }, viewTimeoutMsMax: 60 } };

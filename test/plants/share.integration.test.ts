@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'vitest';
-import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
-import { hasChanged, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
+import type { LocatedPlant } from '../../src/tools/campaign/plants/located-plant.js';
+import { hasChanged, recordedSeedOf } from '../../src/tools/campaign/plants/seeds.js';
 import { Bench } from '../cli/command-line.js';
 import { expectExplored, expectReplayed, explored, seeded } from './corpus.js';
 import { inShare, select, shareOf } from './selection.js';

@@ -1,7 +1,7 @@
 /** A catch says nothing about a bug if its hunt makes correct code fail too, as a timeout below the round trip does. */
 import { describe, expect, it } from 'vitest';
-import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
-import { runTrial } from '../../src/campaign/plants/trial-runs.js';
+import { recordedSeedOf } from '../../src/tools/campaign/plants/seeds.js';
+import { runTrial } from '../../src/tools/campaign/plants/trial-runs.js';
 import { seeded } from './corpus.js';
 
 /** Without patches, the trials can share this process and its compiled code. */

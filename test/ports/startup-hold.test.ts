@@ -1,6 +1,6 @@
 /** The bounds on the clients that wait for a starting gateway. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { heldClientsMax, StartupHold } from '../../src/ports/startup-hold.js';
+import { heldClientsMax, StartupHold } from '../../src/network/ports/startup-hold.js';
 
 test('clients wait until the gateway serves, and resume in the order of their arrival', () => {
   const hold = new StartupHold();

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { KeptVariables } from '../../src/refinement/monitor/kept-variables.js';
 import { Table } from '../../src/refinement/monitor/table.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
 import { Source } from '../../src/tla/syntax/source.js';
 import { keptFileOf, keptVariablesOf } from './kept-variables.js';
 

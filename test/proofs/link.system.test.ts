@@ -8,13 +8,13 @@ import { allFaultNames, selectFaults } from '../../src/checks/simulator/faults/f
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { checksLine } from '../../src/cli/commands/simulate/coverage-lines.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
+import { systemOf, type TypesOf } from '../../src/define/define-system.js';
+import { seqNum } from '../../src/define/transformers/index.js';
 import type { ProtocolRun } from '../../src/refinement/cluster/proved-module.js';
 import type { HostTypes } from '../../src/refinement/system-types.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { systemOf, type TypesOf } from '../../src/system/define/define-system.js';
 import { type ModuleRun, majoritiesOf, provedModule, tlaService } from '../../src/tla/index.js';
-import { seqNum } from '../../src/transformers/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';
 import { sized } from '../campaign-size.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { systemNamed } from '../../src/registry/systems.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
 import { isCampaign } from '../campaign-size.js';
 

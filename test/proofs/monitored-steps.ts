@@ -3,11 +3,11 @@ import { allFaultNames, selectFaults } from '../../src/checks/simulator/faults/f
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
 import type { RunOptions, RunResult } from '../../src/checks/simulator/run-result.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import type { TypedSystem } from '../../src/define/define-system.js';
 import type { Transition } from '../../src/refinement/host/transition.js';
 import { type Linked, Monitor, type MonitorLink } from '../../src/refinement/monitor/monitor.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
 import { E } from '../../src/spec/prelude.js';
-import type { TypedSystem } from '../../src/system/define/define-system.js';
 
 type Run = Partial<RunOptions> & { readonly seed: number };
 

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 import { compileMonitor } from '../../src/tla/monitor/compile.js';
 import { generatedFrom, staleMonitorOf } from '../../src/tla/monitor/stale.js';
 import { Bench, lastJson } from '../cli/command-line.js';

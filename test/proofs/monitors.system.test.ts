@@ -1,11 +1,11 @@
 /** The monitors of IronKV, Raft and groups raise no alarm on correct nodes, and each check of their links can fail. */
 import { beforeAll, describe, expect, it } from 'vitest';
+import { reliable, seqNum } from '../../src/define/transformers/index.js';
 import { Monitor } from '../../src/refinement/monitor/monitor.js';
 import { Table } from '../../src/refinement/monitor/table.js';
 import { execute } from '../../src/replication/protocol/executor.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { reliable, seqNum } from '../../src/transformers/index.js';
 import { ironkv } from '../../systems/ironkv/system.js';
 import { ironkvReplicated } from '../../systems/ironkv-replicated/index.js';
 import { lock } from '../../systems/lock/system.js';

@@ -1,8 +1,8 @@
 /** The link to a proved module catches bugs that are in both protocol and host, without the system's own invariants. */
 import { describe, expect, it } from 'vitest';
-import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
-import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { locatedPlants } from '../../src/cli/plants/plants.js';
+import type { LocatedPlant } from '../../src/tools/campaign/plants/located-plant.js';
+import { tryInChild } from '../../src/tools/campaign/plants/trial.js';
 import { ironrsmInvariants } from '../../systems/ironrsm/refinement/invariants/invariants.js';
 import { campaignOnly } from '../campaign-size.js';
 

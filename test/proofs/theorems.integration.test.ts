@@ -1,8 +1,8 @@
 /** Liveness of IronFleet's systems, IronRSM's service and Raft's safety are proved, and fail in a weaker module. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import type { ProvedModule } from '../../src/refinement/cluster/proved-module.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 

@@ -1,8 +1,8 @@
 /** The link to LiveViews.tla refuses bugs in elections that the judge accepts, because host and protocol share them. */
 import { expect, it } from 'vitest';
-import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
-import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { locatedPlants } from '../../src/cli/plants/plants.js';
+import type { LocatedPlant } from '../../src/tools/campaign/plants/located-plant.js';
+import { tryInChild } from '../../src/tools/campaign/plants/trial.js';
 import { campaignOnly } from '../campaign-size.js';
 
 type Change = readonly [find: string, replace: string];

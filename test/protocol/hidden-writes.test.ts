@@ -1,5 +1,7 @@
 /** Writes in place that throw no error: those of a library outside strict mode, and those to large or distant bytes. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { handlers } from '../../src/define/transformers/index.js';
+import { stateMachineParts } from '../../src/define/transformers/state-machine/parts.js';
 import { messagesOf, PersistentMap, service } from '../../src/index.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { replayAsWritten } from '../../src/protocol/purity/caught-writes.js';
@@ -12,8 +14,6 @@ import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { handlers } from '../../src/transformers/index.js';
-import { stateMachineParts } from '../../src/transformers/state-machine/parts.js';
 
 /** As lodash's `set`. A function made from text is outside strict mode. */
 const set = new Function('object', 'key', 'value', 'object[key] = value; return object;');

@@ -1,12 +1,12 @@
 /** The passes over a step's change skip the shared items of a long array, and compute what they would without that. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { changeDigest } from '../../src/node/storage/change-digest.js';
 import { differenceDigest } from '../../src/protocol/maps/difference-digest.js';
 import { runsDiffer } from '../../src/protocol/purity/runs-differ.js';
 import { storageMistake } from '../../src/protocol/purity/storable.js';
 import { growthOf } from '../../src/protocol/values/footprint.js';
 import { equalChanges } from '../../src/refinement/values/difference.js';
-import { changeDigest } from '../../src/storage/change-digest.js';
 
 const length = 900;
 const records = () => Array.from({ length }, (_, id) => ({ id: id % 700, tags: [`t${id % 3}`] }));

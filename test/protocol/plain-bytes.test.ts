@@ -1,6 +1,7 @@
 /** A Buffer in a user's state, which a checkpoint turns into a plain Uint8Array. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OrderedMap, PersistentMap } from '../../src/index.js';
+import { changeDigest } from '../../src/node/storage/change-digest.js';
 import { differenceDigest } from '../../src/protocol/maps/difference-digest.js';
 import {
   acceptsHiddenWrite,
@@ -11,7 +12,6 @@ import { declareStoredForm, fixedFieldsOf } from '../../src/protocol/purity/init
 import { plainState, withPlainBytes } from '../../src/protocol/purity/plain-bytes.js';
 import { fromPlain, toPlain } from '../../src/protocol/values/plain.js';
 import { E } from '../../src/spec/prelude.js';
-import { changeDigest } from '../../src/storage/change-digest.js';
 import { formsOf } from './user-code.js';
 
 const hi = (): Uint8Array => Buffer.from('hi');

@@ -3,6 +3,8 @@
 import nodeCrypto from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { Watchdog } from '../../src/checks/simulator/watchdog.js';
+import { handlerProtocol } from '../../src/define/transformers/handlers/protocol.js';
+import { stateMachineParts } from '../../src/define/transformers/state-machine/parts.js';
 import { actionsOf, protocolOf, uncheckedProtocolOf } from '../../src/protocol/actions.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { declareStoredForm } from '../../src/protocol/purity/initial-state.js';
@@ -13,8 +15,6 @@ import { underOtherClock } from '../../src/refinement/host/other-clock.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { handlerProtocol } from '../../src/transformers/handlers/protocol.js';
-import { stateMachineParts } from '../../src/transformers/state-machine/parts.js';
 
 const me = endPoint('127.0.0.1:1');
 

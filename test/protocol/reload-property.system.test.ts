@@ -6,12 +6,12 @@ import * as fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { OrderedMap, PersistentMap, service } from '../../src/index.js';
+import { readSnapshot, writeSnapshot, writeVerifiable } from '../../src/node/storage/state-file.js';
 import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { SequenceMap } from '../../src/protocol/maps/sequence-map.js';
 import { copied, equalValues } from '../../src/refinement/values/index.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { protocolVersion } from '../../src/replication/shared/requests.js';
-import { readSnapshot, writeSnapshot, writeVerifiable } from '../../src/storage/state-file.js';
 import { sized } from '../campaign-size.js';
 import { observe } from './observe.js';
 

@@ -10,10 +10,10 @@ import { withResultHistory } from '../../src/replication/confirmed-application.j
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { fromJson } from '../../src/system/service/language.js';
-import { executeMigration } from '../../src/system/service/migration.js';
-import { trialOf } from '../../src/system/service/trial.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { fromJson } from '../../src/services/language.js';
+import { executeMigration } from '../../src/services/migration.js';
+import { trialOf } from '../../src/services/trial.js';
 import { observe } from './observe.js';
 import { formsOf } from './user-code.js';
 

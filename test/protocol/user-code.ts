@@ -1,4 +1,7 @@
 /** One function from state to state, in each form in which a user's code runs. */
+
+import { handlers } from '../../src/define/transformers/index.js';
+import { stateMachineParts } from '../../src/define/transformers/state-machine/parts.js';
 import { messagesOf, service } from '../../src/index.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
@@ -7,8 +10,6 @@ import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
-import { handlers } from '../../src/transformers/index.js';
-import { stateMachineParts } from '../../src/transformers/state-machine/parts.js';
 
 /** `state` is what the framework keeps, and `own` the user's part of it. */
 interface Stage<S> {

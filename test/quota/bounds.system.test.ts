@@ -6,9 +6,16 @@ import { whyNotPartOf } from '../../src/checks/audit/journals.js';
 import type { JournalHeader } from '../../src/host/journal/index.js';
 import { limitSlabs } from '../../src/key-value/slabs.js';
 import { fitsShare } from '../../src/network/large-messages/client-share.js';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
-import { Gate } from '../../src/ports/memory/gate.js';
-import { Upload } from '../../src/ports/memory/upload.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
+import { Gate } from '../../src/network/ports/memory/gate.js';
+import { Upload } from '../../src/network/ports/memory/upload.js';
+import {
+  memoryBudget,
+  monitorBytesPerBatch,
+  monitorDefaults,
+  peerQueueBytes,
+  queueDefaults,
+} from '../../src/operations/config/memory-limit.js';
 import { pacedStore } from '../../src/redis/memory/paced-store.js';
 import type { RespStore } from '../../src/redis/store.js';
 import { replyAdmission } from '../../src/replication/reply-admission.js';
@@ -16,14 +23,7 @@ import { kv, operationCodec } from '../../src/replication/shared/applications/kv
 import { serviceParameterTable } from '../../src/replication/shared/configuration.js';
 import { joined } from '../../src/replication/shared/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import {
-  memoryBudget,
-  monitorBytesPerBatch,
-  monitorDefaults,
-  peerQueueBytes,
-  queueDefaults,
-} from '../../src/system/config/memory-limit.js';
-import { watchQuota } from '../../src/system/monitoring/quota-watch.js';
+import { watchQuota } from '../../src/tools/status/quota-watch.js';
 import { ValueStore } from '../../systems/ironkv/host/value-store.js';
 import { ownCopy } from '../../systems/ironkv/protocol/values.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';

@@ -1,7 +1,7 @@
 /** Nodes with different memory limits, on real processes. */
 import { expect, it } from 'vitest';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
 import { redis } from '../../src/vitest/contract/redis.js';
 import { expectHealthy, patiently, refuses, startStore } from './processes.js';

@@ -4,9 +4,9 @@ import { maxMemoryOption } from '../../src/cli/commands/serve/max-memory.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { eqOf, guardOf, schema, withOptional } from '../../src/network/codec/schema.js';
 import { MemoryQuota } from '../../src/node/memory-quota.js';
+import { memoryBudget } from '../../src/operations/config/memory-limit.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { memoryBudget } from '../../src/system/config/memory-limit.js';
 
 /** What nodes with these limits offer in the end. The first one leads, and `null` is a node that is down. */
 const offers = (limits: readonly (number | null)[], limitBytes: number, hasLeader = true): readonly number[] => {

@@ -1,8 +1,8 @@
 /** Clusters of real processes for the tests of the memory quota. */
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished } from 'vitest';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { redis } from '../../src/vitest/contract/redis.js';
 
 /** Only ends a test that hangs. */

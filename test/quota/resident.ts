@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { Random } from '../../src/platform/random.js';
 import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
 import { fill, page, pressures, type Target, type UdpClient } from './pressure.js';

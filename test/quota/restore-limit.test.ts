@@ -1,9 +1,9 @@
 /** Which restores are refused for their size. */
 import { getHeapStatistics } from 'node:v8';
 import { afterEach, expect, it, vi } from 'vitest';
+import { checkFit, restoreLimit } from '../../src/operations/backup/restore-memory.js';
+import { memoryBudget } from '../../src/operations/config/memory-limit.js';
 import { E } from '../../src/spec/prelude.js';
-import { checkFit, restoreLimit } from '../../src/system/backup/restore-memory.js';
-import { memoryBudget } from '../../src/system/config/memory-limit.js';
 
 const MiB = 2 ** 20;
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { loadSystem } from '../../src/registry/systems.js';
+import { loadSystem } from '../../src/cluster/registry/systems.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import type { AnySystem } from '../upgrade/behavior.js';
 

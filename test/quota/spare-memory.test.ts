@@ -2,8 +2,8 @@
 import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
-import { SpareMemory } from '../../src/ports/memory/spare-memory.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
+import { SpareMemory } from '../../src/network/ports/memory/spare-memory.js';
 import { limitsWithin } from '../../src/redis/memory/limits.js';
 
 const MiB = 2 ** 20;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { ironkeel } from '../etcd/processes.js';
 import { PipelinedClient, type Value, type Words } from '../redis/pipelined-client.js';
 import { expectHealthy, patiently, startStore } from './processes.js';

@@ -1,9 +1,9 @@
 /** Appends and confirmations leave during a sync, and power failures erase their steps. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { earlyRequestLost } from '../../src/checks/simulator/storage/storage-goals.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { MainLoop } from '../../src/host/main-loop.js';
 import { ClusterJudge } from '../../src/refinement/cluster/cluster-judge.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { EarlyMessages } from '../../systems/raft/host/early.js';
 import { sized } from '../campaign-size.js';
 

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { DifferentialTest } from '../../src/checks/simulator/differential/differential-test.js';
 import { drawSetup } from '../../src/checks/simulator/run-setup.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { Random } from '../../src/platform/random.js';
-import { systemNamed } from '../../src/registry/systems.js';
 
 const system = await (await systemNamed('vard')).simulated();
 const { cluster } = drawSetup(system, { seed: 1, steps: 0, faults: [], nodes: 3, tier: 'light' }, new Random(1));

@@ -1,6 +1,6 @@
 /** Raft makes progress while syncs take longer than its election timeout. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { systemNamed } from '../../src/registry/systems.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { Timeouts } from '../../systems/raft/host/timeouts.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 

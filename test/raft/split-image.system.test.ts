@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { steered } from '../../src/checks/simulator/steered.js';
+import type { StateMachine } from '../../src/define/transformers/index.js';
 import { type EndPoint, type HostTypes, PersistentMap, type SystemDefinition } from '../../src/index.js';
 import { equalValues } from '../../src/refinement/index.js';
-import type { StateMachine } from '../../src/transformers/index.js';
 import { ironkv } from '../../systems/ironkv/system.js';
 import { raft, replicated } from '../../systems/raft/index.js';
 import type { WithConsensus } from '../../systems/raft/refinement/components.js';

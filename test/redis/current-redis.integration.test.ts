@@ -1,7 +1,7 @@
 /** What has changed since Redis 7.0. The expected replies are those of Redis 8.8, which `REDIS_SERVER` can name. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { commandTable } from '../../src/redis/dispatch.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { engineGateways } from './engine-gateways.js';
 import { PipelinedClient, type Value, type Words } from './pipelined-client.js';
 import { redisServerVersion, startRedisServer } from './redis-server.js';

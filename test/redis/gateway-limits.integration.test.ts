@@ -2,7 +2,7 @@
  * What a gateway of the Redis protocol holds, before stores that are invented and before real, judged hosts of IronKV.
  */
 import { afterEach, describe, expect, it } from 'vitest';
-import { ClientMemory, type Holder } from '../../src/ports/memory/client-memory.js';
+import { ClientMemory, type Holder } from '../../src/network/ports/memory/client-memory.js';
 import { connectionLimits } from '../../src/redis/connection.js';
 import type { RespGateway } from '../../src/redis/server.js';
 import type { RespStore, StoreSettlement } from '../../src/redis/store.js';

@@ -5,10 +5,10 @@
 import { execFile, spawn } from 'node:child_process';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { releasePorts } from '../../src/harness/processes/free-ports.js';
 import { askStatus } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { releasePorts } from '../../src/tools/processes/free-ports.js';
 import { campaignOnly } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { command, RawClient } from './raw-client.js';

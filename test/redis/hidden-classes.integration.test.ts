@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 
 const rounds = 400;

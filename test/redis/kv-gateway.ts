@@ -2,11 +2,11 @@
 
 import { expect, onTestFinished } from 'vitest';
 import { hostGuard } from '../../src/node/host-guard.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 import { type ConnectionLimits, connectionLimits } from '../../src/redis/connection.js';
 import { type GatewayOptions, type RespGateway, RespPort } from '../../src/redis/server.js';
 import type { RespStore } from '../../src/redis/store.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { kvRespStore } from '../../systems/ironkv/client/resp-store.js';
 import type { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { RawClient } from './raw-client.js';

@@ -1,6 +1,6 @@
 /** What a gateway of the Redis protocol answers while its node cannot serve: `LOADING`, as Redis while it loads. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { StartupHold } from '../../src/ports/startup-hold.js';
+import { StartupHold } from '../../src/network/ports/startup-hold.js';
 import { keyCommands } from '../../src/redis/commands.js';
 import { connectionLimits } from '../../src/redis/connection.js';
 import { RespPort } from '../../src/redis/server.js';

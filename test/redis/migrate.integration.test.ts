@@ -1,7 +1,7 @@
 /** Keys move between a gateway and a real server. `REDIS_SERVER` selects another build of Redis, or Valkey. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
 import { PipelinedClient } from './pipelined-client.js';
 import { redisServerVersion, startRedisServer } from './redis-server.js';
 import { startGateways, stopGateways } from './rsm-gateways.js';

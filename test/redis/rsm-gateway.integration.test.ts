@@ -1,9 +1,9 @@
 /** The gateway of the Redis protocol before real, judged replicas of IronRSM's key-value application, over TCP. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { StepEvent } from '../../src/host/step/step-io.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 import { decodeReply, type KvState } from '../../src/replication/shared/applications/kv.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { parted, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
 import type { StartedReplica } from '../ironrsm/loopback-replicas.js';

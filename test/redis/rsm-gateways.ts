@@ -4,11 +4,11 @@
  */
 import { expect, vi } from 'vitest';
 import { hostGuard } from '../../src/node/host-guard.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 import { type RespGateway, RespPort } from '../../src/redis/server.js';
 import type { RespStore } from '../../src/redis/store.js';
 import { rsmRespStore } from '../../src/replication/client/resp-store.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
 import { protocolVersion } from '../../systems/ironrsm/shared/messages.js';
 import { clusterName, LoopbackReplicas, type StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { RawClient } from './raw-client.js';

@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { campaignOnly } from '../campaign-size.js';
 import { ironkeel } from '../etcd/processes.js';
 import { engineGateways } from './engine-gateways.js';

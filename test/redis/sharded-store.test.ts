@@ -1,7 +1,7 @@
 /** Commands that a sharded store executes as several requests. */
 import { expect, test, vi } from 'vitest';
 import type { Outcome } from '../../src/key-value/commands.js';
-import { Gate } from '../../src/ports/memory/gate.js';
+import { Gate } from '../../src/network/ports/memory/gate.js';
 import { ReadBytes } from '../../src/redis/backing.js';
 import { execute } from '../../src/redis/execution.js';
 import { KeyQueue } from '../../src/redis/key-queues.js';

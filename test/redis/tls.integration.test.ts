@@ -7,7 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { gatewayTls } from '../../src/ports/tls.js';
+import { gatewayTls } from '../../src/network/ports/tls.js';
 import { RespPort } from '../../src/redis/server.js';
 import { passwordHash } from '../../src/redis/users.js';
 import { E } from '../../src/spec/prelude.js';

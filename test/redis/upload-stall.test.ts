@@ -1,8 +1,8 @@
 /** When a connection counts as stalled, which makes it the first to close if memory is short. */
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
-import { ClientMemory } from '../../src/ports/memory/client-memory.js';
-import { uploadBytesMin } from '../../src/ports/memory/upload.js';
+import { ClientMemory } from '../../src/network/ports/memory/client-memory.js';
+import { uploadBytesMin } from '../../src/network/ports/memory/upload.js';
 import { Backing } from '../../src/redis/backing.js';
 import { type ConnectionParts, connectionLimits, RespConnection } from '../../src/redis/connection.js';
 

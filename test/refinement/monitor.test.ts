@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import type { StepRecord } from '../../src/host/step/step-io.js';
 import { NodeMonitor } from '../../src/node/node-monitor.js';
+import { jsonParts } from '../../src/node/storage/long-line.js';
 import type { Transition } from '../../src/refinement/host/transition.js';
 import { type StoredMonitor, unstarted } from '../../src/refinement/monitor/history.js';
 import { linkFor } from '../../src/refinement/monitor/monitor.js';
 import type { Violation } from '../../src/spec/check.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { jsonParts } from '../../src/storage/long-line.js';
 import { lockCodec } from '../../systems/lock/messages.js';
 import { lockMonitor } from '../../systems/lock/proof/monitor.js';
 import { lockProtocol } from '../../systems/lock/protocol.js';

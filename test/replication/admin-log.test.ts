@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { type MemberChange, type MembershipView, objectionTo } from '../../src/operations/admin/membership-admin.js';
 import { OrderBook } from '../../src/replication/checks/simulation/admin-log.js';
 import { fateOf, orderFor } from '../../src/replication/client/admin-commands.js';
 import { changed, firstMembership } from '../../src/replication/protocol/membership.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
 import { holds } from '../../src/spec/check.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { type MemberChange, type MembershipView, objectionTo } from '../../src/system/admin/membership-admin.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import type { Membership } from '../../systems/ironrsm/shared/messages.js';
 

@@ -1,9 +1,10 @@
 /** Three judged replicas in one process. They step together, and a packet takes one round. */
+
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
 import { E, type EndPoint, endPoint, type HostTypes, Inbox, type SystemDefinition } from '../../src/index.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import type { Transition } from '../../src/refinement/host/transition.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { operationCodec } from '../../src/replication/shared/applications/kv.js';
 import { joined, protocolVersion } from '../../src/replication/shared/messages.js';
 import { bootSource } from '../../src/spec/boot.js';

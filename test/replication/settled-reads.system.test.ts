@@ -1,9 +1,9 @@
 /** The packets of a read, and heartbeats, may leave before their sync, if the durable state justifies them. */
 import { afterEach, expect, it, vi } from 'vitest';
+import { simulationNamed } from '../../src/cluster/registry/systems.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
-import { simulationNamed } from '../../src/registry/systems.js';
+import { GroupCommit } from '../../src/node/storage/group-commit.js';
 import { Repetition } from '../../src/replication/host/repetition.js';
-import { GroupCommit } from '../../src/storage/group-commit.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 
 afterEach(() => vi.restoreAllMocks());

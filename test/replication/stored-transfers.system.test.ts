@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { initialState } from '../../src/etcd/store/state.js';
 import { systemDisk } from '../../src/host/disk.js';
+import { readSnapshot, writeSnapshot } from '../../src/node/storage/state-file.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import { equalValues } from '../../src/refinement/values/index.js';
-import { readSnapshot, writeSnapshot } from '../../src/storage/state-file.js';
 import { LocalStore } from '../etcd/local-store.js';
 import { judgedCluster, replicas } from './judged-cluster.js';
 

@@ -3,10 +3,10 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DecisionJudge, type Decisions } from '../../src/checks/simulator/checkers/decisions.js';
 import { alterationsOf, partsOf } from '../../src/checks/suite/parts.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { type Check, E, type EndPoint, type HostTypes } from '../../src/index.js';
 import { ComponentComparison } from '../../src/refinement/host/component-comparison.js';
 import type { Transition } from '../../src/refinement/host/transition.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import type { ServiceRoles } from '../../src/replication/host/service-host.js';
 import type { ServiceReplica } from '../../src/replication/protocol/state.js';
 import { defaultServiceParameters, firstLimits, sessionsCodec } from '../../src/replication/shared/index.js';

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { exitCodeOf, runShare } from '../../scripts/campaign-share/share.mjs';
 import { CampaignTable } from '../../scripts/campaign-share/table.mjs';
-import { packageRoot } from '../../src/system/modules/package-root.js';
+import { packageRoot } from '../../src/platform/package-root.js';
 
 let project: string;
 

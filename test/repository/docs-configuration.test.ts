@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parameterDescription } from '../../src/cli/output/parameter-descriptions.js';
-import { loadSystem, systemNames } from '../../src/registry/systems.js';
+import { loadSystem, systemNames } from '../../src/cluster/registry/systems.js';
+import { parseConfig } from '../../src/operations/config/cluster-file.js';
 import { choicesOf, isRolledOut, servedDefaultOf } from '../../src/spec/constants.js';
 import { E } from '../../src/spec/prelude.js';
-import { parseConfig } from '../../src/system/config/cluster-file.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const document = readFileSync(`${root}docs/configuration.md`, 'utf8');

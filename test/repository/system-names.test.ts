@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { systemNames } from '../../src/registry/systems.js';
+import { systemNames } from '../../src/cluster/registry/systems.js';
 
 const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
 /** The registry and the demo. */
 const mayNameSystems =
-  /^registry\/(systems|model-names|explorations|source-parts)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
+  /^cluster\/registry\/(systems|model-names|explorations|source-parts)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
 
 /** The linearizability checker has a model that is called `lock`, and etcd has such a method. */
 const isModelName = (file: string, name: string): boolean =>

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { systemNamed } from '../../src/registry/systems.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { scenarioSuite } from '../../src/vitest/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';

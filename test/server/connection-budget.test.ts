@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { connectionBudget, lowLimitWarning } from '../../src/server/connection-budget.js';
+import { connectionBudget, lowLimitWarning } from '../../src/cluster/server/connection-budget.js';
 
 it.each([32, 64, 256, 1024, 10_000, 10_300])('a limit of %i open files leaves a reserve for storage', (limit) => {
   const { gateway, metrics } = connectionBudget({ limit, open: 20 });

@@ -1,7 +1,7 @@
 /** What a node logs when its start takes more than a second. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { JoinProgress } from '../../src/server/join-progress.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
+import { JoinProgress } from '../../src/cluster/server/join-progress.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 
 afterEach(() => {
   vi.useRealTimers();

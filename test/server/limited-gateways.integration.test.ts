@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { unimplemented } from '../../src/etcd/api/unimplemented.js';
 import { Services } from '../../src/etcd/server/services.js';
-import { type GatewayTls, gatewayTls } from '../../src/ports/tls.js';
+import { type GatewayTls, gatewayTls } from '../../src/network/ports/tls.js';
 import { commandTable } from '../../src/redis/dispatch.js';
 import { E } from '../../src/spec/prelude.js';
 import { TestClient } from '../etcd/client.js';

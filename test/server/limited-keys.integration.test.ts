@@ -1,17 +1,17 @@
 /** Every admin command and client operation with each limited key, and the change of a key on a running node. */
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { operationsOf } from '../../src/cluster/registry/operations.js';
 import { connect, watch } from '../../src/index.js';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { operationsOf } from '../../src/registry/operations.js';
+import { withClientKey } from '../../src/operations/config/client-config.js';
+import { type ClusterConfig, clientSocketFor } from '../../src/operations/config/cluster-file.js';
 import { openWatchPort } from '../../src/replication/client/watch-port.js';
 import { messagePermits } from '../../src/replication/key-limits.js';
 import { operationCodec } from '../../src/replication/shared/applications/kv-commands.js';
 import { joined, type ServiceMessage } from '../../src/replication/shared/messages.js';
+import { watchMessageIn } from '../../src/services/watch/messages.js';
 import { E } from '../../src/spec/prelude.js';
-import { withClientKey } from '../../src/system/config/client-config.js';
-import { type ClusterConfig, clientSocketFor } from '../../src/system/config/cluster-file.js';
-import { watchMessageIn } from '../../src/system/service/watch/messages.js';
 import { campaignOnly } from '../campaign-size.js';
 import { loadProgram, pathOf, withDescendants } from '../cli/command-tree.js';
 import { patiently, SecuredNode } from './secured-node.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Relay } from '../../src/server/metrics-thread/relay.js';
+import { Relay } from '../../src/cluster/server/metrics-thread/relay.js';
 
 const relayed = () => {
   const asked: string[] = [];

@@ -3,8 +3,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type TrustFlags, trustedNetwork, trustedPortsIn } from '../../src/server/trust.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
+import { type TrustFlags, trustedNetwork, trustedPortsIn } from '../../src/cluster/server/trust.js';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 
 const local = { nodes: [{ id: 'a', address: '127.0.0.1:7001' }] };
 const remote = { nodes: [{ id: 'a', address: '192.0.2.1:7001' }] };

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { HistoryRecorder } from '../../src/checks/linearizability/recorder.js';
 import { judgeRecordedBy } from '../../src/checks/linearizability/run-history.js';
 import { S } from '../../src/network/codec/fields.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { modelOf } from '../../src/system/service/model.js';
-import { service } from '../../src/system/service/service.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { modelOf } from '../../src/services/model.js';
+import { service } from '../../src/services/service.js';
 
 const orders = (aborts: unknown, linearizable = true) =>
   service({

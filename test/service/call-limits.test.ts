@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CallMeter } from '../../src/system/limiter/call-meter.js';
-import { CrashNote } from '../../src/system/limiter/crash-note.js';
+import { CallMeter } from '../../src/operations/limiter/call-meter.js';
+import { CrashNote } from '../../src/operations/limiter/crash-note.js';
 
 describe('the meter of a call', () => {
   const metered = (live: number) => {

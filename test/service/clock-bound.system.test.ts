@@ -4,8 +4,8 @@ import { counterexamplesOf } from '../../src/checks/counterexamples/counterexamp
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { handlers, seqNum } from '../../src/define/transformers/index.js';
 import { E, messagesOf, S } from '../../src/index.js';
-import { handlers, seqNum } from '../../src/transformers/index.js';
 import { sized } from '../campaign-size.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 

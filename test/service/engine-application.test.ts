@@ -4,9 +4,9 @@ import { S } from '../../src/network/codec/fields.js';
 import { bytesOfValue } from '../../src/protocol/values/footprint.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { service } from '../../src/system/service/service.js';
-import { trialOf } from '../../src/system/service/trial.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { service } from '../../src/services/service.js';
+import { trialOf } from '../../src/services/trial.js';
 
 const item = S.text(2000);
 const requests = {

@@ -4,8 +4,8 @@ import { describe, expect, expectTypeOf, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { codecOf, E, messagesOf, S, service, type TypeOf } from '../../src/index.js';
 import { eqOf, guardOf, type Schema } from '../../src/network/codec/schema.js';
-import { definitionOf, languageOf } from '../../src/system/service/definition.js';
-import { trialOf } from '../../src/system/service/trial.js';
+import { definitionOf, languageOf } from '../../src/services/definition.js';
+import { trialOf } from '../../src/services/trial.js';
 
 const point = S.struct({ x: S.float, y: S.optional(S.float, 0), label: S.optional(S.nullable(S.text(4))) });
 const anything = S.union(S.nat, S.float, S.text(16), point, S.list(point, 2), S.bytes(2), S.literal(null, true));

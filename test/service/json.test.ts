@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { toPlain } from '../../src/protocol/values/plain.js';
-import { jsonOf } from '../../src/system/service/language.js';
+import { jsonOf } from '../../src/services/language.js';
 
 const sortingFields = (_: string, value: unknown): unknown =>
   typeof value !== 'object' || value === null || Array.isArray(value)

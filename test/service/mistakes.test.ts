@@ -1,18 +1,18 @@
 /** Ordinary mistakes of a service's author, each of which costs only its request. */
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
+import { inputGuard } from '../../src/define/transformers/handlers/limits.js';
 import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
+import { wrapService } from '../../src/operations/builds/wrap-service.js';
 import { reportingWrites } from '../../src/protocol/purity/in-place.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { serviceApplication } from '../../src/replication/service/application.js';
 import { controlOf } from '../../src/replication/service/control.js';
 import { historyCommand } from '../../src/replication/service/history.js';
-import { wrapService } from '../../src/system/builds/wrap-service.js';
-import { findingsIn } from '../../src/system/modules/write-hiding.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { inheritanceAdvice } from '../../src/system/service/inherited-invariants.js';
-import { executeMigration } from '../../src/system/service/migration.js';
-import { inputGuard } from '../../src/transformers/handlers/limits.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { inheritanceAdvice } from '../../src/services/inherited-invariants.js';
+import { executeMigration } from '../../src/services/migration.js';
+import { findingsIn } from '../../src/services/modules/write-hiding.js';
 import { formsOf } from '../protocol/user-code.js';
 
 afterEach(forgetUserCode);

@@ -10,8 +10,8 @@ import { serviceApplication } from '../../src/replication/service/application.js
 import { controlOf } from '../../src/replication/service/control.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { joined, protocolVersion } from '../../src/replication/shared/requests.js';
+import { service } from '../../src/services/service.js';
 import { E } from '../../src/spec/prelude.js';
-import { service } from '../../src/system/service/service.js';
 
 let runs = 0;
 let isHung = false;

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import jobs from '../../examples/jobs/jobs-v2.js';
 import { PersistentMap, S, service } from '../../src/index.js';
+import type { AnyService } from '../../src/services/api.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { searchService, upTo } from '../../src/services/search.js';
+import { trialOf } from '../../src/services/trial.js';
 import { E } from '../../src/spec/prelude.js';
-import { brokenRuleMessage, violationHeadline } from '../../src/system/monitoring/violation-words.js';
-import type { AnyService } from '../../src/system/service/api.js';
-import { definitionOf } from '../../src/system/service/definition.js';
-import { searchService, upTo } from '../../src/system/service/search.js';
-import { trialOf } from '../../src/system/service/trial.js';
+import { brokenRuleMessage, violationHeadline } from '../../src/tools/status/violation-words.js';
 import { serviceCase } from '../../src/vitest/service-case.js';
 import { sized } from '../campaign-size.js';
 

@@ -1,14 +1,14 @@
 /** A service by itself: its types, its text forms, its failures and its trial. */
 import { describe, expect, expectTypeOf, it } from 'vitest';
+import { handlers } from '../../src/define/transformers/index.js';
 import { codecOf, defineSystem, E, messagesOf, PersistentMap, S, service, type TypeOf } from '../../src/index.js';
 import { Random } from '../../src/platform/random.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
-import type { AnyService } from '../../src/system/service/api.js';
-import { definitionOf, languageOf } from '../../src/system/service/definition.js';
-import { bytesOf, machineOf, textOf } from '../../src/system/service/machine.js';
-import { assertExercised, trialOf } from '../../src/system/service/trial.js';
-import { RequestSource } from '../../src/system/service/workload.js';
-import { handlers } from '../../src/transformers/index.js';
+import type { AnyService } from '../../src/services/api.js';
+import { definitionOf, languageOf } from '../../src/services/definition.js';
+import { bytesOf, machineOf, textOf } from '../../src/services/machine.js';
+import { assertExercised, trialOf } from '../../src/services/trial.js';
+import { RequestSource } from '../../src/services/workload.js';
 import { counter, counterParts, queue } from './systems.js';
 
 /** A service with one request `go`, without a type check, as the command line loads it. */

@@ -1,4 +1,6 @@
 /** Small systems on `service`, written as a user would. */
+
+import { handlers } from '../../src/define/transformers/index.js';
 import {
   type ActionRecord,
   actionsOf,
@@ -12,7 +14,6 @@ import {
   service,
   type TypeOf,
 } from '../../src/index.js';
-import { handlers } from '../../src/transformers/index.js';
 
 const job = S.struct({ name: S.text(16), weight: S.int(0, 9) });
 

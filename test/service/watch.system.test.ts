@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { WatchClient } from '../../src/system/service/watch/watch-client.js';
+import { WatchClient } from '../../src/services/watch/watch-client.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
 import { isCampaign } from '../campaign-size.js';
 import { goodRuns, runOf } from '../transformers/runs.js';

@@ -1,10 +1,10 @@
 /** Both sides of a watch, in virtual time. */
 import { describe, expect, it } from 'vitest';
-import { LatestValues } from '../../src/connect/latest-values.js';
+import { LatestValues } from '../../src/cluster/connect/latest-values.js';
+import { renewalMs, watchedBytesMax } from '../../src/services/watch/messages.js';
+import { WatchClient } from '../../src/services/watch/watch-client.js';
+import { nodeWatchesMax, WatchServer } from '../../src/services/watch/watch-server.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { renewalMs, watchedBytesMax } from '../../src/system/service/watch/messages.js';
-import { WatchClient } from '../../src/system/service/watch/watch-client.js';
-import { nodeWatchesMax, WatchServer } from '../../src/system/service/watch/watch-server.js';
 
 const address = endPoint('10.0.0.1:7000');
 

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { type DiskManners, goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { JournalWriteError } from '../../src/host/journal/index.js';
 import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
+import { DurableNode, type DurableParts } from '../../src/node/storage/durable-node.js';
+import { NodeStore } from '../../src/node/storage/node-store.js';
+import { currentReplay } from '../../src/node/storage/replay.js';
 import { Random } from '../../src/platform/random.js';
-import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
-import { NodeStore } from '../../src/storage/node-store.js';
-import { currentReplay } from '../../src/storage/replay.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
 import { sized } from '../campaign-size.js';
 

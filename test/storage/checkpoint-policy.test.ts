@@ -4,7 +4,7 @@ import {
   isCheckpointDue,
   mayAwaitTransfer,
   recordBytesDefault,
-} from '../../src/storage/checkpoint-policy.js';
+} from '../../src/node/storage/checkpoint-policy.js';
 
 const mib = 1024 * 1024;
 

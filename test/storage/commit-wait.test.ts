@@ -1,7 +1,7 @@
 /** When a gateway may reveal what its node has executed. */
 import { expect, test } from 'vitest';
 import { CommitWait } from '../../src/node/judged-steps.js';
-import { GroupCommit } from '../../src/storage/group-commit.js';
+import { GroupCommit } from '../../src/node/storage/group-commit.js';
 
 test('a gateway waits for held packets, and for a sync of its own only if a vote may be in no packet', () => {
   const turns: (() => void)[] = [];

@@ -6,11 +6,11 @@ import type { StepRecord } from '../../src/host/step/step-io.js';
 import { E, endPoint, type HostTypes, O, PersistentMap, type SystemDefinition } from '../../src/index.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
+import { DurableNode, type DurableParts } from '../../src/node/storage/durable-node.js';
+import { NodeStore } from '../../src/node/storage/node-store.js';
+import { currentReplay } from '../../src/node/storage/replay.js';
 import { Random } from '../../src/platform/random.js';
 import { actionIn, actionText } from '../../src/refinement/host/action-text.js';
-import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
-import { NodeStore } from '../../src/storage/node-store.js';
-import { currentReplay } from '../../src/storage/replay.js';
 
 type Changes = Partial<DurableParts<HostTypes>>;
 type State = { readonly seen: PersistentMap<number, boolean> };

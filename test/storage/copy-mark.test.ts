@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
-import { isCopy, markOriginal } from '../../src/storage/copy-mark.js';
+import { isCopy, markOriginal } from '../../src/node/storage/copy-mark.js';
 
 const run = 7;
 

@@ -1,7 +1,7 @@
 /** Without the package koffi, a data directory is still locked, or the node refuses it. */
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { DirectoryLock } from '../../src/storage/directory-lock.js';
+import { DirectoryLock } from '../../src/node/storage/directory-lock.js';
 import { Bench } from '../cli/command-line.js';
 
 let bench: Bench;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk, writeAll } from '../../src/host/disk.js';
-import { DirectoryWatch } from '../../src/storage/directory-watch.js';
+import { DirectoryWatch } from '../../src/node/storage/directory-watch.js';
 
 const wal = 'a.1.000001.journal';
 

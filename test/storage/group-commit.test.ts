@@ -1,7 +1,7 @@
 /** What steps sent leaves when it is on the disk, in order, or never. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { GroupCommit } from '../../src/storage/group-commit.js';
+import { GroupCommit } from '../../src/node/storage/group-commit.js';
 
 /** A disk that is done with a write when it is told to be. */
 class Disk {

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, PersistentMap, type SystemDefinition } from '../../src/index.js';
+import { DurableNode, type DurableParts } from '../../src/node/storage/durable-node.js';
+import { NodeStore } from '../../src/node/storage/node-store.js';
+import { currentReplay } from '../../src/node/storage/replay.js';
+import { noteWalExtent } from '../../src/node/storage/wal-extent.js';
 import { Random } from '../../src/platform/random.js';
-import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
-import { NodeStore } from '../../src/storage/node-store.js';
-import { currentReplay } from '../../src/storage/replay.js';
-import { noteWalExtent } from '../../src/storage/wal-extent.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
 
 type Kept = DurableNode<HostTypes>;

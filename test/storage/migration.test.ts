@@ -13,13 +13,13 @@ import {
   PersistentMap,
   type SystemDefinition,
 } from '../../src/index.js';
+import { DurableNode, type DurableParts } from '../../src/node/storage/durable-node.js';
+import { NodeStore } from '../../src/node/storage/node-store.js';
+import { currentReplay, replayFor } from '../../src/node/storage/replay.js';
+import { messageOf, type StorageProblem } from '../../src/node/storage/storage-problem.js';
 import { Random } from '../../src/platform/random.js';
 import { storedWithout } from '../../src/refinement/definition.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
-import { DurableNode, type DurableParts } from '../../src/storage/durable-node.js';
-import { NodeStore } from '../../src/storage/node-store.js';
-import { currentReplay, replayFor } from '../../src/storage/replay.js';
-import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
 import { v1 } from '../upgrade/tally/v1.js';
 import { migrate, rules, tallyV2, v2, v2Eager } from '../upgrade/tally/v2.js';
 

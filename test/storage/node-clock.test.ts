@@ -8,10 +8,10 @@ import { SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk
 import { systemDisk } from '../../src/host/disk.js';
 import { type MachineTime, machineTime } from '../../src/host/real-time.js';
 import { readClockAnchor, writeClockAnchor } from '../../src/node/clock-file.js';
+import { elapsedSinceLastStep, resumeClock, type StoredClock } from '../../src/node/storage/node-clock.js';
+import { clockFileName } from '../../src/node/storage/set-aside.js';
 import { Random } from '../../src/platform/random.js';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
-import { elapsedSinceLastStep, resumeClock, type StoredClock } from '../../src/storage/node-clock.js';
-import { clockFileName } from '../../src/storage/set-aside.js';
 
 const hourMs = 3_600_000;
 const dateMs = 1_700_000_000_000;

@@ -6,18 +6,18 @@ import { pack } from 'msgpackr';
 import { expect, it } from 'vitest';
 import { codePoints } from '../../src/checks/simulator/arbitrary.js';
 import { type Disk, systemDisk } from '../../src/host/disk.js';
-import { Random } from '../../src/platform/random.js';
-import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
-import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { equalValues } from '../../src/refinement/values/index.js';
-import { E } from '../../src/spec/prelude.js';
 import {
   damagedSnapshot,
   encodeSnapshot,
   readBackProblem,
   readOutline,
   readSnapshot,
-} from '../../src/storage/state-file.js';
+} from '../../src/node/storage/state-file.js';
+import { Random } from '../../src/platform/random.js';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { equalValues } from '../../src/refinement/values/index.js';
+import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';
 
 const fileOf = (state: unknown): Buffer => encodeSnapshot({ nowMs: 1 }, state, Infinity) as Buffer;

@@ -6,13 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
-import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
-import { currentDigest } from '../../src/protocol/maps/content-digest.js';
-import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
-import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { toPlain } from '../../src/protocol/values/plain.js';
-import { equalValues } from '../../src/refinement/values/index.js';
-import { E } from '../../src/spec/prelude.js';
 import {
   damagedSnapshot,
   readOutline,
@@ -20,7 +13,14 @@ import {
   SnapshotWriter,
   writeSnapshot,
   writeVerifiable,
-} from '../../src/storage/state-file.js';
+} from '../../src/node/storage/state-file.js';
+import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
+import { currentDigest } from '../../src/protocol/maps/content-digest.js';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { toPlain } from '../../src/protocol/values/plain.js';
+import { equalValues } from '../../src/refinement/values/index.js';
+import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';
 
 let folder: string;

@@ -1,8 +1,8 @@
 /** Whoever reads the folder of a node that runs either sees one moment of it, or says that it could not. */
 import { expect, it } from 'vitest';
 import { type Disk, systemDisk } from '../../src/host/disk.js';
+import { readSteadily } from '../../src/node/storage/steady-read.js';
 import { E } from '../../src/spec/prelude.js';
-import { readSteadily } from '../../src/storage/steady-read.js';
 
 /** A folder that holds one thing after the other, each time when it is looked at. */
 const folderOf = (...held: readonly (readonly string[])[]): Disk => {

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { guardOn, recoverGuarded } from '../../src/checks/simulator/storage/simulated-defense.js';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { E, endPoint, type HostTypes, type SystemDefinition } from '../../src/index.js';
+import type { DurableParts } from '../../src/node/storage/durable-node.js';
+import { readMarks } from '../../src/node/storage/mark-file.js';
+import { messageOf, type StorageProblem } from '../../src/node/storage/storage-problem.js';
 import { Random } from '../../src/platform/random.js';
-import type { DurableParts } from '../../src/storage/durable-node.js';
-import { readMarks } from '../../src/storage/mark-file.js';
-import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
 
 const definition = ironrsmDefinition as unknown as SystemDefinition<HostTypes>;

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
+import { writeSnapshot } from '../../src/node/storage/state-file.js';
+import { finishTakeBack, takeBack } from '../../src/node/storage/take-back.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { writeSnapshot } from '../../src/storage/state-file.js';
-import { finishTakeBack, takeBack } from '../../src/storage/take-back.js';
 
 const longKey = '\ufeff'.padEnd(20_000, 'x');
 

@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import type { KeyRing } from '../../src/network/encryption/key-ring.js';
 import { MemberKeys, removalGraceMs } from '../../src/network/encryption/member-keys.js';
+import { aliasTable } from '../../src/operations/admin/access/alias-table.js';
+import { RemovalWatch } from '../../src/operations/admin/access/removal-watch.js';
+import { maySeeUserData } from '../../src/operations/admin/reports/report-server.js';
 import type { NodeHealth } from '../../src/refinement/health.js';
 import { administratorAliases } from '../../src/spec/administrator-aliases.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { aliasTable } from '../../src/system/admin/access/alias-table.js';
-import { RemovalWatch } from '../../src/system/admin/access/removal-watch.js';
-import { maySeeUserData } from '../../src/system/admin/reports/report-server.js';
 import { keyPair, keysOf } from '../network/encryption/keys.js';
 import { blobCodec, calm, LossyNetwork } from '../network/lossy-network.js';
 

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { E, type EndPoint, endPoint, PersistentMap } from '../../src/index.js';
-import { encodeSnapshot, readSnapshot, writeSnapshot } from '../../src/storage/state-file.js';
-import { BackupAttempt } from '../../src/system/backup/backup-attempt.js';
-import { CopyServer } from '../../src/system/backup/copy-server.js';
-import { loadOneCopy } from '../../src/system/backup/one-copy.js';
-import { headWith, type SnapshotFacts } from '../../src/system/backup/snapshot-file.js';
+import { encodeSnapshot, readSnapshot, writeSnapshot } from '../../src/node/storage/state-file.js';
+import { BackupAttempt } from '../../src/operations/backup/backup-attempt.js';
+import { CopyServer } from '../../src/operations/backup/copy-server.js';
+import { loadOneCopy } from '../../src/operations/backup/one-copy.js';
+import { headWith, type SnapshotFacts } from '../../src/operations/backup/snapshot-file.js';
 
 const replicas = { executedPath: ['executed'], dataPaths: [['data']] };
 const nodes = [...'abc'].map((id, i) => ({ id, address: endPoint(`127.0.0.1:${i + 1}`) }));

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { defaultLink } from '../../src/checks/simulator/links/link.js';
 import { SimulatedLinks } from '../../src/checks/simulator/links/simulated-links.js';
 import { VirtualTime } from '../../src/checks/simulator/machine/virtual-time.js';
+import { ChunkReader } from '../../src/operations/backup/chunk-reader.js';
+import { chunkPages, pageBytes } from '../../src/operations/backup/copy-messages.js';
 import { Random } from '../../src/platform/random.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { ChunkReader } from '../../src/system/backup/chunk-reader.js';
-import { chunkPages, pageBytes } from '../../src/system/backup/copy-messages.js';
 
 const [node, client] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1')];
 const file = Buffer.alloc(8_000_001, 'a pattern of 23 letters');

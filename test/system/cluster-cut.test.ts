@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { E, type EndPoint, endPoint } from '../../src/index.js';
-import { ClusterCut } from '../../src/system/backup/cluster-cut.js';
-import { type CopyMessage, copyMessageIn, pauseMsMax } from '../../src/system/backup/copy-messages.js';
-import { CopyServer } from '../../src/system/backup/copy-server.js';
-import { NodeCopy } from '../../src/system/backup/node-copy.js';
+import { ClusterCut } from '../../src/operations/backup/cluster-cut.js';
+import { type CopyMessage, copyMessageIn, pauseMsMax } from '../../src/operations/backup/copy-messages.js';
+import { CopyServer } from '../../src/operations/backup/copy-server.js';
+import { NodeCopy } from '../../src/operations/backup/node-copy.js';
 
 const addresses = [endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')];
 

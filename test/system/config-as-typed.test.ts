@@ -1,9 +1,9 @@
 /** Cluster configurations as people type them. */
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { locateMistake, parseConfig, type SystemShape } from '../../src/operations/config/cluster-file.js';
+import { mayBePublicKey } from '../../src/operations/config/pasted-secrets.js';
 import { E } from '../../src/spec/prelude.js';
-import { locateMistake, parseConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
-import { mayBePublicKey } from '../../src/system/config/pasted-secrets.js';
 
 const shape: SystemShape = {
   name: 'ring',

@@ -1,9 +1,9 @@
 /** `group` in the cluster configuration. */
 import { expect, it } from 'vitest';
+import { clusterSettingsOf } from '../../src/operations/admin/cluster-settings.js';
+import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/operations/config/cluster-file.js';
+import { groupWarnings, hostsOf } from '../../src/operations/config/groups.js';
 import { E } from '../../src/spec/prelude.js';
-import { clusterSettingsOf } from '../../src/system/admin/cluster-settings.js';
-import { type ClusterConfig, parseConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
-import { groupWarnings, hostsOf } from '../../src/system/config/groups.js';
 
 const plain = { applications: [], parameters: {}, joins: true };
 const replicated: SystemShape = { name: 'store-replicated', ...plain, groups: true };

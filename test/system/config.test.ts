@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { parseConfig, readConfig, type SystemShape } from '../../src/operations/config/cluster-file.js';
+import { nearest } from '../../src/operations/config/nearest.js';
 import { E } from '../../src/spec/prelude.js';
-import { parseConfig, readConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
-import { nearest } from '../../src/system/config/nearest.js';
 
 const shapes: readonly SystemShape[] = [
   { name: 'ring', applications: [], parameters: { holdMs: [1, 1, 1000, 'a time'] } },

@@ -2,10 +2,10 @@
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
+import { type ServedNode, serveNode, type TakenPart } from '../../src/operations/real-node/serve.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../src/system/config/cluster-file.js';
-import { type ServedNode, serveNode, type TakenPart } from '../../src/system/real-node/serve.js';
 import { CounterClient, ironrsmDefinition, parameterTable, RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench } from '../cli/command-line.js';
 

@@ -1,7 +1,7 @@
 /** The keys in a cluster's file. */
 import { describe, expect, it } from 'vitest';
+import { parseConfig, type SystemShape } from '../../src/operations/config/cluster-file.js';
 import { E } from '../../src/spec/prelude.js';
-import { parseConfig, type SystemShape } from '../../src/system/config/cluster-file.js';
 import { keyPair } from '../network/encryption/keys.js';
 
 const shapes: readonly SystemShape[] = [{ name: 'ring', applications: [], parameters: {}, administrators: true }];

@@ -1,7 +1,7 @@
 /** The hooks that load users' modules, called directly. */
 import type { ResolveFnOutput, ResolveHookContext } from 'node:module';
 import { describe, expect, it } from 'vitest';
-import { moduleHooks } from '../../src/system/modules/hooks.js';
+import { moduleHooks } from '../../src/services/modules/hooks.js';
 
 const importedBy = (parentURL: string, condition = 'import'): ResolveHookContext =>
   ({ parentURL, conditions: ['node', condition], importAttributes: {} }) as ResolveHookContext;

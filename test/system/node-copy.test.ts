@@ -4,16 +4,16 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { endPoint } from '../../src/spec/endpoint.js';
-import type { Readers } from '../../src/system/admin/reports/report-server.js';
+import type { Readers } from '../../src/operations/admin/reports/report-server.js';
 import {
   type CopyMessage,
   copyMessageIn,
   encodeCopyMessage,
   paddingBytes,
-} from '../../src/system/backup/copy-messages.js';
-import { CopyServer } from '../../src/system/backup/copy-server.js';
-import { NodeCopy } from '../../src/system/backup/node-copy.js';
+} from '../../src/operations/backup/copy-messages.js';
+import { CopyServer } from '../../src/operations/backup/copy-server.js';
+import { NodeCopy } from '../../src/operations/backup/node-copy.js';
+import { endPoint } from '../../src/spec/endpoint.js';
 
 const connected = (client: string, isLost: (count: number) => boolean) => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-copy-'));

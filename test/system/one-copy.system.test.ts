@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { noFaults } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { E, toPlain } from '../../src/index.js';
-import { systemNamed } from '../../src/registry/systems.js';
-import type { PortableSnapshots, ReplicaSnapshots } from '../../src/storage/snapshot-parts.js';
-import { executedIn, loadOneCopy } from '../../src/system/backup/one-copy.js';
-import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
+import type { PortableSnapshots, ReplicaSnapshots } from '../../src/node/storage/snapshot-parts.js';
+import { executedIn, loadOneCopy } from '../../src/operations/backup/one-copy.js';
+import type { SnapshotFile } from '../../src/operations/backup/snapshot-file.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 
 it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos', 'ironkv-replicated')])(

@@ -7,8 +7,8 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { E, PersistentMap } from '../../src/index.js';
-import { writeSnapshot } from '../../src/storage/state-file.js';
-import { headWith, readSnapshotFile } from '../../src/system/backup/snapshot-file.js';
+import { writeSnapshot } from '../../src/node/storage/state-file.js';
+import { headWith, readSnapshotFile } from '../../src/operations/backup/snapshot-file.js';
 import { sized } from '../campaign-size.js';
 
 const names = { system: 's', cluster: 'c', node: 'a', holds: '', savedAt: '' };

@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the strings are programs
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { findingsIn, hidingCommonJs, type SourceFile } from '../../src/system/modules/write-hiding.js';
+import { findingsIn, hidingCommonJs, type SourceFile } from '../../src/services/modules/write-hiding.js';
 
 const inModule = (source: string, format: SourceFile['format'] = 'module') =>
   findingsIn([{ file: 'a.js', format, source }], undefined);

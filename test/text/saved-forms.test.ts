@@ -6,12 +6,12 @@ import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { readHistoryFile } from '../../src/checks/linearizability/read.js';
 import { normalScenario, readScenario } from '../../src/checks/scenarios/script.js';
+import { parseConfig, readConfig } from '../../src/operations/config/cluster-file.js';
+import { readKeyFile } from '../../src/operations/config/key-file.js';
+import { readTextFile } from '../../src/platform/text/file.js';
+import { readJsonFile } from '../../src/platform/text/json.js';
+import { fileKinds } from '../../src/platform/text/limits.js';
 import { E } from '../../src/spec/prelude.js';
-import { parseConfig, readConfig } from '../../src/system/config/cluster-file.js';
-import { readKeyFile } from '../../src/system/config/key-file.js';
-import { readTextFile } from '../../src/text/file.js';
-import { readJsonFile } from '../../src/text/json.js';
-import { fileKinds } from '../../src/text/limits.js';
 import { savedForms } from './saved-forms.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'ironkeel-text-'));

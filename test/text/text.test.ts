@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { compareNumbers, Decimal, exactNumber } from '../../src/text/decimal.js';
-import { decodeChunks, decodeText, encodeText } from '../../src/text/decode.js';
-import { JsonReader } from '../../src/text/json.js';
-import { printable, printableLines } from '../../src/text/printable.js';
-import { Scanner } from '../../src/text/scanner.js';
-import type { TextError } from '../../src/text/text-error.js';
-import { parseYaml } from '../../src/text/yaml.js';
+import { compareNumbers, Decimal, exactNumber } from '../../src/platform/text/decimal.js';
+import { decodeChunks, decodeText, encodeText } from '../../src/platform/text/decode.js';
+import { JsonReader } from '../../src/platform/text/json.js';
+import { printable, printableLines } from '../../src/platform/text/printable.js';
+import { Scanner } from '../../src/platform/text/scanner.js';
+import type { TextError } from '../../src/platform/text/text-error.js';
+import { parseYaml } from '../../src/platform/text/yaml.js';
 import { savedForms } from './saved-forms.js';
 
 const refusal = (read: () => unknown): string => {

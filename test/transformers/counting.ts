@@ -1,9 +1,9 @@
 /** The first node sends 1, 2, 3 and so on to the second, which needs each number once and in order. */
 import { onceEach } from '../../src/checks/simulator/checkers/progress.js';
+import { handlers } from '../../src/define/transformers/index.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { ordered } from '../../src/protocol/network.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
-import { handlers } from '../../src/transformers/index.js';
 
 const messages = schema((S) => S.sum('tag')({ next: S.struct({ tag: S.literal('next'), number: S.nat }) }));
 

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { store } from '../../examples/handlers-store.js';
 import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { ghost, seqNum } from '../../src/define/transformers/index.js';
 import { busy } from '../../src/protocol/network.js';
 import { everyHost } from '../../src/refinement/cluster/cluster.js';
-import { ghost, seqNum } from '../../src/transformers/index.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { explored, firstFound, goodRuns, runOf } from './runs.js';
 

@@ -1,8 +1,8 @@
 /** `primaryBackup` over state machines. */
 import { describe, expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { primaryBackup, type StateMachine } from '../../src/define/transformers/index.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
-import { primaryBackup, type StateMachine } from '../../src/transformers/index.js';
 import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { explored, firstFound, goodRuns } from './runs.js';

@@ -17,7 +17,7 @@ const store = fileOf('examples/handlers-store.ts');
 const moduleOf = (expression: string): string =>
   bench.file(
     'system.mjs',
-    `import * as T from '${fileOf('dist/src/transformers/index.js')}';
+    `import * as T from '${fileOf('dist/src/define/transformers/index.js')}';
      import { counter } from '${fileOf('dist/src/replication/shared/applications/counter.js')}';
      import { lockServ } from '${fileOf('dist/systems/lockserv/index.js')}';
      export default ${expression};`,

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import { systemOf } from '../../src/define/define-system.js';
+import { reliable, seqNum } from '../../src/define/transformers/index.js';
 import { busy, ordered, partition } from '../../src/protocol/network.js';
-import { systemOf } from '../../src/system/define/define-system.js';
-import { reliable, seqNum } from '../../src/transformers/index.js';
 import { lockServReliable } from '../../systems/lockserv/system.js';
 import { primaryBackup } from '../../systems/primary-backup/system.js';
 import { sized } from '../campaign-size.js';

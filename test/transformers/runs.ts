@@ -5,9 +5,9 @@ import type { FaultName } from '../../src/checks/simulator/faults/faults.js';
 import type { Found, RunOptions } from '../../src/checks/simulator/run-result.js';
 import type { SimulatedSystem } from '../../src/checks/simulator/simulated-system.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import type { System } from '../../src/define/define-system.js';
 import type { NetworkSemantics } from '../../src/protocol/network.js';
 import type { SystemTypes } from '../../src/refinement/system-types.js';
-import type { System } from '../../src/system/define/define-system.js';
 
 export const runOf = (seed: number, faults: readonly FaultName[], more: Partial<RunOptions> = {}): RunOptions => ({
   seed,

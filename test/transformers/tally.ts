@@ -1,4 +1,7 @@
 /** A server that counts each copy of a request that its clients send: right only where nothing is repeated. */
+
+import { defineSystem } from '../../src/define/define-system.js';
+import { membersOf } from '../../src/define/members.js';
 import { schema, type TypeOf } from '../../src/network/codec/schema.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { async, ordered } from '../../src/protocol/network.js';
@@ -7,8 +10,6 @@ import { holds } from '../../src/spec/check.js';
 import type { Members } from '../../src/spec/constants.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
-import { defineSystem } from '../../src/system/define/define-system.js';
-import { membersOf } from '../../src/system/define/members.js';
 
 const tallySchema = schema((S) =>
   S.sum('tag')({

@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
+import { widen } from '../../src/define/transformers/index.js';
 import { joinSchemas, tagsOf } from '../../src/network/codec/join.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { eqOf, guardOf, schema, type TypeOf } from '../../src/network/codec/schema.js';
@@ -11,7 +12,6 @@ import { ClusterJudge } from '../../src/refinement/cluster/cluster-judge.js';
 import { holds, violated } from '../../src/spec/check.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { widen } from '../../src/transformers/index.js';
 
 const pings = schema((S) =>
   S.sum('tag')({

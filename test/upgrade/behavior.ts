@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { faultNames, storageFaults } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
+import type { TypedSystem } from '../../src/define/define-system.js';
 import { type ActionStep, ignoring } from '../../src/protocol/actions.js';
 import { everyTurn, valueDigest } from '../../src/protocol/maps/value-digest.js';
 import type { ActionTypes, ClusterDescription, Rules } from '../../src/refinement/definition.js';
@@ -16,7 +17,6 @@ import { holds } from '../../src/spec/check.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { E, O } from '../../src/spec/prelude.js';
-import type { TypedSystem } from '../../src/system/define/define-system.js';
 
 type Types = ActionTypes & SystemTypes;
 type Message = Types['message'];

@@ -2,24 +2,24 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeSeeds } from '../../src/campaign/plants/seeds.js';
 import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
 import { systemDisk } from '../../src/host/disk.js';
 import { writeClockAnchor } from '../../src/node/clock-file.js';
-import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
-import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { blockEncoding } from '../../src/storage/state-blocks.js';
-import { encodeSnapshot } from '../../src/storage/state-file.js';
-import { writeManifest } from '../../src/system/backup/backup-directory.js';
+import { blockEncoding } from '../../src/node/storage/state-blocks.js';
+import { encodeSnapshot } from '../../src/node/storage/state-file.js';
+import { writeManifest } from '../../src/operations/backup/backup-directory.js';
 import {
   type CopyMessage,
   chunkBytes,
   encodeCopyMessage,
   listingType,
   pageBytes,
-} from '../../src/system/backup/copy-messages.js';
-import type { SnapshotFile } from '../../src/system/backup/snapshot-file.js';
+} from '../../src/operations/backup/copy-messages.js';
+import type { SnapshotFile } from '../../src/operations/backup/snapshot-file.js';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { writeSeeds } from '../../src/tools/campaign/plants/seeds.js';
 import type { Format } from './formats.js';
 
 const historySample = (): string => {
@@ -65,7 +65,7 @@ const stateFile = (): Format => {
   return {
     name: 'state-file',
     version: blockEncoding,
-    versionIn: 'blockEncoding, src/storage/state-blocks.ts',
+    versionIn: 'blockEncoding, src/node/storage/state-blocks.ts',
     parts: { sample: sample.toString('hex').replace(/.{100}/g, '$&\n'), long: large.toString('latin1').slice(-65, -1) },
   };
 };

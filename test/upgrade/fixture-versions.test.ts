@@ -6,10 +6,10 @@ import type { AnySystem, SentMessage } from '../../bench/fixtures/expected.js';
 import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
 import { systemDisk } from '../../src/host/disk.js';
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
-import type { Identity } from '../../src/storage/identity.js';
-import { readOutline } from '../../src/storage/state-file.js';
+import type { Identity } from '../../src/node/storage/identity.js';
+import { readOutline } from '../../src/node/storage/state-file.js';
 import { applications } from '../../systems/ironrsm/index.js';
 import { jsonIn, unpackedFixtures } from './fixtures.js';
 

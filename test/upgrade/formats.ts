@@ -5,26 +5,26 @@
 
 import { fileURLToPath } from 'node:url';
 import type { AnySystem } from '../../bench/fixtures/expected.js';
-import { bootstrapSchema } from '../../src/bootstrap/messages.js';
-import { witnessSchema } from '../../src/bootstrap/rollback-witness.js';
-import { campaignFormat } from '../../src/campaign/records.js';
 import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
+import { systemNamed, systemNames } from '../../src/cluster/registry/systems.js';
+import { limitVersions } from '../../src/define/transformers/service-limits.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
 import * as sealed from '../../src/network/encryption/datagrams.js';
 import * as frame from '../../src/network/frame.js';
 import { envelopeOf, tagOf } from '../../src/network/names/envelope.js';
+import { bootstrapSchema } from '../../src/node/bootstrap/messages.js';
+import { witnessSchema } from '../../src/node/bootstrap/rollback-witness.js';
+import { version as identityVersion } from '../../src/node/storage/identity.js';
+import { markFormat } from '../../src/node/storage/mark-file.js';
+import { version as snapshotVersion } from '../../src/operations/backup/snapshot-file.js';
+import { version as codeVersion } from '../../src/operations/builds/guard/code-file.js';
 import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
-import { systemNamed, systemNames } from '../../src/registry/systems.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
 import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { streamingVersion } from '../../src/replication/shared/streaming.js';
-import { version as identityVersion } from '../../src/storage/identity.js';
-import { markFormat } from '../../src/storage/mark-file.js';
-import { version as snapshotVersion } from '../../src/system/backup/snapshot-file.js';
-import { version as codeVersion } from '../../src/system/builds/guard/code-file.js';
-import { limitVersions } from '../../src/transformers/service-limits.js';
+import { campaignFormat } from '../../src/tools/campaign/records.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
@@ -171,7 +171,7 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
       parts: { command: formOf(kvOperation), reply: formOf(kvOperationReply), state: keyValue },
     },
     {
-      ...{ name: 'folder', version: identityVersion, versionIn: 'version, src/storage/identity.ts' },
+      ...{ name: 'folder', version: identityVersion, versionIn: 'version, src/node/storage/identity.ts' },
       parts: { identity, stateHead, life },
     },
     {
@@ -188,11 +188,12 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
     {
       name: 'progress-marks',
       version: markFormat.version,
-      versionIn: 'markFormat in src/storage/mark-file.ts, or a new magic in src/bootstrap/rollback-witness.ts',
+      versionIn:
+        'markFormat in src/node/storage/mark-file.ts, or a new magic in src/node/bootstrap/rollback-witness.ts',
       parts: { slot: JSON.stringify(markFormat), witness: formOf(witnessSchema) },
     },
     {
-      ...{ name: 'snapshot', version: snapshotVersion, versionIn: 'version, src/system/backup/snapshot-file.ts' },
+      ...{ name: 'snapshot', version: snapshotVersion, versionIn: 'version, src/operations/backup/snapshot-file.ts' },
       parts: { facts: stored.snapshot ?? '' },
     },
   ];

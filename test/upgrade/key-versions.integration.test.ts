@@ -1,8 +1,8 @@
 /** When served nodes begin to use key versions, and that the versions survive a crash. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { awaitKeyVersions, noticesSameValue } from '../../bench/upgrade/watch-probe.js';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
 
 describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {

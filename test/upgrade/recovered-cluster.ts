@@ -3,10 +3,10 @@
  * sockets of a simulated network, on which any address is free.
  */
 import { SimulatedNetwork } from '../../src/checks/simulator/machine/simulated-network.js';
-import { type LoadedCluster, loadCluster, nodeIn } from '../../src/registry/cluster-config.js';
-import { asNode } from '../../src/registry/secret-key.js';
-import { clientSocketFor } from '../../src/system/config/cluster-file.js';
-import type { ServedNode } from '../../src/system/real-node/serve.js';
+import { type LoadedCluster, loadCluster, nodeIn } from '../../src/cluster/registry/cluster-config.js';
+import { asNode } from '../../src/cluster/registry/secret-key.js';
+import { clientSocketFor } from '../../src/operations/config/cluster-file.js';
+import type { ServedNode } from '../../src/operations/real-node/serve.js';
 import { must } from './fixtures.js';
 
 /** A running cluster. */

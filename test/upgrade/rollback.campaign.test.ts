@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { connect } from '../../src/index.js';
-import { binFile } from '../../src/system/modules/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { tcpPorts } from '../etcd/processes.js';
 
 const patiently = { timeout: 120_000, interval: 100 };

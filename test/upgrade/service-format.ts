@@ -1,8 +1,8 @@
 /** What nodes store of a user's service: request lines, replies, states, and the messages in the WAL of `handlers`. */
 import { PersistentMap, S, service, toPlain } from '../../src/index.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
+import { bytesOf, machineOf, textOf } from '../../src/services/machine.js';
 import { endPoint } from '../../src/spec/endpoint.js';
-import { bytesOf, machineOf, textOf } from '../../src/system/service/machine.js';
 import type { Format } from './formats.js';
 
 const entry = S.struct({ tags: S.list(S.text(8), 2), data: S.bytes(4), owner: S.nullable(S.text(8)) });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { headWith } from '../../src/system/backup/snapshot-file.js';
+import { headWith } from '../../src/operations/backup/snapshot-file.js';
 
 it.each([
   [{}, 1],

@@ -3,9 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
-import { bootstrapCodec } from '../../src/bootstrap/messages.js';
-import { readSeeds } from '../../src/campaign/plants/seeds.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { systemNamed } from '../../src/cluster/registry/systems.js';
+import { decoderFor } from '../../src/define/earlier-files.js';
 import {
   codecOf,
   E,
@@ -18,12 +19,11 @@ import {
 } from '../../src/index.js';
 import type { Codec } from '../../src/network/codec/codec.js';
 import { clusterIdOf, readFrame } from '../../src/network/frame.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
+import { readIncarnation } from '../../src/operations/real-node/incarnation-file.js';
 import { readNodeTrace } from '../../src/refinement/host/node-trace.js';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { systemNamed } from '../../src/registry/systems.js';
 import { choicesOf } from '../../src/spec/constants.js';
-import { decoderFor } from '../../src/system/define/earlier-files.js';
-import { readIncarnation } from '../../src/system/real-node/incarnation-file.js';
+import { readSeeds } from '../../src/tools/campaign/plants/seeds.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();

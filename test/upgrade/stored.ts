@@ -1,17 +1,17 @@
 /** The types of everything that is stored as JSON. formats.ts writes them out. */
 
-import type { Campaign, JobResult } from '../../src/campaign/records.js';
 import type { Counterexample } from '../../src/checks/counterexamples/counterexample.js';
 import type { Header } from '../../src/checks/explorer/checkpoint.js';
+import type { TypesOf } from '../../src/define/define-system.js';
 import type { JournalHeader } from '../../src/host/journal/format.js';
-import type { NodeState } from '../../src/mpcal/protocol/state.js';
+import type { Identity } from '../../src/node/storage/identity.js';
+import type { StateHead } from '../../src/node/storage/wal-recovery.js';
+import type { SnapshotFacts } from '../../src/operations/backup/snapshot-file.js';
+import type { IncarnationRecord } from '../../src/operations/real-node/incarnation-file.js';
 import type { NodeTrace } from '../../src/refinement/host/node-trace.js';
 import type { KvState } from '../../src/replication/shared/applications/kv.js';
-import type { Identity } from '../../src/storage/identity.js';
-import type { StateHead } from '../../src/storage/wal-recovery.js';
-import type { SnapshotFacts } from '../../src/system/backup/snapshot-file.js';
-import type { TypesOf } from '../../src/system/define/define-system.js';
-import type { IncarnationRecord } from '../../src/system/real-node/incarnation-file.js';
+import type { NodeState } from '../../src/tla/mpcal/protocol/state.js';
+import type { Campaign, JobResult } from '../../src/tools/campaign/records.js';
 import type { HostState } from '../../systems/ironkv/protocol/state.js';
 import type { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import type { Replica } from '../../systems/ironrsm/protocol/state.js';

@@ -2,10 +2,10 @@
 import { onTestFinished } from 'vitest';
 import { dashboardRoutes } from '../../src/cli/dashboard/routes.js';
 import { listen, type WebFlags } from '../../src/cli/web-port.js';
+import { ReportServer } from '../../src/operations/admin/reports/report-server.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { groupAddress } from '../../src/spec/groups.js';
-import { ReportServer } from '../../src/system/admin/reports/report-server.js';
-import { ClusterMonitor, type MonitorOptions } from '../../src/system/monitoring/cluster-monitor.js';
+import { ClusterMonitor, type MonitorOptions } from '../../src/tools/status/cluster-monitor.js';
 import type { HostStatus } from '../../systems/ironkv/client/status.js';
 import { RangeViews } from '../../systems/ironkv/tools/range-views.js';
 

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { verdictLine } from '../../src/cli/commands/status/verdict-line.js';
-import type { ClusterMonitor } from '../../src/system/monitoring/cluster-monitor.js';
+import type { ClusterMonitor } from '../../src/tools/status/cluster-monitor.js';
 import { lastJson } from '../cli/command-line.js';
 import { addressOf, axeViolations, patiently, screenshot } from './browser.js';
 import { healthIs, region } from './dashboard-cases.js';

@@ -1,11 +1,11 @@
 /** Real processes under load, of which the coordinator and then another register server are killed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { NodeProcess } from '../../src/harness/processes/node-process.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
-import { judgeHistory, lostIncrements } from '../../src/harness/service.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
 import { RsmLoad } from '../../src/replication/tools/mixed-load.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
+import { judgeHistory, lostIncrements } from '../../src/tools/service.js';
 import { campaignOnly } from '../campaign-size.js';
 
 it.each([

@@ -1,9 +1,9 @@
 /** WormSpace on real processes with disks: the client, the command line, and servers that are killed under load. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
+import { contextOf } from '../../src/cluster/registry/tool-context.js';
 import { E } from '../../src/index.js';
-import { loadCluster } from '../../src/registry/cluster-config.js';
-import { contextOf } from '../../src/registry/tool-context.js';
+import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { addressOf, handOver, WormSpaceClient } from '../../systems/wormspace/index.js';
 import { service } from '../../systems/wormspace/tools/tools.js';
 import { campaignOnly, sized } from '../campaign-size.js';

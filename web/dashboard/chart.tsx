@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import type { EventView } from '../../src/system/monitoring/cluster-view.js';
+import type { EventView } from '../../src/tools/status/cluster-view.js';
 import { useViewport } from '../shared/page.js';
 import { timeOfDay } from './format.js';
 

@@ -1,7 +1,7 @@
 /** One cluster: its health, its figures, its nodes and its events. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
-import type { ClusterView } from '../../src/system/monitoring/cluster-view.js';
+import type { ClusterView } from '../../src/tools/status/cluster-view.js';
 import { capitalized } from '../shared/page.js';
 import { Calls } from './calls.js';
 import { Chart } from './chart.js';

@@ -1,7 +1,7 @@
 /** Recent events, and the last step that the judge refused. */
 import type { VNode } from 'preact';
 import type { ClusterPanel } from '../../src/cli/dashboard/model.js';
-import type { EventView } from '../../src/system/monitoring/cluster-view.js';
+import type { EventView } from '../../src/tools/status/cluster-view.js';
 import type { Difference } from '../../src/web/viewer-model.js';
 import { DifferencePairs, Pair } from '../shared/difference.js';
 import { addressOf } from '../shared/page.js';

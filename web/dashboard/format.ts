@@ -1,5 +1,5 @@
 /** Figures as short text. A missing figure is a dash. */
-import type { Amount, NodeView } from '../../src/system/monitoring/cluster-view.js';
+import type { Amount, NodeView } from '../../src/tools/status/cluster-view.js';
 import { formatCount } from '../shared/page.js';
 
 const orDash =

@@ -1,6 +1,6 @@
 /** A replicated group: its health, its leader and its load, above the cards of its nodes. */
 import type { ComponentChildren, VNode } from 'preact';
-import type { GroupView } from '../../src/system/monitoring/cluster-view.js';
+import type { GroupView } from '../../src/tools/status/cluster-view.js';
 import { amount, count, fill } from './format.js';
 
 const tones: Readonly<Record<GroupView['state'], string>> = {

@@ -1,7 +1,7 @@
 /** A node's card, and the demo's buttons. */
 import type { VNode } from 'preact';
 import type { Control } from '../../src/cli/dashboard/model.js';
-import type { NodeState, NodeView } from '../../src/system/monitoring/cluster-view.js';
+import type { NodeState, NodeView } from '../../src/tools/status/cluster-view.js';
 import { capitalized, classes } from '../shared/page.js';
 import { amount, bytes, count, fill, milliseconds } from './format.js';
 

@@ -1,6 +1,6 @@
 /** The key ranges of a sharded system, with their owners, their load and the moves in progress. */
 import type { VNode } from 'preact';
-import type { RangeView, ShardsView } from '../../src/system/define/tools/shards-view.js';
+import type { RangeView, ShardsView } from '../../src/define/tools/shards-view.js';
 import { bytes, count } from './format.js';
 
 const colors = 6;

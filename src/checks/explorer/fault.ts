@@ -1,6 +1,7 @@
 /** Errors in a model that stop the search without a verdict on its properties. */
+
+import { thrownAt } from '../../platform/text/thrown-at.js';
 import { stackOf } from '../../spec/error-stack.js';
-import { thrownAt } from '../../text/thrown-at.js';
 
 /**
  * Why a model cannot be explored. `not-deterministic` makes the result inconclusive; the others are errors in the

@@ -2,7 +2,7 @@
  * What the value of an `:ok` event means. Jepsen's clients often return the invocation's value unchanged, so a
  * completion may be an echo, a result, or the value that a write chose during its call.
  */
-import { TextError } from '../../text/text-error.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { type Edn, ednText } from './edn.js';
 import type { RecordedOperation } from './history.js';
 import { askingOps, type Result, type Value } from './value.js';

@@ -2,10 +2,10 @@
  * A streaming parser of extensible data notation (EDN). It also reads what Clojure's printer adds to EDN: ratios,
  * hexadecimal numbers, regular expressions, namespaced maps and metadata.
  */
-import { exactNumber } from '../../text/decimal.js';
-import { checkDepth } from '../../text/limits.js';
-import type { Scanner } from '../../text/scanner.js';
-import { excerpt, TextError } from '../../text/text-error.js';
+import { exactNumber } from '../../platform/text/decimal.js';
+import { checkDepth } from '../../platform/text/limits.js';
+import type { Scanner } from '../../platform/text/scanner.js';
+import { excerpt, TextError } from '../../platform/text/text-error.js';
 import { type Edn, numberValue } from './edn.js';
 
 const blanks = /[\s,]*/y;

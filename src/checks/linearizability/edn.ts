@@ -1,5 +1,5 @@
 /** Values in extensible data notation (https://github.com/edn-format/edn), and their meaning in a history. */
-import { Decimal } from '../../text/decimal.js';
+import { Decimal } from '../../platform/text/decimal.js';
 import type { Value } from './value.js';
 
 /** One form. `line` is that of its first character, counted from 1. Tags and metadata are dropped. */

@@ -1,5 +1,5 @@
 /** Pairs the events of a Jepsen history into operations, in file order. */
-import { TextError } from '../../text/text-error.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { Completions } from './completions.js';
 import { type Edn, ednText, plainOf } from './edn.js';
 import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';

@@ -1,7 +1,7 @@
 /** Histories with one event per line: Jepsen's `history.txt`, and the logs of Jepsen and Maelstrom. */
 import { stripVTControlCharacters } from 'node:util';
-import { Scanner } from '../../text/scanner.js';
-import { excerpt, TextError } from '../../text/text-error.js';
+import { Scanner } from '../../platform/text/scanner.js';
+import { excerpt, TextError } from '../../platform/text/text-error.js';
 import { EdnReader } from './edn-reader.js';
 import { type Event, EventHistory } from './events.js';
 import type { RecordedHistory } from './history.js';

@@ -1,6 +1,6 @@
 /** Histories whose events are maps: Jepsen's, in EDN or JSON, and Porcupine's, whose maps have a `:key`. */
-import type { Scanner } from '../../text/scanner.js';
-import { TextError } from '../../text/text-error.js';
+import type { Scanner } from '../../platform/text/scanner.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { type Edn, ednText } from './edn.js';
 import { EdnReader } from './edn-reader.js';
 import { type Event, EventHistory, eventTypes } from './events.js';

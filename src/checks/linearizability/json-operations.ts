@@ -1,6 +1,6 @@
 /** Builds a history from operations in Ironkeel's JSON form, each of which has its own call and return time. */
-import { compareNumbers, Decimal } from '../../text/decimal.js';
-import { excerpt, TextError } from '../../text/text-error.js';
+import { compareNumbers, Decimal } from '../../platform/text/decimal.js';
+import { excerpt, TextError } from '../../platform/text/text-error.js';
 import { numberValue } from './edn.js';
 import type { FailedOperation, RecordedHistory, RecordedOperation } from './history.js';
 import { Spellings } from './spellings.js';

@@ -2,10 +2,10 @@
  * Reads histories in JSON (docs/linearizability.md): Ironkeel's own format, or bare operations or Jepsen events, one
  * after the other or in one list.
  */
-import { exactNumber } from '../../text/decimal.js';
-import { JsonReader } from '../../text/json.js';
-import type { Scanner } from '../../text/scanner.js';
-import { TextError } from '../../text/text-error.js';
+import { exactNumber } from '../../platform/text/decimal.js';
+import { JsonReader } from '../../platform/text/json.js';
+import type { Scanner } from '../../platform/text/scanner.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { ednOfJson } from './edn.js';
 import { EventHistory } from './events.js';
 import type { RecordedHistory } from './history.js';

@@ -1,5 +1,5 @@
 /** Explains a non-linearizable history in text, with a timeline of its operations. */
-import { printable } from '../../text/printable.js';
+import { printable } from '../../platform/text/printable.js';
 import type { Explanation, PartialLinearization } from './explain.js';
 
 /** An operation, formatted for display. */

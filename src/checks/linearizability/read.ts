@@ -1,9 +1,10 @@
 /** Reads a history as a stream, and detects its format. */
+
+import { decodeChunks } from '../../platform/text/decode.js';
+import { fileChunks } from '../../platform/text/file.js';
+import { Scanner } from '../../platform/text/scanner.js';
+import { excerpt, TextError } from '../../platform/text/text-error.js';
 import { E } from '../../spec/prelude.js';
-import { decodeChunks } from '../../text/decode.js';
-import { fileChunks } from '../../text/file.js';
-import { Scanner } from '../../text/scanner.js';
-import { excerpt, TextError } from '../../text/text-error.js';
 import type { RecordedHistory } from './history.js';
 import { readEdnHistory } from './jepsen.js';
 import { readEventLines } from './jepsen-log.js';

@@ -2,7 +2,7 @@
  * The models hold keys, and values such as keywords and vectors, as text. The number 1 and the string "1" must not
  * become one key, nor the keyword :a and the string ":a" one value: a read of the wrong one would pass.
  */
-import { excerpt, TextError } from '../../text/text-error.js';
+import { excerpt, TextError } from '../../platform/text/text-error.js';
 import { type Edn, ednText, plainOf } from './edn.js';
 import type { Value } from './value.js';
 

@@ -1,7 +1,7 @@
 /** Wrong ways for a node's clock to resume after a restart, for the plants of any system with TTLs. */
 import type { Patch } from './plant.js';
 
-const file = 'src/storage/node-clock.js';
+const file = 'src/node/storage/node-clock.js';
 
 /** Bug: without a reboot, the node measures its downtime by the wall clock instead of the machine's uptime. */
 export const dateInsteadOfUptime: Patch = {

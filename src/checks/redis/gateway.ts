@@ -1,8 +1,8 @@
 /** The real Redis gateway, with in-memory sockets and with its Lua interpreter on this thread. */
 import { Server } from 'node:net';
 import type { EventLoop } from '../../network/event-loop.js';
+import { ClientMemory } from '../../network/ports/memory/client-memory.js';
 import type { Random } from '../../platform/random.js';
-import { ClientMemory } from '../../ports/memory/client-memory.js';
 import { connectionLimits } from '../../redis/connection.js';
 import { Interpreter } from '../../redis/lua/interpreter/interpreter.js';
 import { scriptLimits } from '../../redis/lua/jobs.js';

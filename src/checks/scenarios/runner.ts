@@ -4,6 +4,9 @@
  */
 
 import type { Schema } from '../../network/codec/schema.js';
+import { fileKinds, sizeText } from '../../platform/text/limits.js';
+import { excerpt } from '../../platform/text/text-error.js';
+import { parseYaml } from '../../platform/text/yaml.js';
 import { checkName } from '../../refinement/check-kind.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -13,9 +16,6 @@ import type { ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { libraryCaller } from '../../spec/library.js';
 import { E } from '../../spec/prelude.js';
-import { fileKinds, sizeText } from '../../text/limits.js';
-import { excerpt } from '../../text/text-error.js';
-import { parseYaml } from '../../text/yaml.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { Received, Schedule } from '../counterexamples/schedule.js';
 import { type ExecutedStep, type Execution, executeInParts } from '../counterexamples/scheduled-run.js';

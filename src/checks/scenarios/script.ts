@@ -2,8 +2,8 @@
  * Parses scenarios. A command starts with `> ` and is followed by its output; `>> ` suppresses the output. Comments
  * start with `#`. After the interaction tests of etcd's raft.
  */
-import { withLineFeeds } from '../../text/decode.js';
-import { excerpt } from '../../text/text-error.js';
+import { withLineFeeds } from '../../platform/text/decode.js';
+import { excerpt } from '../../platform/text/text-error.js';
 
 /** A link, `a -> b`, with an optional message tag. */
 export interface Way {

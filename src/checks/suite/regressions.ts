@@ -2,10 +2,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import * as t from 'io-ts';
+import { readJsonFile } from '../../platform/text/json.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { baseVersion } from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
-import { readJsonFile } from '../../text/json.js';
-import { TextError } from '../../text/text-error.js';
 import { type Counterexample, readCounterexample, writeCounterexample } from '../counterexamples/counterexample.js';
 import { type AnyFaultName, allFaultNames, selectFaults } from '../simulator/faults/faults.js';
 import type { RunOptions } from '../simulator/run-result.js';

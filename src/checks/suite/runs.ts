@@ -1,10 +1,10 @@
 /** A suite's simulated runs. They are executed once, and shared by the cases of all checks. */
 
+import { thrownAt } from '../../platform/text/thrown-at.js';
 import { checkName } from '../../refinement/check-kind.js';
 import { adoptionRefused } from '../../refinement/monitor/trial-adoptions.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
-import { thrownAt } from '../../text/thrown-at.js';
 import { type AnyFaultName, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import { lightStepsOf } from '../simulator/light/light-run.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';

@@ -1,10 +1,10 @@
 /** The root module of the bundle: the command line, and the test of whether a command may run from the bundle. */
 import { statSync } from 'node:fs';
-import { isBuiltIn } from '../../registry/systems.js';
+import { isBuiltIn } from '../../cluster/registry/systems.js';
+import { isSpecPath, readConfig } from '../../operations/config/cluster-file.js';
+import { parseYaml } from '../../platform/text/yaml.js';
+import { isModulePath } from '../../services/modules/modules.js';
 import { E } from '../../spec/prelude.js';
-import { isSpecPath, readConfig } from '../../system/config/cluster-file.js';
-import { isModulePath } from '../../system/modules/modules.js';
-import { parseYaml } from '../../text/yaml.js';
 import { configPathIn } from '../config-flag.js';
 
 export { main } from '../main.js';

@@ -1,8 +1,8 @@
 /** The entry point of a job process. It loads one campaign's system, and then runs the items that it is sent. */
 
-import type { JobAnswer, JobRequest } from '../../campaign/job-process.js';
-import type { Outcome } from '../../campaign/kind.js';
 import { preventHangAtExit } from '../../platform/exit.js';
+import type { JobAnswer, JobRequest } from '../../tools/campaign/job-process.js';
+import type { Outcome } from '../../tools/campaign/kind.js';
 import { kindOf } from './kinds/kinds.js';
 
 let run: ((item: number) => Promise<Outcome>) | undefined;

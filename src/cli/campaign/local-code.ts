@@ -2,13 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildDigest, moduleDigest } from '../../campaign/digests.js';
-import type { LocalNames } from '../../campaign/kind.js';
-import type { Campaign } from '../../campaign/records.js';
-import type { WorkerCode } from '../../campaign/worker-code.js';
-import { moduleOf, systemNames } from '../../registry/systems.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
-import { packageRoot } from '../../system/modules/package-root.js';
+import { moduleOf, systemNames } from '../../cluster/registry/systems.js';
+import { UsageError } from '../../platform/outcome.js';
+import { packageRoot } from '../../platform/package-root.js';
+import { buildDigest, moduleDigest } from '../../tools/campaign/digests.js';
+import type { LocalNames } from '../../tools/campaign/kind.js';
+import type { Campaign } from '../../tools/campaign/records.js';
+import type { WorkerCode } from '../../tools/campaign/worker-code.js';
 
 /** Mutants need the TypeScript compiler, so their code is only in a source checkout. */
 export const mutantsScript: string = join(packageRoot, 'scripts/mutants/judge.mjs');

@@ -1,6 +1,6 @@
 /** The flags that name a campaign's NATS server. */
 import { type Command, Option } from 'commander';
-import { wholeFlag } from '../../system/define/tools/outcome.js';
+import { wholeFlag } from '../../platform/outcome.js';
 
 /** Adds the flags to a command. */
 export const withServerFlags = (command: Command): Command =>

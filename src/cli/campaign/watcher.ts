@@ -1,12 +1,12 @@
 /** Follows a campaign to its end, and reports it as the command for one machine would. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Kind, Report, Tally } from '../../campaign/kind.js';
-import type { Queue } from '../../campaign/nats/queue.js';
-import type { Campaign, ItemResult, JobResult } from '../../campaign/records.js';
-import { OrderedResults } from '../../campaign/results.js';
-import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { printable } from '../../text/printable.js';
+import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
+import { printable } from '../../platform/text/printable.js';
+import type { Kind, Report, Tally } from '../../tools/campaign/kind.js';
+import type { Queue } from '../../tools/campaign/nats/queue.js';
+import type { Campaign, ItemResult, JobResult } from '../../tools/campaign/records.js';
+import { OrderedResults } from '../../tools/campaign/results.js';
 import { ProgressLine } from '../output/progress.js';
 
 /** The watcher's output paths and abort signal. */

@@ -1,11 +1,11 @@
 /** Flags and helpers shared by the admin commands `member`, `parameter` and `group`. */
 
 import type { Command } from 'commander';
+import { assertClientKey } from '../../define/tools/refused-key.js';
+import type { MemberChange, MembershipAdmin, MembershipView } from '../../operations/admin/membership-admin.js';
+import type { ClusterConfig } from '../../operations/config/cluster-file.js';
+import { type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import type { MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
-import type { ClusterConfig } from '../../system/config/cluster-file.js';
-import { type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { type ClientClusterFlags, keyFlag } from '../client-flags.js';
 import { timeoutFlag } from '../duration-flag.js';
 

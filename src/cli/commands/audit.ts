@@ -10,14 +10,14 @@ import {
   type RunningAudit,
 } from '../../checks/audit/index.js';
 import { headersOf } from '../../checks/audit/journals.js';
+import { systemHelp, systemOf } from '../../cluster/registry/systems.js';
+import { mayHaveChanged, whyNotAudited } from '../../define/earlier-files.js';
 import { monotonicNowMs } from '../../host/real-time.js';
-import { systemHelp, systemOf } from '../../registry/systems.js';
+import { toolAborts } from '../../operations/limiter/tool-limits.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { mayHaveChanged, whyNotAudited } from '../../system/define/earlier-files.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
-import { toolAborts } from '../../system/limiter/tool-limits.js';
-import { violationWords } from '../../system/monitoring/violation-words.js';
+import { violationWords } from '../../tools/status/violation-words.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { ProgressLine } from '../output/progress.js';
 import { auditHistory, type HistoryAnswer } from './audit/history.js';

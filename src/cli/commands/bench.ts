@@ -1,14 +1,14 @@
 /** `ironkeel bench`: measures a system's throughput and latency on this machine. */
 
 import type { Command } from 'commander';
-import { requestTimeoutMs } from '../../harness/bench/closed-loop.js';
-import { recordBytes, recordsDefault, workloadOf } from '../../harness/bench/workload.js';
-import { benchSubjects, loadSystem } from '../../registry/systems.js';
+import { benchSubjects, loadSystem } from '../../cluster/registry/systems.js';
+import { checkLevelOf } from '../../cluster/server/flags.js';
+import { runHelp, runnerOf } from '../../cluster/server/run-flag.js';
+import type { LoadFlag, LoadSettings } from '../../define/tools/bench.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
 import { valueBytesMax } from '../../replication/shared/applications/kv-commands.js';
-import { checkLevelOf } from '../../server/flags.js';
-import { runHelp, runnerOf } from '../../server/run-flag.js';
-import type { LoadFlag, LoadSettings } from '../../system/define/tools/bench.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { requestTimeoutMs } from '../../tools/bench/closed-loop.js';
+import { recordBytes, recordsDefault, workloadOf } from '../../tools/bench/workload.js';
 import { timeoutFlag } from '../duration-flag.js';
 import { printLine } from '../output/tool-result.js';
 import { registerCompare } from './bench/compare.js';

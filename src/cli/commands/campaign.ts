@@ -2,12 +2,12 @@
 
 import { availableParallelism, hostname } from 'node:os';
 import type { Command } from 'commander';
-import type { Queue } from '../../campaign/nats/queue.js';
-import { withQueue } from '../../campaign/open-queue.js';
-import type { ServerFlags } from '../../campaign/server-settings.js';
-import { Worker } from '../../campaign/worker.js';
-import { conclude, exitCodes, wholeFlag } from '../../system/define/tools/outcome.js';
-import { printable } from '../../text/printable.js';
+import { conclude, exitCodes, wholeFlag } from '../../platform/outcome.js';
+import { printable } from '../../platform/text/printable.js';
+import type { Queue } from '../../tools/campaign/nats/queue.js';
+import { withQueue } from '../../tools/campaign/open-queue.js';
+import type { ServerFlags } from '../../tools/campaign/server-settings.js';
+import { Worker } from '../../tools/campaign/worker.js';
 import { kindOf } from '../campaign/kinds/kinds.js';
 import { LocalCode } from '../campaign/local-code.js';
 import { withServerFlags } from '../campaign/server-flags.js';

@@ -1,10 +1,10 @@
 /** `ironkeel check`: a few seconds of model checking and simulation, with the verdict first. */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { moduleOf, systemArgumentHelp } from '../../registry/systems.js';
-import { conclude, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
-import { isModulePath, placeFrom } from '../../system/modules/modules.js';
-import { printableLines } from '../../text/printable.js';
+import { moduleOf, systemArgumentHelp } from '../../cluster/registry/systems.js';
+import { conclude, UsageError, wholeFlag } from '../../platform/outcome.js';
+import { printableLines } from '../../platform/text/printable.js';
+import { isModulePath, placeFrom } from '../../services/modules/modules.js';
 import { withJunit } from '../output/junit.js';
 import type { Finding } from './check/phase.js';
 import type { CheckOptions } from './check/phases.js';

@@ -1,11 +1,11 @@
 /** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
 
 import type { Command } from 'commander';
-import type { LoadedCluster } from '../../registry/cluster-config.js';
-import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../registry/operations.js';
-import { contextOf } from '../../registry/tool-context.js';
-import { bytesOf, type ToolResult } from '../../system/define/tools/answer.js';
-import { conclude, UsageError } from '../../system/define/tools/outcome.js';
+import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
+import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../cluster/registry/operations.js';
+import { contextOf } from '../../cluster/registry/tool-context.js';
+import { bytesOf, type ToolResult } from '../../define/tools/answer.js';
+import { conclude, UsageError } from '../../platform/outcome.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
 import { timeoutFlag } from '../duration-flag.js';
 import { printResult } from '../output/tool-result.js';

@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { configBeside, readDeployment, withSpecErrors } from '../../cluster/registry/deployed.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { configBeside, readDeployment, withSpecErrors } from '../../registry/deployed.js';
-import { isSpecPath } from '../../system/config/cluster-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { isSpecPath } from '../../operations/config/cluster-file.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 import { describeMonitor, generateMonitor } from './compile/monitor.js';
 import { describeSkeleton, writeSkeleton } from './compile/skeleton.js';
 
@@ -21,7 +21,7 @@ interface CompileFlags {
 }
 
 const lower = async (file: string, config: string | undefined) => {
-  const { loadDeployment, lowerWithoutDeployment } = await import('../../mpcal/deployment/deployment.js');
+  const { loadDeployment, lowerWithoutDeployment } = await import('../../tla/mpcal/deployment/deployment.js');
   if (config === undefined) return lowerWithoutDeployment(file);
   const { text, spec } = readDeployment(config);
   if (spec !== resolve(file))
@@ -81,8 +81,8 @@ const compile = async (file: string, flags: CompileFlags): Promise<void> => {
   if (!isSpecPath(file)) throw new UsageError(`${file} is not a .tla file. Pass a spec with an "--mpcal" block.`);
   const config = flags.config ?? configBeside(file);
   const lowered = await withSpecErrors(config ?? file, () => lower(file, config));
-  const { generatorInputOf } = await import('../../mpcal/compilation.js');
-  const { typeScriptOf } = await import('../../mpcal/host/generator/module.js');
+  const { generatorInputOf } = await import('../../tla/mpcal/compilation.js');
+  const { typeScriptOf } = await import('../../tla/mpcal/host/generator/module.js');
   const path = join(flags.out, `${lowered.spec.name}.ts`);
   write(flags.out, path, typeScriptOf(generatorInputOf(lowered)));
   const labels = lowered.instances.flatMap((instance) => instance.labels).length;

@@ -1,7 +1,7 @@
 /** `ironkeel completion`: prints a shell's completion script. */
 import { Argument, type Command } from 'commander';
-import { operationsOf } from '../../registry/operations.js';
-import { systemNamed, systemNames } from '../../registry/systems.js';
+import { operationsOf } from '../../cluster/registry/operations.js';
+import { systemNamed, systemNames } from '../../cluster/registry/systems.js';
 import { commandTree, type KnownWords } from './completion/command-tree.js';
 import { completionScripts } from './completion/scripts.js';
 

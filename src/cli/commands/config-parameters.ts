@@ -1,11 +1,11 @@
 /** `ironkeel config parameters`: the settings that a system takes under `parameters`. */
 
 import type { Command } from 'commander';
-import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
+import { systemArgumentHelp, systemNamed } from '../../cluster/registry/systems.js';
+import { table } from '../../define/tools/table.js';
+import { configurableParameters } from '../../operations/config/runtime-parameters.js';
+import { conclude, exitCodes } from '../../platform/outcome.js';
 import { choicesOf, isRolledOut, servedDefaultOf } from '../../spec/constants.js';
-import { configurableParameters } from '../../system/config/runtime-parameters.js';
-import { conclude, exitCodes } from '../../system/define/tools/outcome.js';
-import { table } from '../../system/define/tools/table.js';
 import { parameterDescription } from '../output/parameter-descriptions.js';
 
 const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {

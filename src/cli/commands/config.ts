@@ -1,14 +1,14 @@
 /** `ironkeel config check`: validates a cluster configuration without starting a node. */
 
 import type { Command } from 'commander';
-import type { Assumption } from '../../mpcal/assumptions/assumptions.js';
-import { clusterFrom, configText } from '../../registry/cluster-config.js';
-import { reviewOf } from '../../registry/deployed.js';
-import { groupWarnings } from '../../system/config/groups.js';
-import { nodeKeyFile, readersOf } from '../../system/config/key-file.js';
-import { pastedSecrets } from '../../system/config/pasted-secrets.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { printable } from '../../text/printable.js';
+import { clusterFrom, configText } from '../../cluster/registry/cluster-config.js';
+import { reviewOf } from '../../cluster/registry/deployed.js';
+import { groupWarnings } from '../../operations/config/groups.js';
+import { nodeKeyFile, readersOf } from '../../operations/config/key-file.js';
+import { pastedSecrets } from '../../operations/config/pasted-secrets.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
+import { printable } from '../../platform/text/printable.js';
+import type { Assumption } from '../../tla/mpcal/assumptions/assumptions.js';
 import { registerConfigWriters } from './config/register.js';
 import { registerConfigParameters } from './config-parameters.js';
 

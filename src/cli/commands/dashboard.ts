@@ -1,7 +1,7 @@
 /** `ironkeel dashboard`: a live, read-only page for any cluster. */
 import type { Command } from 'commander';
-import { openMonitor } from '../../registry/tool-context.js';
-import { exitCodes } from '../../system/define/tools/outcome.js';
+import { openMonitor } from '../../cluster/registry/tool-context.js';
+import { exitCodes } from '../../platform/outcome.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../client-flags.js';
 import { Feed } from '../dashboard/feed.js';
 import { dashboardRoutes } from '../dashboard/routes.js';

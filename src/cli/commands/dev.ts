@@ -1,9 +1,9 @@
 /** `ironkeel dev`: runs a whole cluster on this machine, and reloads it whenever its code is saved. */
 import type { Command } from 'commander';
-import { type GatewayAddress, gatewayAddressOf } from '../../ports/address.js';
-import { runHelp, runnerOf } from '../../server/run-flag.js';
+import { runHelp, runnerOf } from '../../cluster/server/run-flag.js';
+import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
+import { UsageError, wholeFlag } from '../../platform/outcome.js';
 import { isLoopback } from '../../spec/endpoint.js';
-import { UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import type { DevFlags } from '../dev/run-dev.js';
 import { withWebFlags } from '../web-port.js';
 

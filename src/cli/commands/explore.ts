@@ -9,9 +9,6 @@ import {
   exploreInParallel,
   type StateModel,
 } from '../../checks/explorer/index.js';
-import { PlantNeeded } from '../../harness/processes/planted-process.js';
-import { networkNames } from '../../protocol/network.js';
-import { stepMsMaxDefault } from '../../refinement/ends-within.js';
 import {
   explorationNamed,
   fullModelName,
@@ -19,11 +16,14 @@ import {
   type ModelRequest,
   modelNamed,
   modelsCalled,
-} from '../../registry/explorations.js';
-import type { ExplorationEntry, ModelNumber } from '../../system/define/checks/exploration-entry.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
-import { table } from '../../system/define/tools/table.js';
-import { isModulePath } from '../../system/modules/modules.js';
+} from '../../cluster/registry/explorations.js';
+import type { ExplorationEntry, ModelNumber } from '../../define/checks/exploration-entry.js';
+import { table } from '../../define/tools/table.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
+import { networkNames } from '../../protocol/network.js';
+import { stepMsMaxDefault } from '../../refinement/ends-within.js';
+import { isModulePath } from '../../services/modules/modules.js';
+import { PlantNeeded } from '../../tools/processes/planted-process.js';
 import { withJunit } from '../output/junit.js';
 import { goalLabel, modelLabel } from '../output/labels.js';
 import { ProgressLine } from '../output/progress.js';
@@ -192,7 +192,7 @@ const run = async (
   const line = new ProgressLine();
   try {
     const options = optionsOf(flags, line);
-    const module = new URL('../../registry/explorations.js', import.meta.url).href;
+    const module = new URL('../../cluster/registry/explorations.js', import.meta.url).href;
     // With the full name, each thread loads only one system.
     const args = [await fullModelName(name), JSON.stringify(request)];
     const source = { module, name: 'modelNamed', args };

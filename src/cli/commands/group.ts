@@ -1,19 +1,19 @@
 /** `ironkeel group`: adds and removes the groups of a replicated system, and moves their leadership. */
 
 import type { Command } from 'commander';
+import { nodeIn } from '../../cluster/registry/cluster-config.js';
+import { contextOf, openMonitor, toolsOf } from '../../cluster/registry/tool-context.js';
+import { assertAdministratorKey } from '../../define/tools/refused-key.js';
+import type { ShardsView } from '../../define/tools/shards-view.js';
 import { monotonicNowMs } from '../../host/real-time.js';
-import { nodeIn } from '../../registry/cluster-config.js';
-import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
+import { askConditions } from '../../operations/admin/ask-conditions.js';
+import { GroupAdmin, hasMember } from '../../operations/admin/groups/group-admin.js';
+import { formGroup } from '../../operations/admin/groups/new-group.js';
+import type { MemberChange } from '../../operations/admin/membership-admin.js';
+import { groupOfTwoWarning } from '../../operations/config/groups.js';
+import { conclude, UsageError } from '../../platform/outcome.js';
 import { groupNameOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/admin/ask-conditions.js';
-import { GroupAdmin, hasMember } from '../../system/admin/groups/group-admin.js';
-import { formGroup } from '../../system/admin/groups/new-group.js';
-import type { MemberChange } from '../../system/admin/membership-admin.js';
-import { groupOfTwoWarning } from '../../system/config/groups.js';
-import { conclude, UsageError } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
-import type { ShardsView } from '../../system/define/tools/shards-view.js';
 import {
   type AdminFlags,
   answerTimeoutMs,

@@ -2,16 +2,16 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import { dataDirOf, loadCluster, nodeIn } from '../../cluster/registry/cluster-config.js';
+import { directoryKind, founderOf } from '../../cluster/server/founding.js';
 import { refusalWords, reportsResourceFault } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
-import { dataDirOf, loadCluster, nodeIn } from '../../registry/cluster-config.js';
-import { directoryKind, founderOf } from '../../server/founding.js';
-import { hasIdentity } from '../../storage/identity.js';
-import { hasInitMark, writeInitMark } from '../../storage/init-mark.js';
-import { storedIdentity } from '../../system/admin/access/initial-administrators.js';
-import type { ClusterConfig } from '../../system/config/cluster-file.js';
-import { nodeKeyFile } from '../../system/config/key-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { hasIdentity } from '../../node/storage/identity.js';
+import { hasInitMark, writeInitMark } from '../../node/storage/init-mark.js';
+import { storedIdentity } from '../../operations/admin/access/initial-administrators.js';
+import type { ClusterConfig } from '../../operations/config/cluster-file.js';
+import { nodeKeyFile } from '../../operations/config/key-file.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 
 interface InitFlags {
   readonly config: string;

@@ -3,13 +3,13 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
+import { systemHelp, systemNames, systemOf } from '../../cluster/registry/systems.js';
+import { exportLines, inspectFile } from '../../define/inspect/inspect.js';
+import type { InspectedFile, InspectedRecord } from '../../define/inspect/inspected-file.js';
 import { privateFileMode } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import { exportLines, inspectFile } from '../../system/define/inspect/inspect.js';
-import type { InspectedFile, InspectedRecord } from '../../system/define/inspect/inspected-file.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
 import { headerLines, recordLines } from './inspect/listing.js';
 
 interface InspectFlags {

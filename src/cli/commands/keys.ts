@@ -1,10 +1,10 @@
 /** `ironkeel keys`: generates key pairs and gateway passwords. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
+import { newKeyFile } from '../../operations/config/key-file.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 import { passwordHash } from '../../redis/users.js';
 import { E } from '../../spec/prelude.js';
-import { newKeyFile } from '../../system/config/key-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
 
 /** Adds `keys` to the command line. */
 export const registerKeys = (program: Command): void => {

@@ -1,10 +1,10 @@
 /** `ironkeel lincheck`: checks a recorded history for linearizability. */
 import type { Command } from 'commander';
 import { modelNames } from '../../checks/linearizability/index.js';
-import { fromFile } from '../../system/define/tools/input-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { openFile } from '../../text/file.js';
-import { printable } from '../../text/printable.js';
+import { fromFile } from '../../define/tools/input-file.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
+import { openFile } from '../../platform/text/file.js';
+import { printable } from '../../platform/text/printable.js';
 import { isolatedReport } from './lincheck/isolated.js';
 
 interface LincheckFlags {

@@ -1,17 +1,17 @@
 /** `ironkeel maelstrom`: runs one node under Maelstrom, which exchanges JSON with it over stdin and stdout. */
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
-import type { LoadedCluster } from '../../registry/cluster-config.js';
-import { systemNamed } from '../../registry/systems.js';
-import { contextOf, toolsOf } from '../../registry/tool-context.js';
+import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
+import { systemNamed } from '../../cluster/registry/systems.js';
+import { contextOf, toolsOf } from '../../cluster/registry/tool-context.js';
+import type { System } from '../../define/define-system.js';
+import type { StoreTool } from '../../define/tools/store.js';
+import { parseConfig } from '../../operations/config/cluster-file.js';
+import type { ServeOptions } from '../../operations/real-node/serve.js';
+import { UsageError } from '../../platform/outcome.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { parseConfig } from '../../system/config/cluster-file.js';
-import type { System } from '../../system/define/define-system.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
-import type { StoreTool } from '../../system/define/tools/store.js';
-import { violationWords } from '../../system/monitoring/violation-words.js';
-import type { ServeOptions } from '../../system/real-node/serve.js';
+import { violationWords } from '../../tools/status/violation-words.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';
 import { answerTo, type TextStore } from '../maelstrom/store.js';
 

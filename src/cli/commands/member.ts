@@ -1,18 +1,18 @@
 /** `ironkeel member`: adds, removes and replaces members of a running cluster. */
 
 import type { Command } from 'commander';
+import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
+import { assertAdministratorKey } from '../../define/tools/refused-key.js';
+import { table } from '../../define/tools/table.js';
+import { surveyNodes } from '../../operations/admin/ask-conditions.js';
+import { groupMembershipAdmin } from '../../operations/admin/groups/membership-admin.js';
+import { type MemberChange, type Objection, objectionTo } from '../../operations/admin/membership-admin.js';
+import { addressConflict } from '../../operations/config/conflicts.js';
+import { groupOfTwoWarning } from '../../operations/config/groups.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
 import { baseVersion } from '../../refinement/versions.js';
-import type { LoadedCluster } from '../../registry/cluster-config.js';
 import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { surveyNodes } from '../../system/admin/ask-conditions.js';
-import { groupMembershipAdmin } from '../../system/admin/groups/membership-admin.js';
-import { type MemberChange, type Objection, objectionTo } from '../../system/admin/membership-admin.js';
-import { addressConflict } from '../../system/config/conflicts.js';
-import { groupOfTwoWarning } from '../../system/config/groups.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
-import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
 import {
   type AdminFlags,

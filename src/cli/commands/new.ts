@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { directoryProblem } from '../../host/directories.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { packageRoot } from '../../system/modules/package-root.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
+import { packageRoot } from '../../platform/package-root.js';
 import { dependencyFor } from './new/dependency.js';
 
 interface NewFlags {

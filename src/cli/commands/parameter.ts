@@ -1,11 +1,11 @@
 /** `ironkeel parameter`: lists and changes the cluster-wide parameters of a running cluster. */
 
 import type { Command } from 'commander';
-import type { LoadedCluster } from '../../registry/cluster-config.js';
+import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
+import { assertAdministratorKey } from '../../define/tools/refused-key.js';
+import { table } from '../../define/tools/table.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
 import { isRolledOut, parameterMistakes } from '../../spec/constants.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
-import { table } from '../../system/define/tools/table.js';
 import { loadAsClient } from '../client-flags.js';
 import {
   type AdminFlags,

@@ -1,11 +1,11 @@
 /** `ironkeel plants`: injects each known bug in turn, and reports which check caught it. */
 
 import { type Command, Option } from 'commander';
-import { findSeed, replay, search, searchWithDefaults, type Verdict } from '../../campaign/plants/hunts.js';
-import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
-import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../../campaign/plants/seeds.js';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
-import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
+import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
+import { findSeed, replay, search, searchWithDefaults, type Verdict } from '../../tools/campaign/plants/hunts.js';
+import type { LocatedPlant } from '../../tools/campaign/plants/located-plant.js';
+import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../../tools/campaign/plants/seeds.js';
 import { withJunit } from '../output/junit.js';
 import { ProgressLine } from '../output/progress.js';
 import { locatedPlants, plants } from '../plants/plants.js';

@@ -2,13 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import type { Command } from 'commander';
+import { systemNamed } from '../../cluster/registry/systems.js';
+import type { System } from '../../define/define-system.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { systemNamed } from '../../registry/systems.js';
-import { isSpecPath } from '../../system/config/cluster-file.js';
-import type { System } from '../../system/define/define-system.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
-import { printableLines } from '../../text/printable.js';
+import { isSpecPath } from '../../operations/config/cluster-file.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
+import { printableLines } from '../../platform/text/printable.js';
 import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
 import { HeldReport } from '../output/held-report.js';
 import { ProgressLine } from '../output/progress.js';

@@ -1,12 +1,12 @@
 /** `ironkeel resolve`: fails the batch on which a service's replicas disagree, while the other members are lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { openMonitor } from '../../registry/tool-context.js';
+import { openMonitor } from '../../cluster/registry/tool-context.js';
+import { assertAdministratorKey } from '../../define/tools/refused-key.js';
+import { conclude, wholeFlag } from '../../platform/outcome.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { conclude, wholeFlag } from '../../system/define/tools/outcome.js';
-import { assertAdministratorKey } from '../../system/define/tools/refused-key.js';
-import type { NodeView } from '../../system/monitoring/cluster-view.js';
+import type { NodeView } from '../../tools/status/cluster-view.js';
 import { loadAsClient } from '../client-flags.js';
 import { type AdminFlags, answerTimeoutMs, refused, reportPending, withAdminFlags } from './admin.js';
 import { resolveObjection } from './status/result-words.js';

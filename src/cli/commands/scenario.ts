@@ -2,14 +2,14 @@
 
 import type { Command } from 'commander';
 import { normalScenario, ScenarioFault } from '../../checks/scenarios/script.js';
-import { systemArgumentHelp, systemNamed } from '../../registry/systems.js';
-import { fromFile } from '../../system/define/tools/input-file.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { encodeText } from '../../text/decode.js';
-import { readTextFile } from '../../text/file.js';
-import { fileKinds } from '../../text/limits.js';
-import { printable } from '../../text/printable.js';
-import { replaceFile } from '../../text/replace-file.js';
+import { systemArgumentHelp, systemNamed } from '../../cluster/registry/systems.js';
+import { fromFile } from '../../define/tools/input-file.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
+import { encodeText } from '../../platform/text/decode.js';
+import { readTextFile } from '../../platform/text/file.js';
+import { fileKinds } from '../../platform/text/limits.js';
+import { printable } from '../../platform/text/printable.js';
+import { replaceFile } from '../../platform/text/replace-file.js';
 
 interface ScenarioFlags {
   readonly update: boolean | undefined;

@@ -1,10 +1,10 @@
 /** The part of `ironkeel snapshot check` that tries a restore, to find backups that may lack acknowledged writes. */
 import { dirname, resolve } from 'node:path';
-import { systemOf } from '../../registry/systems.js';
+import { systemOf } from '../../cluster/registry/systems.js';
+import { withDataFiles } from '../../operations/backup/one-copy.js';
+import type { SnapshotFile } from '../../operations/backup/snapshot-file.js';
+import { UsageError } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import { withDataFiles } from '../../system/backup/one-copy.js';
-import type { SnapshotFile } from '../../system/backup/snapshot-file.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
 
 interface Backup {
   /** The arguments that name it. */

@@ -1,9 +1,9 @@
 /** The part of `ironkeel snapshot` that takes the file of `etcdctl snapshot save` (docs/guides/move-data.md). */
 import type { ImportReport } from '../../etcd/import/report.js';
 import type { EtcdImport } from '../../etcd/import/snapshot.js';
+import { restoreLimit } from '../../operations/backup/restore-memory.js';
+import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { E } from '../../spec/prelude.js';
-import { restoreLimit } from '../../system/backup/restore-memory.js';
-import type { ClusterConfig } from '../../system/config/cluster-file.js';
 
 interface ImportFlags {
   readonly config: string;

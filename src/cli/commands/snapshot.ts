@@ -3,18 +3,18 @@
 import { constants } from 'node:os';
 import { basename, join } from 'node:path';
 import { type Command, Option } from 'commander';
+import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../../cluster/registry/cluster-config.js';
+import { systemHelp, systemNames, systemOf } from '../../cluster/registry/systems.js';
+import { openMonitor } from '../../cluster/registry/tool-context.js';
+import type { System } from '../../define/define-system.js';
+import { assertClientKey } from '../../define/tools/refused-key.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
-import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../../registry/cluster-config.js';
-import { systemHelp, systemNames, systemOf } from '../../registry/systems.js';
-import { openMonitor } from '../../registry/tool-context.js';
+import type { Placement } from '../../node/storage/snapshot-parts.js';
+import { BackupSeries } from '../../operations/backup/retention.js';
+import type { RestoreReport, SnapshotFile, Snapshots } from '../../operations/backup/snapshots.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import type { Placement } from '../../storage/snapshot-parts.js';
-import { BackupSeries } from '../../system/backup/retention.js';
-import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/backup/snapshots.js';
-import type { System } from '../../system/define/define-system.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/define/tools/outcome.js';
-import { assertClientKey } from '../../system/define/tools/refused-key.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { durationFlag, timeoutFlag } from '../duration-flag.js';
 import { maxMemoryOption } from './serve/max-memory.js';
@@ -53,7 +53,7 @@ interface RestoreFlags extends Flags {
 }
 
 /** Loads the snapshot code on demand. */
-const door = () => import('../../system/backup/snapshots.js');
+const door = () => import('../../operations/backup/snapshots.js');
 
 /** Unwraps a result, or throws a `UsageError` such as "Nothing was saved: ...". */
 const orNot = <A>(done: string, result: E.Either<string, A>): A => {

@@ -2,14 +2,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { LoadedCluster } from '../../registry/cluster-config.js';
-import { contextOf, openMonitor, toolsOf } from '../../registry/tool-context.js';
+import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
+import { contextOf, openMonitor, toolsOf } from '../../cluster/registry/tool-context.js';
+import type { ClusterStatus } from '../../define/tools/cluster-status.js';
+import { askConditions } from '../../operations/admin/ask-conditions.js';
+import { conclude, type ExitCode, exitCodes, wholeFlag } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/admin/ask-conditions.js';
-import type { ClusterStatus } from '../../system/define/tools/cluster-status.js';
-import { conclude, type ExitCode, exitCodes, wholeFlag } from '../../system/define/tools/outcome.js';
-import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
-import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
+import type { ClusterMonitor } from '../../tools/status/cluster-monitor.js';
+import type { ClusterView, NodeView } from '../../tools/status/cluster-view.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
 import { timeoutFlag } from '../duration-flag.js';
 import { groupTable } from './status/group-table.js';

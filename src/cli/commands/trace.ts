@@ -4,8 +4,8 @@ import { isCounterexample } from '../../checks/counterexamples/counterexample.js
 import { htmlOf } from '../../checks/counterexamples/export/html.js';
 import { itfOf } from '../../checks/counterexamples/export/itf.js';
 import { shivizOf } from '../../checks/counterexamples/export/shiviz.js';
-import { systemHelp } from '../../registry/systems.js';
-import { conclude, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
+import { systemHelp } from '../../cluster/registry/systems.js';
+import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 import { type ShownCounterexample, showCounterexample } from '../viewer/counterexample.js';
 import { readJson, writeText } from './counterexamples/counterexample-file.js';
 

@@ -1,7 +1,7 @@
 /** Polls a cluster in one loop, so that its cost does not depend on how many pages are open. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { ClusterMonitor } from '../../tools/status/cluster-monitor.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import type { ClusterPanel, Percentiles, Sample } from './model.js';
 import { PauseWatch } from './pause-watch.js';
 

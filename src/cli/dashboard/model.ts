@@ -1,5 +1,5 @@
 /** The JSON that the dashboard page receives. It has only types, so that `web/` can share it. */
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import type { Development } from '../dev/model.js';
 
 export interface Percentiles {

@@ -1,9 +1,9 @@
 /** Triggers a host bug in every replica of the demo, and measures its effect on throughput. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ledger } from '../../harness/ledger.js';
-import type { LogLine } from '../../harness/processes/node-process.js';
-import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
 import type { DemoLoad } from '../../replication/tools/demo-load.js';
+import type { Ledger } from '../../tools/ledger.js';
+import type { LogLine } from '../../tools/processes/node-process.js';
+import type { ProcessCluster } from '../../tools/processes/process-cluster.js';
 
 /** This bug affects only requests that are longer than those of the demo's regular load. */
 export const demoPlant = 'ironrsm/R59';

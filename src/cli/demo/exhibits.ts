@@ -1,10 +1,10 @@
 /** The two systems of the dashboard demo, with their loads and their own buttons. */
 import * as kv from '../../../systems/ironkv/client/client.js';
-import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
 import * as rsm from '../../replication/client/client.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { ProcessCluster } from '../../tools/processes/process-cluster.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import type { ActionResult } from '../dashboard/model.js';
 import { demoPlant, longKey } from './bug.js';
 import type { Exhibit } from './running-exhibit.js';

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ProcessCluster, type ProcessClusterOptions } from '../../harness/processes/process-cluster.js';
-import { openMonitor } from '../../registry/tool-context.js';
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import { openMonitor } from '../../cluster/registry/tool-context.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../tools/processes/process-cluster.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import { loadAsClient } from '../client-flags.js';
 import { Feed } from '../dashboard/feed.js';
 import { type Action, LiveCluster } from '../dev/live-cluster.js';

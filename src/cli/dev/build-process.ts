@@ -1,9 +1,9 @@
 /** The parent's end of build-main.ts. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { withoutEnvironmentFlags } from '../../harness/processes/environment.js';
 import { nodeExecutable } from '../../network/node-executable.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
+import { UsageError } from '../../platform/outcome.js';
+import { withoutEnvironmentFlags } from '../../tools/processes/environment.js';
 import type { BuildNews, BuildRequest, Method } from './build-main.js';
 import type { LoadedBuild } from './loaded-build.js';
 import type { Scratch } from './scratch.js';

@@ -1,8 +1,8 @@
 /** Turns a save into a build: a snapshot of the sources, and a process that has loaded it. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative } from 'node:path';
-import { configText } from '../../registry/cluster-config.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
+import { configText } from '../../cluster/registry/cluster-config.js';
+import { UsageError } from '../../platform/outcome.js';
 import { BuildProcess } from './build-process.js';
 import { changedConfig, generatedConfig } from './config-text.js';
 import type { BuildFacts } from './loaded-build.js';

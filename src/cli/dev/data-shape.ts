@@ -3,7 +3,7 @@
  * `--accept-changed-code`, and would then compute with fields that the data lacks.
  */
 import * as t from 'io-ts';
-import { typeName } from '../../system/service/edit-check.js';
+import { typeName } from '../../services/edit-check.js';
 
 /** The type of a value, with the types of its fields or items. */
 interface Outline {

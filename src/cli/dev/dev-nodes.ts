@@ -1,12 +1,12 @@
 /** The node processes of `ironkeel dev`. Each starts as a spare, and gets its build later. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NodeProcess } from '../../harness/processes/node-process.js';
-import type { GatewayAddress } from '../../ports/address.js';
+import type { Runner } from '../../define/define-system.js';
+import type { GatewayAddress } from '../../network/ports/address.js';
+import { UsageError } from '../../platform/outcome.js';
 import { addressOf, joinAddress, portOf } from '../../spec/endpoint.js';
-import type { Runner } from '../../system/define/define-system.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
-import type { NodeView } from '../../system/monitoring/cluster-view.js';
-import type { NodeEvent } from '../../system/monitoring/events.js';
+import { NodeProcess } from '../../tools/processes/node-process.js';
+import type { NodeView } from '../../tools/status/cluster-view.js';
+import type { NodeEvent } from '../../tools/status/events.js';
 import type { Build } from './builds.js';
 import type { NodeSet } from './live-cluster.js';
 import { type DevLog, eventText } from './log.js';

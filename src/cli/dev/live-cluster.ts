@@ -1,7 +1,7 @@
 /** Nodes that this process runs, with the buttons of their dashboard. `ironkeel dev` and the demo share it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeProcess } from '../../harness/processes/node-process.js';
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { NodeProcess } from '../../tools/processes/node-process.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import type { Feed } from '../dashboard/feed.js';
 import type { ActionResult, ClusterPanel, Control } from '../dashboard/model.js';
 import type { Partitions } from './partitions.js';

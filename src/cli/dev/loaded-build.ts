@@ -1,18 +1,19 @@
 /** What build-main.ts does for its parent. Every method throws an error whose message is for the user. */
+
+import { clusterFrom, type LoadedCluster, loadCluster } from '../../cluster/registry/cluster-config.js';
+import { operationsOf, serviceOf } from '../../cluster/registry/operations.js';
+import { subjectNamed } from '../../cluster/registry/subject.js';
+import { isBuiltIn, loadSystem } from '../../cluster/registry/systems.js';
+import { openMonitor } from '../../cluster/registry/tool-context.js';
+import type { TypedSystem } from '../../define/define-system.js';
+import { exitCodes, UsageError } from '../../platform/outcome.js';
 import { type ActionTypes, foundersOf } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
-import { clusterFrom, type LoadedCluster, loadCluster } from '../../registry/cluster-config.js';
-import { operationsOf, serviceOf } from '../../registry/operations.js';
-import { subjectNamed } from '../../registry/subject.js';
-import { isBuiltIn, loadSystem } from '../../registry/systems.js';
-import { openMonitor } from '../../registry/tool-context.js';
+import { isModulePath } from '../../services/modules/modules.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { TypedSystem } from '../../system/define/define-system.js';
-import { exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { isModulePath } from '../../system/modules/modules.js';
-import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
-import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+import type { ClusterMonitor } from '../../tools/status/cluster-monitor.js';
+import type { ClusterView } from '../../tools/status/cluster-view.js';
 import { asClient } from '../client-flags.js';
 import { runOperation } from '../commands/client.js';
 import type { ActionResult } from '../dashboard/model.js';

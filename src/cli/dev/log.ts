@@ -1,11 +1,11 @@
 /** The one log of `ironkeel dev`: its own lines, the nodes' events in words, and what the user's code prints. */
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
+import { printableLines } from '../../platform/text/printable.js';
+import { thrownAt } from '../../platform/text/thrown-at.js';
 import { E } from '../../spec/prelude.js';
-import { eventWords } from '../../system/monitoring/event-words.js';
-import type { NodeEvent } from '../../system/monitoring/events.js';
-import { printableLines } from '../../text/printable.js';
-import { thrownAt } from '../../text/thrown-at.js';
+import { eventWords } from '../../tools/status/event-words.js';
+import type { NodeEvent } from '../../tools/status/events.js';
 import { withProjectPaths } from './snapshot.js';
 
 export type Tone = 'plain' | 'good' | 'warn' | 'error';

@@ -3,8 +3,8 @@
  * build, and then passes on the node's events and its user's output.
  */
 import { once } from 'node:events';
-import { nodeEvents } from '../../server/process-log.js';
-import type { NodeEvent } from '../../system/monitoring/events.js';
+import { nodeEvents } from '../../cluster/server/process-log.js';
+import type { NodeEvent } from '../../tools/status/events.js';
 import { captureStepOutput } from './user-output.js';
 import { warmUp } from './warm-up.js';
 
@@ -27,7 +27,7 @@ const ordered = once(process, 'message');
 const saveModules = await warmUp(new URL(import.meta.url).searchParams.get('directory') as string, 'node');
 const [{ flags, isSpec }] = (await ordered) as [StartOrder];
 process.argv.push(...flags);
-if (isSpec) (await import('../../mpcal/versions.js')).allowSpecEdits();
+if (isSpec) (await import('../../tla/mpcal/versions.js')).allowSpecEdits();
 
 let hasRecovered = false;
 captureStepOutput(

@@ -1,5 +1,5 @@
 /** Decides which news of the nodes reach the log of `ironkeel dev`. Their own logs keep every event. */
-import type { EventName, NodeEvent } from '../../system/monitoring/events.js';
+import type { EventName, NodeEvent } from '../../tools/status/events.js';
 import { type DevLog, eventText } from './log.js';
 import type { NodeNews } from './node-hook.js';
 import { Repeats } from './repeats.js';

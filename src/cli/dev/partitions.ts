@@ -1,8 +1,8 @@
 /** Cuts nodes off from their peers, through the file that partition-hook.ts watches in each node. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { portOf } from '../../spec/endpoint.js';
+import type { NodeProcess } from '../../tools/processes/node-process.js';
 import type { Partition } from './partition-hook.js';
 
 const portsOf = (nodes: readonly NodeProcess[]): readonly number[] => nodes.map(({ address }) => portOf(address));

@@ -3,8 +3,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { UsageError } from '../../platform/outcome.js';
 import { joinAddress } from '../../spec/endpoint.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
 
 export interface NeededPort {
   readonly protocol: 'UDP' | 'TCP';

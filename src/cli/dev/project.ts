@@ -1,11 +1,11 @@
 /** Finds what `ironkeel dev FILE` runs. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { configText } from '../../registry/cluster-config.js';
+import { configText } from '../../cluster/registry/cluster-config.js';
+import { isSpecPath } from '../../operations/config/cluster-file.js';
+import { UsageError } from '../../platform/outcome.js';
+import { parseYaml } from '../../platform/text/yaml.js';
 import { E } from '../../spec/prelude.js';
-import { isSpecPath } from '../../system/config/cluster-file.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
-import { parseYaml } from '../../text/yaml.js';
 
 export interface Project {
   /** The absolute path of a cluster configuration, or of a module that has none. */

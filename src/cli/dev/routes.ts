@@ -1,6 +1,6 @@
 /** The routes of a dashboard with buttons. Only the commands that run the nodes themselves have them. */
 import { basename } from 'node:path';
-import { UsageError } from '../../system/define/tools/outcome.js';
+import { UsageError } from '../../platform/outcome.js';
 import { htmlReply, jsonReply, type Reply, type Routes, textReply } from '../../web/server.js';
 import { exportedViewer, type Viewable } from '../../web/viewer-page.js';
 import { openViewable } from '../viewer/open.js';

@@ -1,9 +1,9 @@
 /** Puts the parts of `ironkeel dev` together, and runs them until a signal or a key stops them. */
 import { relative } from 'node:path';
+import type { Runner } from '../../define/define-system.js';
+import { type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
+import { shellWord } from '../../platform/text/quote.js';
 import { joinAddress } from '../../spec/endpoint.js';
-import type { Runner } from '../../system/define/define-system.js';
-import { type ExitCode, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { shellWord } from '../../text/quote.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { listen, type WebFlags } from '../web-port.js';
 import { type Build, type BuildSettings, Builds } from './builds.js';

@@ -1,6 +1,6 @@
 /** The loop of `ironkeel dev`. It handles one save or reset at a time, and skips the saves that are outdated. */
 import { writeFileSync } from 'node:fs';
-import { UsageError } from '../../system/define/tools/outcome.js';
+import { UsageError } from '../../platform/outcome.js';
 import { type Build, type Builds, ConfigMistake } from './builds.js';
 import { shapeChange } from './data-shape.js';
 import { type DevNodes, Refusal } from './dev-nodes.js';

@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, parse, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { ownDirectory } from '../../services/modules/hooks.js';
 import { E } from '../../spec/prelude.js';
-import { ownDirectory } from '../../system/modules/hooks.js';
 import type { Sources } from './sources.js';
 
 /** What Node.js looks for in the directories above a module. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { moduleInputs } from '../../campaign/module-files.js';
+import { moduleInputs } from '../../tools/campaign/module-files.js';
 
 /** The project at one moment. */
 export interface Sources {

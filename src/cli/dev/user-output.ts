@@ -5,8 +5,8 @@
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { pathToFileURL } from 'node:url';
-import { ownDirectory } from '../../system/modules/hooks.js';
-import { binFile } from '../../system/modules/package-root.js';
+import { binFile } from '../../platform/package-root.js';
+import { ownDirectory } from '../../services/modules/hooks.js';
 
 /** The frames that differ between the runs of one call. */
 const repeating = ['src/protocol/purity/', 'src/refinement/host/'].map((path) => ownDirectory + path);

@@ -5,8 +5,8 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire, enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
 import { join } from 'node:path';
+import { ownDirectory } from '../../services/modules/hooks.js';
 import { E } from '../../spec/prelude.js';
-import { ownDirectory } from '../../system/modules/hooks.js';
 
 /** The first use of the TypeScript compiler is the slowest. */
 const warmCompiler = (): void => {

@@ -1,13 +1,13 @@
 /** The directory `.ironkeel/dev/NAME`: the data, logs and traces of one cluster. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { lastGoodNote } from '../../cluster/registry/last-good-config.js';
 import { directoryProblem } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
-import { lastGoodNote } from '../../registry/last-good-config.js';
+import { DirectoryLock } from '../../node/storage/directory-lock.js';
+import { hasIdentity } from '../../node/storage/identity.js';
+import { UsageError } from '../../platform/outcome.js';
 import { E } from '../../spec/prelude.js';
-import { DirectoryLock } from '../../storage/directory-lock.js';
-import { hasIdentity } from '../../storage/identity.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
 import { type DataShape, dataShapeCodec } from './data-shape.js';
 
 /** Marks a data directory that `ironkeel dev` created. A node ignores a file with this ending. */

@@ -1,5 +1,5 @@
 /** A report whose first line is known only at its end. */
-import { printableLines } from '../../text/printable.js';
+import { printableLines } from '../../platform/text/printable.js';
 
 /** The stream for a report. */
 interface ReportOutput {

@@ -1,5 +1,5 @@
 /** Ctrl-C exits with 130, unless the command installs its own handler. */
-import { exitCodes } from '../../system/define/tools/outcome.js';
+import { exitCodes } from '../../platform/outcome.js';
 
 let handler = (): void => {
   process.exit(exitCodes.interrupted);

@@ -3,9 +3,9 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { takeConclusion, UsageError } from '../../system/define/tools/outcome.js';
-import { printableLines } from '../../text/printable.js';
-import { escapeMarkup } from '../../text/quote.js';
+import { takeConclusion, UsageError } from '../../platform/outcome.js';
+import { printableLines } from '../../platform/text/printable.js';
+import { escapeMarkup } from '../../platform/text/quote.js';
 import { type TestCase, type TestSuite, testSuiteOf } from './test-cases.js';
 
 /** XML 1.0 cannot hold control characters, lone surrogates, U+FFFE or U+FFFF, not even as references. */

@@ -1,5 +1,5 @@
 /** Line plots for documents and reports, as SVG. */
-import { escapeMarkup } from '../../text/quote.js';
+import { escapeMarkup } from '../../platform/text/quote.js';
 
 export interface Axis {
   /** Includes the unit. */

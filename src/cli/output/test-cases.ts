@@ -1,7 +1,8 @@
 /** A command's JSON result as test cases. Their names contain no seed, so a CI server can track them over time. */
+
+import { type Conclusion, exitCodes } from '../../platform/outcome.js';
 import type { Violation } from '../../spec/check.js';
-import { type Conclusion, exitCodes } from '../../system/define/tools/outcome.js';
-import { violationWords } from '../../system/monitoring/violation-words.js';
+import { violationWords } from '../../tools/status/violation-words.js';
 
 /** A `failure` is a finding. An `error` means that the check has no answer. */
 export interface Problem {

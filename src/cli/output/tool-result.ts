@@ -1,7 +1,7 @@
 /** Prints the results of a system's tools. */
-import type { ToolResult } from '../../system/define/tools/answer.js';
-import { type Conclusion, exitCodes, UsageError } from '../../system/define/tools/outcome.js';
-import { printableLines } from '../../text/printable.js';
+import type { ToolResult } from '../../define/tools/answer.js';
+import { type Conclusion, exitCodes, UsageError } from '../../platform/outcome.js';
+import { printableLines } from '../../platform/text/printable.js';
 
 /** Writes `text` to stdout, and ends the line unless `text` does. */
 export const printLine = (text: string): void => {

@@ -1,10 +1,10 @@
 /** Checks a history of client operations, and lays it out for the viewer. */
 import { basename } from 'node:path';
 import { callText, judgeByName, type Linearizability } from '../../checks/linearizability/index.js';
+import { fromFile } from '../../define/tools/input-file.js';
 import { monotonicNowMs } from '../../host/real-time.js';
+import { openFile } from '../../platform/text/file.js';
 import { E } from '../../spec/prelude.js';
-import { fromFile } from '../../system/define/tools/input-file.js';
-import { openFile } from '../../text/file.js';
 import { counted } from '../../web/trace/trace.js';
 import type { HistoryView, OperationView, PartView } from '../../web/viewer-model.js';
 import { type CheckedHistory, checkHistoryFile, type LincheckRequest, limitsOf } from '../commands/lincheck/report.js';

@@ -1,13 +1,13 @@
 /** Opens the trace that a node saved when its judge refused a step. */
 import { basename } from 'node:path';
+import { systemOf } from '../../cluster/registry/systems.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import { UsageError } from '../../platform/outcome.js';
 import { checkOf } from '../../refinement/check-kind.js';
 import { readNodeTrace } from '../../refinement/host/node-trace.js';
 import { fromPlain } from '../../refinement/values/index.js';
-import { systemOf } from '../../registry/systems.js';
 import { readableFor } from '../../replication/tools/readable.js';
 import { E } from '../../spec/prelude.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
 import { counted, type Trace, type TraceStep, violationView } from '../../web/trace/trace.js';
 import type { StatePane, StateRow, ViolationView } from '../../web/viewer-model.js';
 import { messagesOf, type ReplayedStep, recordStep } from './records.js';

@@ -1,8 +1,9 @@
 /** What node traces and journals share: step records, with the states that replaying them gives. */
+
+import type { System } from '../../define/define-system.js';
+import { decoderFor } from '../../define/earlier-files.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { E } from '../../spec/prelude.js';
-import type { System } from '../../system/define/define-system.js';
-import { decoderFor } from '../../system/define/earlier-files.js';
 import { stateRows } from '../../web/trace/state-rows.js';
 import { ioOf, type Trace, type TraceStep } from '../../web/trace/trace.js';
 import type { StatePane } from '../../web/viewer-model.js';

@@ -1,8 +1,9 @@
 /** Presents etcd to `snapshot restore` as one more engine of the replicated service (docs/guides/move-data.md). */
+
+import type { NewNode } from '../../operations/backup/new-node.js';
+import type { SnapshotFacts } from '../../operations/backup/snapshot-file.js';
 import type { Carried } from '../../replication/refinement/snapshots.js';
 import { E } from '../../spec/prelude.js';
-import type { NewNode } from '../../system/backup/new-node.js';
-import type { SnapshotFacts } from '../../system/backup/snapshot-file.js';
 import { BoltFile } from './bolt.js';
 import { withFile } from './file.js';
 import { type AcceptedRisks, assertRisksAccepted, type ImportReport, reportOf } from './report.js';

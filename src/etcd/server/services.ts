@@ -1,6 +1,6 @@
 /** Binds the gateway to etcd's services, and limits the number of their calls. */
 
-import type { StartupHold } from '../../ports/startup-hold.js';
+import type { StartupHold } from '../../network/ports/startup-hold.js';
 import { attempt, codes, EtcdError, errors, overLimit } from '../api/errors.js';
 import { lengthOf } from '../api/protobuf.js';
 import type { Parts } from '../api/slices.js';

@@ -1,5 +1,5 @@
 /** Lets a unary call wait for the memory of its request and its response. */
-import { Turn } from '../../ports/memory/gate.js';
+import { Turn } from '../../network/ports/memory/gate.js';
 import type { Room } from '../gateway/gateway.js';
 import type { CallAccount } from '../transport/accounts.js';
 import type { ServerCall } from '../transport/call.js';

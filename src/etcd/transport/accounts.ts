@@ -1,7 +1,7 @@
 /** Charges each connection of the etcd port for the memory of its calls (docs/memory.md). */
-import type { ClientMemory, Holder } from '../../ports/memory/client-memory.js';
-import { Gate } from '../../ports/memory/gate.js';
-import { Upload, uploadBytesMin } from '../../ports/memory/upload.js';
+import type { ClientMemory, Holder } from '../../network/ports/memory/client-memory.js';
+import { Gate } from '../../network/ports/memory/gate.js';
+import { Upload, uploadBytesMin } from '../../network/ports/memory/upload.js';
 import { Download } from './download.js';
 import { narrowBytes, type UploadWindow } from './upload-window.js';
 

@@ -1,5 +1,5 @@
 /** Lets large responses leave a few at a time, as fast as their clients read them. */
-import { type Gate, Turn } from '../../ports/memory/gate.js';
+import { type Gate, Turn } from '../../network/ports/memory/gate.js';
 
 /** How long an unsent response delays those of other connections: the time that it takes at 32 MB/s. */
 const sharedMs = (bytes: number): number => 200 + bytes / 32_000;

@@ -2,8 +2,8 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { isReadOnlyClient } from '../../ports/client-certificates.js';
-import type { ClientMemory } from '../../ports/memory/client-memory.js';
+import { isReadOnlyClient } from '../../network/ports/client-certificates.js';
+import type { ClientMemory } from '../../network/ports/memory/client-memory.js';
 import { Account } from './accounts.js';
 import { type Exchange, lingerMs } from './wire.js';
 

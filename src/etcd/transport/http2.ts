@@ -2,9 +2,9 @@
 
 import { createServer, type Http2Server, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
-import { isReadOnlyClient } from '../../ports/client-certificates.js';
-import type { ClientMemory } from '../../ports/memory/client-memory.js';
-import { Gate } from '../../ports/memory/gate.js';
+import { isReadOnlyClient } from '../../network/ports/client-certificates.js';
+import type { ClientMemory } from '../../network/ports/memory/client-memory.js';
+import { Gate } from '../../network/ports/memory/gate.js';
 import { Account } from './accounts.js';
 import { Http2Exchange } from './http2-exchange.js';
 import { UploadWindow } from './upload-window.js';

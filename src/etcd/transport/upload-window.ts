@@ -5,7 +5,7 @@
  */
 import type { ServerHttp2Session } from 'node:http2';
 import type { Readable } from 'node:stream';
-import type { Gate } from '../../ports/memory/gate.js';
+import type { Gate } from '../../network/ports/memory/gate.js';
 
 /** HTTP/2's default. */
 export const narrowBytes = 65_535;

@@ -1,12 +1,13 @@
 /** What a node learns of its cluster from its recovery on: the protocol versions, the members and their condition. */
-import { PeerWatch } from '../../bootstrap/peer-watch.js';
+
 import type { HostTypes } from '../../refinement/system-types.js';
-import type { NodeStore } from '../../storage/node-store.js';
+import { PeerWatch } from '../bootstrap/peer-watch.js';
 import { every } from '../environment.js';
 import { hostGuard } from '../host-guard.js';
 import { MemberWatch } from '../member-watch.js';
 import { NodeVersions } from '../node-versions.js';
 import { isNewAmong, outsidersAmong } from '../rejoin-rules.js';
+import type { NodeStore } from '../storage/node-store.js';
 import type { NodeContext, NodeStart } from './context.js';
 import type { ResumedHost } from './resumed-host.js';
 

@@ -1,11 +1,12 @@
 /** What all phases of a node share: its setup, and the ways in which it stops. */
-import type { Term } from '../../bootstrap/messages.js';
+
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { ClusterDescription, SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { E } from '../../spec/prelude.js';
+import type { Term } from '../bootstrap/messages.js';
 import type { Environment, NodeStorage } from '../environment.js';
 import type { NodeListener } from '../node-events.js';
 import type { NodeJudge } from '../node-judge.js';

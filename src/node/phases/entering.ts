@@ -1,19 +1,20 @@
 /** A node's second phase: it founds its cluster, resumes in it, or joins it as a new incarnation. */
-import { ClusterSearch } from '../../bootstrap/cluster-search.js';
-import type { JoiningNode } from '../../bootstrap/joining-node.js';
-import type { BootstrapRecord } from '../../bootstrap/messages.js';
-import type { Participation } from '../../bootstrap/participation.js';
+
 import type { LoopTime } from '../../host/main-loop.js';
 import type { MembershipStatus } from '../../network/incarnation-filter.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { DurableNode } from '../../storage/durable-node.js';
-import { clearInitMark } from '../../storage/init-mark.js';
-import { clearJoining, markJoining } from '../../storage/joining-mark.js';
-import { restoredFrom } from '../../storage/origin.js';
+import { ClusterSearch } from '../bootstrap/cluster-search.js';
+import type { JoiningNode } from '../bootstrap/joining-node.js';
+import type { BootstrapRecord } from '../bootstrap/messages.js';
+import type { Participation } from '../bootstrap/participation.js';
 import { participationOf } from '../participations.js';
 import { isNewAmong } from '../rejoin-rules.js';
+import type { DurableNode } from '../storage/durable-node.js';
+import { clearInitMark } from '../storage/init-mark.js';
+import { clearJoining, markJoining } from '../storage/joining-mark.js';
+import { restoredFrom } from '../storage/origin.js';
 import type { ClusterWatch } from './cluster-watch.js';
 import type { NodeContext, NodeStart } from './context.js';
 import type { ResumedHost } from './resumed-host.js';

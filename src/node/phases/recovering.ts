@@ -1,17 +1,18 @@
 /** A node's first phase: it recovers its data directory. The result is its storage for the rest of its life. */
-import type { BootstrapRecord } from '../../bootstrap/messages.js';
-import { type RollbackEvidence, Witness } from '../../bootstrap/rollback-witness.js';
+
 import type { LoopTime } from '../../host/main-loop.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { DurableNode } from '../../storage/durable-node.js';
-import { isMarkedJoining } from '../../storage/joining-mark.js';
-import { restoredFrom } from '../../storage/origin.js';
+import type { BootstrapRecord } from '../bootstrap/messages.js';
+import { type RollbackEvidence, Witness } from '../bootstrap/rollback-witness.js';
 import { DurableClock } from '../durable-clock.js';
 import type { NodeStorage, Recovered } from '../environment.js';
 import { Recovery } from '../recovery.js';
 import { isNewAmong } from '../rejoin-rules.js';
+import type { DurableNode } from '../storage/durable-node.js';
+import { isMarkedJoining } from '../storage/joining-mark.js';
+import { restoredFrom } from '../storage/origin.js';
 import type { NodeContext, NodeStart } from './context.js';
 
 /** What the storage reads of the later phases. */

@@ -1,5 +1,5 @@
 /** A node's host from its recovered state on: its monitor, its audit journal, and its understudy. */
-import { type Understudy, violationMax } from '../../bootstrap/messages.js';
+
 import { Journal } from '../../host/journal/journal.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import { type StoredMonitor, toAdopt, unstarted } from '../../refinement/monitor/history.js';
@@ -8,6 +8,7 @@ import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { AuditJournal } from '../audit-journal.js';
+import { type Understudy, violationMax } from '../bootstrap/messages.js';
 import { hostGuard } from '../host-guard.js';
 import { SwitchFollower } from '../switch-follower.js';
 import type { NodeContext } from './context.js';

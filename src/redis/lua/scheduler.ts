@@ -5,7 +5,7 @@
 
 import { bytesOfKey, type Command, textOfKey } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
-import { Gate, Turn } from '../../ports/memory/gate.js';
+import { Gate, Turn } from '../../network/ports/memory/gate.js';
 import { compact } from '../../spec/bytes.js';
 import type { StoreAt } from '../backing.js';
 import { aborted, isOutage, refusalOf, storeError } from '../execution.js';

@@ -1,5 +1,5 @@
 /** The Redis gateway's limits under a node's memory budget. */
-import type { ClientMemory } from '../../ports/memory/client-memory.js';
+import type { ClientMemory } from '../../network/ports/memory/client-memory.js';
 import { type ConnectionLimits, connectionLimits } from '../connection.js';
 import { type ScriptLimits, scriptLimits } from '../lua/jobs.js';
 

@@ -5,7 +5,7 @@
 
 import type { Command, Outcome } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
-import type { Gate } from '../../ports/memory/gate.js';
+import type { Gate } from '../../network/ports/memory/gate.js';
 import { keysAtOnce, listKeys, storeSize } from '../key-space.js';
 import { metLimit, type RespStore, type StoreFailure, type StoreSession, storeIsFull } from '../store.js';
 import { ValueSizes } from './value-sizes.js';

@@ -1,5 +1,5 @@
 /** SENTINEL, and the subscriptions to its events. */
-import type { GatewayAddress } from '../../ports/address.js';
+import type { GatewayAddress } from '../../network/ports/address.js';
 import { type Args, lower, textOf } from '../arguments.js';
 import { type ConnectionCommand, type ConnectionState, masterNamesOf, unknownSubcommand } from '../connection-state.js';
 import { array, bulk, errorReply, integer, type Reply, record } from '../resp-reply.js';

@@ -3,7 +3,7 @@
  * every key, so a disagreement costs clients only a reconnection, and the choice needs no consensus.
  */
 import { eventLoop } from '../../network/event-loop.js';
-import type { GatewayAddress } from '../../ports/address.js';
+import type { GatewayAddress } from '../../network/ports/address.js';
 import { addressOf, type EndPoint, isHostName, isLoopback } from '../../spec/endpoint.js';
 
 /** What a gateway sends to another, with its own address. */

@@ -1,7 +1,7 @@
 /** One connection as a Sentinel's client: the master that it was told, and its subscriptions to events. */
 import { Budget } from '../../key-value/budget.js';
 import { eventLoop } from '../../network/event-loop.js';
-import type { GatewayAddress } from '../../ports/address.js';
+import type { GatewayAddress } from '../../network/ports/address.js';
 import { isMatch } from '../glob.js';
 import { bulk, type Reply } from '../resp-reply.js';
 import type { MasterElection } from './election.js';

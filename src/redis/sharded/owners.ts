@@ -1,5 +1,5 @@
 /** Gives each owner its own share of a gateway's memory for requests, so that a stalled one blocks no other. */
-import type { Gate } from '../../ports/memory/gate.js';
+import type { Gate } from '../../network/ports/memory/gate.js';
 import { Pacer } from '../memory/paced-store.js';
 import { ValueSizes } from '../memory/value-sizes.js';
 import type { StoreSession } from '../store.js';

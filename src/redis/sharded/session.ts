@@ -1,6 +1,6 @@
 /** A connection's session on a sharded store. It turns each use into a call for the connection's pipelines. */
 import type { Command } from '../../key-value/commands.js';
-import type { Gate } from '../../ports/memory/gate.js';
+import type { Gate } from '../../network/ports/memory/gate.js';
 import { listKeys, storeSize } from '../key-space.js';
 import type { RespStore, StoreFailure, StoreSession } from '../store.js';
 import type { Call, Finished, Origin } from './calls.js';

@@ -4,11 +4,16 @@ import { askAll } from '../../client/ask-all.js';
 import { openClientSocket } from '../../client/session-port.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Transport } from '../../network/transport.js';
+import type {
+  ChangeEnd,
+  MemberChange,
+  MembershipAdmin,
+  MembershipView,
+} from '../../operations/admin/membership-admin.js';
+import { noAdministratorAddress } from '../../operations/config/client-config.js';
+import { type ClusterConfig, clientSocketFor } from '../../operations/config/cluster-file.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import type { ChangeEnd, MemberChange, MembershipAdmin, MembershipView } from '../../system/admin/membership-admin.js';
-import { noAdministratorAddress } from '../../system/config/client-config.js';
-import { type ClusterConfig, clientSocketFor } from '../../system/config/cluster-file.js';
 import { type Message, type ServiceMessage, serviceCodec, serviceWireName } from '../shared/messages.js';
 import { rollbackRequest } from '../shared/verdicts.js';
 import { fateOf, membershipIn, orderFor } from './admin-commands.js';

@@ -1,6 +1,7 @@
 /** Builds admin commands and derives their outcomes from replica status. The CLI and the simulator share this code. */
+
+import type { MemberChange, MembershipView } from '../../operations/admin/membership-admin.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { MemberChange, MembershipView } from '../../system/admin/membership-admin.js';
 import type { Limits } from '../shared/configuration.js';
 import { configurationOf, type Message } from '../shared/messages.js';
 

@@ -7,6 +7,8 @@ import { isOverBudget } from '../../key-value/budget.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
 import { versionWeight } from '../../key-value/versions.js';
 import { eventLoop } from '../../network/event-loop.js';
+import { clientSocketFor } from '../../operations/config/cluster-file.js';
+import type { RespStoreParts } from '../../operations/real-node/serve.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { asOutcomeOf, asPart, narrowed, rangedGetOf } from '../../redis/partial-reads.js';
@@ -20,8 +22,6 @@ import {
   storeIsFull,
 } from '../../redis/store.js';
 import { E } from '../../spec/prelude.js';
-import { clientSocketFor } from '../../system/config/cluster-file.js';
-import type { RespStoreParts } from '../../system/real-node/serve.js';
 import type { ServiceRoles } from '../host/service-host.js';
 import type { ServiceTypes } from '../refinement/types.js';
 import {

@@ -1,8 +1,8 @@
 /** The socket of a connection's watches. */
 import { randomInt } from 'node:crypto';
+import { renewalMs } from '../../services/watch/messages.js';
+import { WatchClient } from '../../services/watch/watch-client.js';
 import { E } from '../../spec/prelude.js';
-import { renewalMs } from '../../system/service/watch/messages.js';
-import { WatchClient } from '../../system/service/watch/watch-client.js';
 import { RsmClient } from './client.js';
 import { type ClientOptions, ClientPort, membersMs, openClientTransport } from './port.js';
 

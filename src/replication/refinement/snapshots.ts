@@ -1,16 +1,16 @@
 /** Restores a new cluster, of any engine, from snapshots of an old one (docs/guides/backup-and-restore.md). */
 import { packedChargesVersion } from '../../key-value/quota.js';
-import type { WrittenCluster } from '../../refinement/definition.js';
-import { clockLeapMsMin } from '../../spec/clock-leap.js';
-import { natMax } from '../../spec/nat.js';
-import { E } from '../../spec/prelude.js';
 import type {
   Beginning,
   ClockAtSave,
   NodeThen,
   ReplicaSnapshots,
   SnapshotParts,
-} from '../../storage/snapshot-parts.js';
+} from '../../node/storage/snapshot-parts.js';
+import type { WrittenCluster } from '../../refinement/definition.js';
+import { clockLeapMsMin } from '../../spec/clock-leap.js';
+import { natMax } from '../../spec/nat.js';
+import { E } from '../../spec/prelude.js';
 import type { LogClock } from '../protocol/log-clock.js';
 import type { Machine } from '../protocol/machine.js';
 import { quorumSize, type ServiceReplica } from '../protocol/state.js';

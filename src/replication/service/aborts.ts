@@ -1,7 +1,7 @@
 /** How the log records that a request or a timer was aborted in its rehearsal, and therefore fails without running. */
 import { type AbortCause, abortCauses } from '../../refinement/call-limiter.js';
-import { jsonOf } from '../../system/service/language.js';
-import { bytesOf } from '../../system/service/machine.js';
+import { jsonOf } from '../../services/language.js';
+import { bytesOf } from '../../services/machine.js';
 import { requestDigest } from '../shared/requests.js';
 import { isManaged, type ManagedState, recordsAborts } from './state.js';
 import type { Timer, Timers } from './timers.js';

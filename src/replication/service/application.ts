@@ -1,18 +1,18 @@
 /** A user's service as an engine's application, with versions, timers, a quota and state transfer in pieces. */
 
+import { unstoredBuild } from '../../operations/builds/deployment.js';
+import { type ConfiguredBuild, definitionAt, missingCode, ServiceCode } from '../../operations/builds/service-code.js';
 import { asOneRequest } from '../../platform/signals.js';
 import { stackSlots } from '../../protocol/purity/call-stack.js';
 import { joinPiece, pieceOf, wholeOrPieceOf } from '../../protocol/values/pieces.js';
 import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
+import { type AnyService, isService } from '../../services/api.js';
+import { type Definition, definitionOf, isTimed } from '../../services/definition.js';
+import { failure, jsonOf } from '../../services/language.js';
+import { bytesOf } from '../../services/machine.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import { unstoredBuild } from '../../system/builds/deployment.js';
-import { type ConfiguredBuild, definitionAt, missingCode, ServiceCode } from '../../system/builds/service-code.js';
-import { type AnyService, isService } from '../../system/service/api.js';
-import { type Definition, definitionOf, isTimed } from '../../system/service/definition.js';
-import { failure, jsonOf } from '../../system/service/language.js';
-import { bytesOf } from '../../system/service/machine.js';
 import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../shared/application.js';
 import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';

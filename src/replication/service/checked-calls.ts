@@ -1,11 +1,12 @@
 /** Runs a service's requests and timers under the checks of purity, and fails those that are not deterministic. */
+
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { applyWords } from '../../protocol/purity/machine.js';
 import { pureStep } from '../../protocol/purity/pure.js';
+import { jsonOf } from '../../services/language.js';
+import { bytesOf } from '../../services/machine.js';
+import { failsAlone, nondeterminismFailure } from '../../services/nondeterminism.js';
 import { E } from '../../spec/prelude.js';
-import type { ServiceCode } from '../../system/builds/service-code.js';
-import { jsonOf } from '../../system/service/language.js';
-import { bytesOf } from '../../system/service/machine.js';
-import { failsAlone, nondeterminismFailure } from '../../system/service/nondeterminism.js';
 import type { AnyApplication } from '../shared/application.js';
 import { activeDefinition, fireTimers, requestOf, timersPerTickMax, withTimerFailed } from './execution.js';
 import { recorded, withReply } from './history.js';

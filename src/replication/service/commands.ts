@@ -1,10 +1,10 @@
 /** The commands by which the leader's node controls a service through the log. */
 
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { isRecursion, isStackOverflow, unoptimized, withLessStack } from '../../protocol/purity/call-stack.js';
+import { type Definition, type Executed, execute, overflowFailure } from '../../services/definition.js';
+import { reportFailure } from '../../services/failures.js';
 import { E } from '../../spec/prelude.js';
-import type { ServiceCode } from '../../system/builds/service-code.js';
-import { type Definition, type Executed, execute, overflowFailure } from '../../system/service/definition.js';
-import { reportFailure } from '../../system/service/failures.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
 import { editionsAfter, newEditions } from './edits.js';

@@ -1,9 +1,10 @@
 /** What a service does with the requests that fail outside its own code (README.md, "Failed positions"). */
+
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import type { CallLimiter, Rehearser, UserCall } from '../../refinement/call-limiter.js';
+import { failure, jsonOf } from '../../services/language.js';
+import { bytesOf } from '../../services/machine.js';
 import { E } from '../../spec/prelude.js';
-import type { ServiceCode } from '../../system/builds/service-code.js';
-import { failure, jsonOf } from '../../system/service/language.js';
-import { bytesOf } from '../../system/service/machine.js';
 import type { CallLimits, Containment, LoggedCall } from '../shared/application.js';
 import { requestDigest } from '../shared/requests.js';
 import { callKey } from './aborts.js';

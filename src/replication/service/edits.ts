@@ -1,8 +1,8 @@
 /** Edits of a service's code that keep its version, and the checks that a switch to new code must pass. */
 
-import { definitionAt, type LoadedBuild, missingCode, type ServiceCode } from '../../system/builds/service-code.js';
-import type { Definition } from '../../system/service/definition.js';
-import { invariantMistake, shapeMistake } from '../../system/service/edit-check.js';
+import { definitionAt, type LoadedBuild, missingCode, type ServiceCode } from '../../operations/builds/service-code.js';
+import type { Definition } from '../../services/definition.js';
+import { invariantMistake, shapeMistake } from '../../services/edit-check.js';
 import { codeIn, type ManagedState } from './state.js';
 
 /** How many earlier editions a rollback can return to without the checks. */

@@ -2,9 +2,10 @@
  * Limits the reads that run outside the log after their rehearsal. They meet later states, and a watched read meets
  * every one.
  */
+
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { rehearse, type UserCall } from '../../refinement/call-limiter.js';
 import { E } from '../../spec/prelude.js';
-import type { ServiceCode } from '../../system/builds/service-code.js';
 import { requestDigest } from '../shared/requests.js';
 import { callKey } from './aborts.js';
 import { isManaged, recordsAborts } from './state.js';

@@ -2,11 +2,12 @@
  * Runs requests and timers under the node's limits before they can enter the log, and discards their effects. One that
  * loops or exhausts the heap there would do so on every replica, and again in every replay.
  */
+
+import { missingCode, type ServiceCode } from '../../operations/builds/service-code.js';
 import { abortClause, type Rehearser, rehearse, type UserCall } from '../../refinement/call-limiter.js';
 import { misfitWords } from '../../refinement/service-control.js';
+import { type Executed, execute } from '../../services/definition.js';
 import { E } from '../../spec/prelude.js';
-import { missingCode, type ServiceCode } from '../../system/builds/service-code.js';
-import { type Executed, execute } from '../../system/service/definition.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax } from '../shared/requests.js';
 import { abortValue, callKey, loggedAbort, timerDigest } from './aborts.js';

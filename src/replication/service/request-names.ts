@@ -1,7 +1,7 @@
 /** Names a service's requests for the limits of keys, without running any of the user's code. */
-import type { ServiceCode } from '../../system/builds/service-code.js';
-import { requestNameIn } from '../../system/service/logged-request.js';
-import { textOf } from '../../system/service/machine.js';
+import type { ServiceCode } from '../../operations/builds/service-code.js';
+import { requestNameIn } from '../../services/logged-request.js';
+import { textOf } from '../../services/machine.js';
 import type { NamesRequests } from '../key-limits.js';
 import { activeDefinition } from './execution.js';
 

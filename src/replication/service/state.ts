@@ -1,10 +1,10 @@
 /** The replicated state of a service: its own state, and the bookkeeping around it. */
 
+import type { ActiveCode } from '../../operations/builds/deployment.js';
 import { asReloaded } from '../../protocol/purity/reloaded.js';
 import { bytesOfValue } from '../../protocol/values/footprint.js';
 import { recordingVersion } from '../../refinement/service-control.js';
 import type { ResultHistory } from '../../spec/result-history.js';
-import type { ActiveCode } from '../../system/builds/deployment.js';
 import { managedVersion, reloadsVersion } from '../shared/requests.js';
 import { noTimers, type Timers } from './timers.js';
 

@@ -2,8 +2,8 @@
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { AbortCause } from '../../refinement/call-limiter.js';
-import type { Request } from '../../system/service/api.js';
-import type { TimerChange } from '../../system/service/context.js';
+import type { Request } from '../../services/api.js';
+import type { TimerChange } from '../../services/context.js';
 
 export interface Timer {
   readonly key: string;

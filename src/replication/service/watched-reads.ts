@@ -1,12 +1,13 @@
 /** Finds out what the reply to a watched read depends on. */
+
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { asUserCall } from '../../protocol/purity/detached-errors.js';
 import { watchInheritedObjects } from '../../protocol/purity/inherited-objects.js';
+import { jsonOf } from '../../services/language.js';
+import { bytesOf } from '../../services/machine.js';
+import { type Holds, tracked } from '../../services/watch/dependencies.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import type { ServiceCode } from '../../system/builds/service-code.js';
-import { jsonOf } from '../../system/service/language.js';
-import { bytesOf } from '../../system/service/machine.js';
-import { type Holds, tracked } from '../../system/service/watch/dependencies.js';
 import { activeDefinition, requestOf } from './execution.js';
 import { readBetweenSteps } from './limited-reads.js';
 import { seenStateOf } from './state.js';

@@ -1,14 +1,14 @@
 /** The load of `ironkeel bench rsm`. */
 
-import type { Operation } from '../../harness/bench/load-clients.js';
-import { preloadRecords } from '../../harness/bench/preload.js';
-import { inTurns, startLoad } from '../../harness/bench/store-load.js';
-import { operationsOf, type StoreRequests } from '../../harness/bench/workload.js';
+import type { LoadSettings, MeasuredLoad } from '../../define/tools/bench.js';
+import type { ToolContext } from '../../define/tools/context.js';
+import { UsageError } from '../../platform/outcome.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import type { LoadSettings, MeasuredLoad } from '../../system/define/tools/bench.js';
-import type { ToolContext } from '../../system/define/tools/context.js';
-import { UsageError } from '../../system/define/tools/outcome.js';
+import type { Operation } from '../../tools/bench/load-clients.js';
+import { preloadRecords } from '../../tools/bench/preload.js';
+import { inTurns, startLoad } from '../../tools/bench/store-load.js';
+import { operationsOf, type StoreRequests } from '../../tools/bench/workload.js';
 import { etcdApplication } from '../applications.js';
 import * as rsm from '../client/client.js';
 import { decodeCount } from '../shared/applications/counter.js';

@@ -1,6 +1,7 @@
 /** The demo's workload: each client increments shared counters, and overwrites a key of its own. */
-import { demoTimeoutMs, serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
+
 import { E } from '../../spec/prelude.js';
+import { demoTimeoutMs, serviceTimeoutMs as timeoutMs } from '../../tools/service.js';
 import type { CommandError, KvClient } from '../client/client.js';
 import { ReplicatedKvLoad } from './kv-load.js';
 

@@ -1,7 +1,7 @@
 /** The base of the workloads for the key-value application. */
-import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
-import { opened, RecordedLoad } from '../../harness/recorded-load.js';
-import { serviceTimeoutMs } from '../../harness/service.js';
+import type { ProcessCluster } from '../../tools/processes/process-cluster.js';
+import { opened, RecordedLoad } from '../../tools/recorded-load.js';
+import { serviceTimeoutMs } from '../../tools/service.js';
 import { KvClient, RsmClient } from '../client/client.js';
 
 /** A recorded load on a cluster of any engine. */

@@ -1,9 +1,9 @@
 /** Finds the leader of a cluster of real processes. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeProcess } from '../../harness/processes/node-process.js';
-import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import type { NodeProcess } from '../../tools/processes/node-process.js';
+import type { ProcessCluster } from '../../tools/processes/process-cluster.js';
 import * as rsm from '../client/client.js';
 import { ballotOrd } from '../shared/messages.js';
 

@@ -1,12 +1,12 @@
 /** Short-lived clients that cover a replica's main paths: writes, reads that bypass the log, and transactions. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { callOf, resultOf } from '../../checks/key-value/recorded.js';
 import type { CallId } from '../../checks/linearizability/index.js';
-import { serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
+import { bytesOf } from '../../define/tools/answer.js';
 import { textOfKey } from '../../key-value/commands.js';
-import { callOf, resultOf } from '../../key-value/recorded.js';
 import { E } from '../../spec/prelude.js';
-import { bytesOf } from '../../system/define/tools/answer.js';
+import { serviceTimeoutMs as timeoutMs } from '../../tools/service.js';
 import type * as rsm from '../client/client.js';
 import type { KvKeyCommand, KvKeyReply } from '../shared/applications/kv.js';
 import { ReplicatedKvLoad } from './kv-load.js';

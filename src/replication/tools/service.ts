@@ -1,7 +1,8 @@
 /** An engine's clients in `ironkeel plants --everywhere`. */
-import { judgeHistory, lostIncrements } from '../../harness/service.js';
-import type { ToolContext } from '../../system/define/tools/context.js';
-import type { RunningService } from '../../system/define/tools/service.js';
+
+import type { ToolContext } from '../../define/tools/context.js';
+import type { RunningService } from '../../define/tools/service.js';
+import { judgeHistory, lostIncrements } from '../../tools/service.js';
 import { RsmLoad } from './mixed-load.js';
 
 /** A service on a busy machine needs time to settle. */

@@ -1,6 +1,6 @@
 /** An engine's additions to the command line. Loads are imported on demand, so that `client` starts quickly. */
-import type { BenchTool } from '../../system/define/tools/bench.js';
-import type { SystemTools } from '../../system/define/tools/tools.js';
+import type { BenchTool } from '../../define/tools/bench.js';
+import type { SystemTools } from '../../define/tools/tools.js';
 import { defaultServiceParameters } from '../shared/configuration.js';
 import { engineOperations, store } from './client.js';
 

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readTextFile } from '../../text/file.js';
-import { fileKinds } from '../../text/limits.js';
-import { TextError } from '../../text/text-error.js';
+import { readTextFile } from '../../platform/text/file.js';
+import { fileKinds } from '../../platform/text/limits.js';
+import { TextError } from '../../platform/text/text-error.js';
 import { optionalModules, standardModules } from '../library/modules.js';
 import type { BuiltInModule } from '../library/native.js';
 import type { Weakenings } from '../pluscal/program/weaken.js';

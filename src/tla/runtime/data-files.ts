@@ -1,11 +1,11 @@
 /** Reads JSON, NDJSON and text files as TLA+ values. */
 
-import { decodeChunks } from '../../text/decode.js';
-import { fileChunks } from '../../text/file.js';
-import { JsonReader } from '../../text/json.js';
-import { fileKinds } from '../../text/limits.js';
-import { Scanner } from '../../text/scanner.js';
-import { TextError } from '../../text/text-error.js';
+import { decodeChunks } from '../../platform/text/decode.js';
+import { fileChunks } from '../../platform/text/file.js';
+import { JsonReader } from '../../platform/text/json.js';
+import { fileKinds } from '../../platform/text/limits.js';
+import { Scanner } from '../../platform/text/scanner.js';
+import { TextError } from '../../platform/text/text-error.js';
 import type { Atoms } from '../values/atoms.js';
 import { recordOf, sequenceOf } from '../values/functions.js';
 import { reserveValue, type Value, ValueError } from '../values/value.js';

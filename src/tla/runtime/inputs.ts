@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, extname, isAbsolute, join, resolve, sep } from 'node:path';
-import { dataExtensions } from '../../text/limits.js';
+import { dataExtensions } from '../../platform/text/limits.js';
 import type { Atoms } from '../values/atoms.js';
 import { asSequence } from '../values/expect.js';
 import { apply } from '../values/functions.js';

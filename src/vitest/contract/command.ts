@@ -1,7 +1,7 @@
 /** Runs `ironkeel` commands in the test's process, which saves the start of a new process for each. */
 import { vi } from 'vitest';
 import { runCommand } from '../../cli/main.js';
-import { environmentFlagsSwitch } from '../../harness/processes/environment.js';
+import { environmentFlagsSwitch } from '../../tools/processes/environment.js';
 
 /** The object that a command prints with `--json`. */
 export type CommandResult = Readonly<Record<string, unknown>>;

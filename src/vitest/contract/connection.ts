@@ -2,15 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { connect } from '../../connect/connect.js';
-import type { Connection } from '../../connect/connection.js';
-import { watch } from '../../connect/watch.js';
-import type { NodeProcess } from '../../harness/processes/node-process.js';
-import { serviceNamed } from '../../registry/subject.js';
+import { connect } from '../../cluster/connect/connect.js';
+import type { Connection } from '../../cluster/connect/connection.js';
+import { watch } from '../../cluster/connect/watch.js';
+import { serviceNamed } from '../../cluster/registry/subject.js';
+import { wordsOf } from '../../define/clients/ask-words.js';
+import { definitionOf } from '../../services/definition.js';
+import { exampleLines } from '../../services/workload.js';
 import { E } from '../../spec/prelude.js';
-import { wordsOf } from '../../system/define/clients/ask-words.js';
-import { definitionOf } from '../../system/service/definition.js';
-import { exampleLines } from '../../system/service/workload.js';
+import type { NodeProcess } from '../../tools/processes/node-process.js';
 import { type ContractCluster, eventually, patienceMs } from './cluster.js';
 
 const key = 'contract:connection';

@@ -1,8 +1,8 @@
 /** The contract's check of deadlines: a write that the nodes read after its client timed out has no effect. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { loadCluster } from '../../registry/cluster-config.js';
-import { contextOf } from '../../registry/tool-context.js';
+import { loadCluster } from '../../cluster/registry/cluster-config.js';
+import { contextOf } from '../../cluster/registry/tool-context.js';
 import { E } from '../../spec/prelude.js';
 import { type ContractCluster, eventually } from './cluster.js';
 import { DelayingNetwork } from './delaying-network.js';

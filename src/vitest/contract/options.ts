@@ -1,5 +1,5 @@
 /** The options of `contractSuite`. */
-import type { Capability } from '../../system/define/capabilities.js';
+import type { Capability } from '../../define/capabilities.js';
 
 /** One call of a workload. */
 export interface ContractRound {

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeProcess } from '../../harness/processes/node-process.js';
+import type { NodeProcess } from '../../tools/processes/node-process.js';
 
 const exchange = async ({ id, respPort }: NodeProcess, request: string): Promise<string> => {
   if (respPort === undefined) throw new Error(`node ${id} has no Redis gateway`);

@@ -1,14 +1,14 @@
 /** The system that the contract tests, with the settings and the workload of its cluster. */
 import { expect } from 'vitest';
-import { serviceNamed, subjectNamed } from '../../registry/subject.js';
-import { configuredName, systemNamed } from '../../registry/systems.js';
-import type { Capability } from '../../system/define/capabilities.js';
-import { wordsOf } from '../../system/define/clients/ask-words.js';
-import type { System } from '../../system/define/define-system.js';
-import type { StoreTool } from '../../system/define/tools/store.js';
-import { placeFrom } from '../../system/modules/modules.js';
-import { definitionOf } from '../../system/service/definition.js';
-import { exampleLines } from '../../system/service/workload.js';
+import { serviceNamed, subjectNamed } from '../../cluster/registry/subject.js';
+import { configuredName, systemNamed } from '../../cluster/registry/systems.js';
+import type { Capability } from '../../define/capabilities.js';
+import { wordsOf } from '../../define/clients/ask-words.js';
+import type { System } from '../../define/define-system.js';
+import type { StoreTool } from '../../define/tools/store.js';
+import { definitionOf } from '../../services/definition.js';
+import { placeFrom } from '../../services/modules/modules.js';
+import { exampleLines } from '../../services/workload.js';
 import type { ContractOptions, ContractRound } from './options.js';
 
 /** A system and its options, with defaults filled in. */

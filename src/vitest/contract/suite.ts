@@ -1,6 +1,6 @@
 /** Declares the contract's tests for one system. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import type { Capability } from '../../system/define/capabilities.js';
+import type { Capability } from '../../define/capabilities.js';
 import { audit, capabilityChecks, recovery } from './checks.js';
 import { ContractCluster, patienceMs } from './cluster.js';
 import type { ContractOptions } from './options.js';

@@ -1,16 +1,16 @@
 /** Adds hosts to an IronKV cluster, and removes them after moving their ranges (README.md, "What clients add"). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
-import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { groupNameOf } from '../../../src/spec/groups.js';
-import { E } from '../../../src/spec/prelude.js';
 import type {
   ChangeEnd,
   MemberChange,
   MembershipAdmin,
   MembershipView,
-} from '../../../src/system/admin/membership-admin.js';
-import { type ClusterConfig, clientSocketFor } from '../../../src/system/config/cluster-file.js';
+} from '../../../src/operations/admin/membership-admin.js';
+import { type ClusterConfig, clientSocketFor } from '../../../src/operations/config/cluster-file.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
+import { E } from '../../../src/spec/prelude.js';
 import type { MemberRefusal, MemberVerdict } from '../shared/messages.js';
 import { Administrator, type AdministratorOptions } from './administrator.js';
 import { drain, drainObstacle } from './balance/drain.js';

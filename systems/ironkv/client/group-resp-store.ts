@@ -2,13 +2,14 @@
  * The Redis gateway of a member of a replicated group. It is an ordinary client of all groups, its own included,
  * because the node in its process may be a follower whose state lags.
  */
+
+import { clientSocketFor } from '../../../src/operations/config/cluster-file.js';
+import { groupMembersOf } from '../../../src/operations/config/groups.js';
+import type { RespStoreParts } from '../../../src/operations/real-node/serve.js';
 import type { RespStore } from '../../../src/redis/store.js';
 import type { HostTypes } from '../../../src/refinement/system-types.js';
 import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import { clientSocketFor } from '../../../src/system/config/cluster-file.js';
-import { groupMembersOf } from '../../../src/system/config/groups.js';
-import type { RespStoreParts } from '../../../src/system/real-node/serve.js';
 import { bulkVersion } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
 import { keySnapshotVersion } from '../shared/key-snapshots.js';

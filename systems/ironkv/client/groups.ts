@@ -7,11 +7,11 @@ import { type GroupMessage, groupSchema } from '../../../src/network/codec/group
 import { joinSchemas } from '../../../src/network/codec/join.js';
 import { codecOf } from '../../../src/network/codec/message-codec.js';
 import type { Transport } from '../../../src/network/transport.js';
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
+import { groupMembersOf, hostsOf, replicatedName } from '../../../src/operations/config/groups.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress, isGroupName } from '../../../src/spec/groups.js';
 import type { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
-import { groupMembersOf, hostsOf, replicatedName } from '../../../src/system/config/groups.js';
 import { type KvMessage, kvSchema } from '../shared/messages.js';
 
 /** The hosts of a cluster. With `groups`, they are the groups' addresses. */

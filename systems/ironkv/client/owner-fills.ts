@@ -1,8 +1,9 @@
 /** Gives a gateway's store the figures for `INFO shards` and `INFO keyspace`. */
+
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
 import type { OwnerFill, StoreWithFills } from '../../../src/redis/owner-fills.js';
 import type { RespStore } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
 import { Surveyor } from './balance/surveyor.js';
 
 const askFills = async (config: ClusterConfig): Promise<readonly OwnerFill[]> => {
@@ -14,7 +15,7 @@ const reportTimeoutMs = 1000;
 
 /** The members of a group hold the same keys, and the leader's copy is the most recent. */
 const countKeysWithTtl = async (config: ClusterConfig): Promise<number> => {
-  const { ClusterMonitor } = await import('../../../src/system/monitoring/cluster-monitor.js');
+  const { ClusterMonitor } = await import('../../../src/tools/status/cluster-monitor.js');
   const opened = await ClusterMonitor.open(config, { userData: false });
   if (E.isLeft(opened)) return 0;
   const { nodes } = await opened.right.poll(reportTimeoutMs).finally(() => opened.right.close());

@@ -1,6 +1,7 @@
 /** Records a client's calls and results for the `table` linearizability model (docs/linearizability.md). */
+
+import { callOf, textIn } from '../../../src/checks/key-value/recorded.js';
 import type { Call, HistoryRecorder, Result } from '../../../src/checks/linearizability/index.js';
-import { callOf, textIn } from '../../../src/key-value/recorded.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { KeyCommand, When } from '../shared/commands.js';
 import type { KvStoreClient, RequestError, RequestOptions } from './client.js';

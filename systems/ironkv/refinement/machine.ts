@@ -2,7 +2,7 @@
  * Relates the state machine of a replicated host to IronKV's protocol, by reusing the abstraction function of the
  * unreplicated host.
  */
-import { projectedComponent } from '../../../src/compose/refinement.js';
+import { projectedComponent } from '../../../src/define/compose/refinement.js';
 import type { HostedMachine } from '../../raft/public/transformer.js';
 import type { KvHost } from '../host/host.js';
 import { KvMachine } from '../host/machine.js';

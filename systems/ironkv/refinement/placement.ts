@@ -3,7 +3,7 @@
  * replaced, so the map of a named placement must never change.
  */
 import { entryBytes } from '../../../src/key-value/quota.js';
-import type { Placement, PlacementRequest } from '../../../src/storage/snapshot-parts.js';
+import type { Placement, PlacementRequest } from '../../../src/node/storage/snapshot-parts.js';
 import { type DelegationMap, initialMap, type MapEntry, ownerOf } from '../protocol/delegation-map.js';
 import type { HostState } from '../protocol/protocol.js';
 import { boundBefore, splitTagsOf, tagPrefixOf } from '../shared/tags.js';

@@ -3,11 +3,6 @@
  * moved between the snapshots, so each range is taken from its newest copy.
  */
 
-import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
-import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
-import type { WrittenCluster } from '../../../src/refinement/definition.js';
-import { groupNameOf } from '../../../src/spec/groups.js';
-import { E } from '../../../src/spec/prelude.js';
 import {
   type Beginning,
   type ClockAtSave,
@@ -16,7 +11,12 @@ import {
   restoredBy,
   type SnapshotParts,
   type StaleRange,
-} from '../../../src/storage/snapshot-parts.js';
+} from '../../../src/node/storage/snapshot-parts.js';
+import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import type { WrittenCluster } from '../../../src/refinement/definition.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
+import { E } from '../../../src/spec/prelude.js';
 import { withoutKeys } from '../protocol/contents.js';
 import type { DelegationMap } from '../protocol/delegation-map.js';
 import { type HostState, type KeyRange, ownerOf, ttlTime } from '../protocol/protocol.js';

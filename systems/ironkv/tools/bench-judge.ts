@@ -3,14 +3,14 @@
  * synthetic requests to a host and its judge in one process, without sockets.
  */
 
+import type { ToolResult } from '../../../src/define/tools/answer.js';
+import { table } from '../../../src/define/tools/table.js';
 import { PhasedStepIo } from '../../../src/host/step/phased-step-io.js';
 import { Inbox } from '../../../src/network/inbox.js';
 import { HostJudge } from '../../../src/refinement/host/host-judge.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ToolResult } from '../../../src/system/define/tools/answer.js';
-import { table } from '../../../src/system/define/tools/table.js';
 import { type KvAction, KvHost } from '../host/host.js';
 import { ironkvDefinition, type KvTypes } from '../refinement/host.js';
 import { kvConfiguration } from '../shared/configuration.js';

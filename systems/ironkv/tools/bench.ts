@@ -1,13 +1,13 @@
 /** The load of `ironkeel bench kv`. */
 
-import type { Operation } from '../../../src/harness/bench/load-clients.js';
-import { preloadRecords } from '../../../src/harness/bench/preload.js';
-import { inTurns, startLoad } from '../../../src/harness/bench/store-load.js';
-import { operationsOf, type StoreRequests } from '../../../src/harness/bench/workload.js';
+import type { LoadSettings, MeasuredLoad } from '../../../src/define/tools/bench.js';
+import type { ToolContext } from '../../../src/define/tools/context.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { LoadSettings, MeasuredLoad } from '../../../src/system/define/tools/bench.js';
-import type { ToolContext } from '../../../src/system/define/tools/context.js';
+import type { Operation } from '../../../src/tools/bench/load-clients.js';
+import { preloadRecords } from '../../../src/tools/bench/preload.js';
+import { inTurns, startLoad } from '../../../src/tools/bench/store-load.js';
+import { operationsOf, type StoreRequests } from '../../../src/tools/bench/workload.js';
 import * as kv from '../client/client.js';
 import { addressingOf } from '../client/groups.js';
 import type { Command } from '../shared/commands.js';

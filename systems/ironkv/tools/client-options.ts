@@ -1,7 +1,7 @@
 /** Client options from a cluster configuration. */
 
+import { type ClusterConfig, clientSocketFor } from '../../../src/operations/config/cluster-file.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
-import { type ClusterConfig, clientSocketFor } from '../../../src/system/config/cluster-file.js';
 import type { AdministratorOptions } from '../client/administrator.js';
 import { addressingOf } from '../client/groups.js';
 import { defaultParameters } from '../shared/configuration.js';

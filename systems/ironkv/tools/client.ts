@@ -1,14 +1,15 @@
 /** IronKV's key-value and admin operations for `ironkeel client`. */
+
+import { type ToolResult, withClient } from '../../../src/define/tools/answer.js';
+import type { ToolContext } from '../../../src/define/tools/context.js';
+import type { ClientOperations, OperationContext } from '../../../src/define/tools/operations.js';
+import { administratorRefusal } from '../../../src/define/tools/refused-key.js';
+import type { StoreClient, StoreTool } from '../../../src/define/tools/store.js';
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
+import { exitCodes, UsageError } from '../../../src/platform/outcome.js';
 import { type EndPoint, parseEndPoint } from '../../../src/spec/endpoint.js';
 import { groupsOf, type NodeGroup } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
-import { type ToolResult, withClient } from '../../../src/system/define/tools/answer.js';
-import type { ToolContext } from '../../../src/system/define/tools/context.js';
-import type { ClientOperations, OperationContext } from '../../../src/system/define/tools/operations.js';
-import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
-import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
-import type { StoreClient, StoreTool } from '../../../src/system/define/tools/store.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
 

@@ -1,5 +1,5 @@
 /** The command-line tools of replicated IronKV. They are IronKV's own, and treat each group as a host. */
-import type { BenchTool } from '../../../src/system/define/tools/bench.js';
+import type { BenchTool } from '../../../src/define/tools/bench.js';
 
 export { commands, operations, shards, status, store } from './tools.js';
 

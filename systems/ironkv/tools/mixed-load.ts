@@ -3,8 +3,8 @@
  * on a few contended keys, called notes.
  */
 
-import { opened, RecordedLoad } from '../../../src/harness/recorded-load.js';
 import { E } from '../../../src/spec/prelude.js';
+import { opened, RecordedLoad } from '../../../src/tools/recorded-load.js';
 import * as kv from '../client/client.js';
 import { RecordedKvStore } from '../client/recorded.js';
 

@@ -7,11 +7,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type HistoryVerdict, jsonHistory } from '../../../src/checks/linearizability/index.js';
-import type { History } from '../../../src/harness/history.js';
-import { ProcessCluster, totalsOf } from '../../../src/harness/processes/process-cluster.js';
-import { awaitReplies, demoTimeoutMs } from '../../../src/harness/service.js';
+import { exitCodes } from '../../../src/platform/outcome.js';
 import { E } from '../../../src/spec/prelude.js';
-import { exitCodes } from '../../../src/system/define/tools/outcome.js';
+import type { History } from '../../../src/tools/history.js';
+import { ProcessCluster, totalsOf } from '../../../src/tools/processes/process-cluster.js';
+import { awaitReplies, demoTimeoutMs } from '../../../src/tools/service.js';
 import * as kv from '../client/client.js';
 import { bytesOf, KvLoad, keyOf, keysCount, kvClients } from './mixed-load.js';
 

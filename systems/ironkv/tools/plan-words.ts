@@ -1,8 +1,8 @@
 /** Formats the rebalancer's measurements and plans, as text and as JSON. */
 
-import { keyText } from '../../../src/system/define/tools/answer.js';
-import { table } from '../../../src/system/define/tools/table.js';
-import { byteWords, quotaWords } from '../../../src/system/monitoring/byte-words.js';
+import { keyText } from '../../../src/define/tools/answer.js';
+import { table } from '../../../src/define/tools/table.js';
+import { byteWords, quotaWords } from '../../../src/tools/status/byte-words.js';
 import { type Observation, requestsIn, spanOf } from '../client/balance/by-load.js';
 import { contains, type Move, type Owner, type Span, sumOf } from '../client/balance/owners.js';
 import type { Survey } from '../client/balance/surveyor.js';

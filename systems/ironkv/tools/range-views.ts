@@ -1,7 +1,7 @@
 /** Every range of keys with its owner, also while that owner is silent or the range moves. Pure. */
 
-import { keyText } from '../../../src/system/define/tools/answer.js';
-import type { RangeView, ShardsView } from '../../../src/system/define/tools/shards-view.js';
+import { keyText } from '../../../src/define/tools/answer.js';
+import type { RangeView, ShardsView } from '../../../src/define/tools/shards-view.js';
 import { coverageOf, movesUnderWay, movingSpans, silentHosts } from '../client/coverage.js';
 import type { HostStatus } from '../client/status.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';

@@ -1,9 +1,9 @@
 /** Formats a cluster's ranges and their load, as tables and as JSON. */
 
+import { keyText } from '../../../src/define/tools/answer.js';
+import { table } from '../../../src/define/tools/table.js';
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
-import { keyText } from '../../../src/system/define/tools/answer.js';
-import { table } from '../../../src/system/define/tools/table.js';
 import * as kv from '../client/client.js';
 import { withWholeTags } from '../client/rebalance.js';
 

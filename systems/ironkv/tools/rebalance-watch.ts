@@ -1,10 +1,10 @@
 /** `ironkeel rebalance --watch`. It stores nothing, and hosts finish accepted moves, so it is safe to kill. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { CommandContext } from '../../../src/define/tools/commands.js';
+import { administratorRefusal } from '../../../src/define/tools/refused-key.js';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
+import { UsageError } from '../../../src/platform/outcome.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { CommandContext } from '../../../src/system/define/tools/commands.js';
-import { UsageError } from '../../../src/system/define/tools/outcome.js';
-import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
 import { Administrator } from '../client/administrator.js';
 import type { Observation } from '../client/balance/by-load.js';
 import { OwnCuts } from '../client/balance/by-tag.js';

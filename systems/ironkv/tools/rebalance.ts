@@ -1,12 +1,12 @@
 /** `ironkeel rebalance`: measures IronKV's ranges, proposes moves, and makes them with `--apply`. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ToolResult } from '../../../src/define/tools/answer.js';
+import { type CommandContext, defineCommand } from '../../../src/define/tools/commands.js';
+import { administratorRefusal } from '../../../src/define/tools/refused-key.js';
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
+import { exitCodes, UsageError } from '../../../src/platform/outcome.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
-import type { ToolResult } from '../../../src/system/define/tools/answer.js';
-import { type CommandContext, defineCommand } from '../../../src/system/define/tools/commands.js';
-import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
-import { administratorRefusal } from '../../../src/system/define/tools/refused-key.js';
 import type { Administrator } from '../client/administrator.js';
 import type { Observation } from '../client/balance/by-load.js';
 import { carryOut } from '../client/balance/carry-out.js';

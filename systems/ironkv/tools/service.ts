@@ -1,10 +1,11 @@
 /** The clients of IronKV in `ironkeel plants --everywhere`, and an administrator that keeps moving a range. */
-import { freePorts, releasePorts } from '../../../src/harness/processes/free-ports.js';
-import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../../src/harness/service.js';
+
+import type { ToolContext } from '../../../src/define/tools/context.js';
+import type { RunningService } from '../../../src/define/tools/service.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ToolContext } from '../../../src/system/define/tools/context.js';
-import type { RunningService } from '../../../src/system/define/tools/service.js';
+import { freePorts, releasePorts } from '../../../src/tools/processes/free-ports.js';
+import { judgeHistory, lostIncrements, serviceTimeoutMs } from '../../../src/tools/service.js';
 import * as kv from '../client/client.js';
 import { bytesOf, KvLoad, keyOf, keysCount } from './mixed-load.js';
 

@@ -1,9 +1,9 @@
 /** IronKV's ranges, their owners and the moves between hosts, for the dashboard and the verdict of `status`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { groupContactsOf } from '../../../src/client/group-transport.js';
+import type { ShardsTool } from '../../../src/define/tools/shards.js';
+import { UsageError } from '../../../src/platform/outcome.js';
 import { E } from '../../../src/spec/prelude.js';
-import { UsageError } from '../../../src/system/define/tools/outcome.js';
-import type { ShardsTool } from '../../../src/system/define/tools/shards.js';
 import { coverageOf, silentHosts } from '../client/coverage.js';
 import { openClientTransport } from '../client/port.js';
 import { type HostStatus, statusOver } from '../client/status.js';

@@ -1,14 +1,14 @@
 /** `ironkeel status` for IronKV: its ranges, and whether exactly one host serves each key. There is no quorum. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterStatus } from '../../../src/define/tools/cluster-status.js';
+import { table } from '../../../src/define/tools/table.js';
+import type { StatusFields } from '../../../src/operations/admin/status.js';
+import type { ClusterConfig } from '../../../src/operations/config/cluster-file.js';
+import { hostsOf } from '../../../src/operations/config/groups.js';
+import { exitCodes, UsageError } from '../../../src/platform/outcome.js';
 import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { StatusFields } from '../../../src/system/admin/status.js';
-import type { ClusterConfig } from '../../../src/system/config/cluster-file.js';
-import { hostsOf } from '../../../src/system/config/groups.js';
-import type { ClusterStatus } from '../../../src/system/define/tools/cluster-status.js';
-import { exitCodes, UsageError } from '../../../src/system/define/tools/outcome.js';
-import { table } from '../../../src/system/define/tools/table.js';
 import * as kv from '../client/client.js';
 import { ownedParts } from '../client/coverage.js';
 import { staysSplit } from '../client/moving-tags.js';

@@ -1,7 +1,7 @@
 /** IronKV's command-line tools. Load generators are imported on demand, so that `client` starts quickly. */
-import type { BenchTool } from '../../../src/system/define/tools/bench.js';
-import type { StatusTool } from '../../../src/system/define/tools/cluster-status.js';
-import type { ServiceTool } from '../../../src/system/define/tools/service.js';
+import type { BenchTool } from '../../../src/define/tools/bench.js';
+import type { StatusTool } from '../../../src/define/tools/cluster-status.js';
+import type { ServiceTool } from '../../../src/define/tools/service.js';
 import { rebalance } from './rebalance.js';
 import { kvStatus } from './status.js';
 

@@ -4,12 +4,12 @@
  * Made Simple, phase 1b), and therefore every acknowledged write.
  */
 
+import type { NodeThen, SnapshotParts } from '../../../src/node/storage/snapshot-parts.js';
 import { batchIn, type Machine, ran } from '../../../src/replication/protocol/machine.js';
 import { below } from '../../../src/replication/protocol/transfer.js';
 import { serviceSnapshots } from '../../../src/replication/refinement/snapshots.js';
 import type { Configuration } from '../../../src/replication/shared/configuration.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { NodeThen, SnapshotParts } from '../../../src/storage/snapshot-parts.js';
 import type { Replica, Vote } from '../protocol/protocol.js';
 import { ballotOrder, configurationIn } from './history/history.js';
 

@@ -3,6 +3,8 @@
  * state. It runs in one process without sockets, and synthesizes a follower's votes and heartbeats.
  */
 
+import type { ToolResult } from '../../../src/define/tools/answer.js';
+import { table } from '../../../src/define/tools/table.js';
 import { PhasedStepIo } from '../../../src/host/step/phased-step-io.js';
 import type { StepRecord } from '../../../src/host/step/step-io.js';
 import { Inbox } from '../../../src/network/inbox.js';
@@ -13,8 +15,6 @@ import { encodeCommand, type KvState } from '../../../src/replication/shared/app
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ToolResult } from '../../../src/system/define/tools/answer.js';
-import { table } from '../../../src/system/define/tools/table.js';
 import { type ReplicaAction, ReplicaHost } from '../host/host.js';
 import { ironrsmDefinition } from '../refinement/host.js';
 import type { RsmTypes } from '../refinement/types.js';

@@ -1,5 +1,5 @@
 /** The clients of `ironkeel plants --everywhere`. They append entries and ask for the tail. */
-import { newHistory, type ServiceTool } from '../../../src/harness/index.js';
+
 import {
   type Call,
   type ClusterConfig,
@@ -9,6 +9,7 @@ import {
   O,
   type Result,
 } from '../../../src/index.js';
+import { newHistory, type ServiceTool } from '../../../src/tools/index.js';
 import { LogClient } from '../client.js';
 
 const clientCount = 3;

@@ -1,6 +1,7 @@
 /** The load of `ironkeel bench wormspace`: writes with a segment's token, and trims behind them. */
-import { type BenchTool, startRequests } from '../../../src/harness/index.js';
+
 import { E } from '../../../src/host/index.js';
+import { type BenchTool, startRequests } from '../../../src/tools/index.js';
 import { type RegisterReply, WormSpaceClient } from '../client/client.js';
 import { addressOf, segmentSize } from '../shared/addresses.js';
 import type { Token } from '../shared/tokens.js';

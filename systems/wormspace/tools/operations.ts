@@ -1,4 +1,6 @@
 /** The operations of `ironkeel client`. No token outlives an operation. */
+
+import { E } from '../../../src/host/index.js';
 import {
   type ClientOperation,
   type ClientOperations,
@@ -10,8 +12,7 @@ import {
   toolResultOf,
   UsageError,
   withSharedClient,
-} from '../../../src/harness/index.js';
-import { E } from '../../../src/host/index.js';
+} from '../../../src/tools/index.js';
 import { WormSpaceClient } from '../client/client.js';
 import { addressMax, segmentMax, segmentOf } from '../shared/addresses.js';
 

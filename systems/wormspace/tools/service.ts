@@ -1,8 +1,9 @@
 /**
  * The clients of `ironkeel plants --everywhere`. They race for registers, and record a history of the key-value model.
  */
-import { judgeHistory, newHistory, type ServiceTool } from '../../../src/harness/index.js';
+
 import { E } from '../../../src/host/index.js';
+import { judgeHistory, newHistory, type ServiceTool } from '../../../src/tools/index.js';
 import { WormSpaceClient } from '../client/client.js';
 import { addressOf, firstSegmentOf } from '../shared/addresses.js';
 import type { Token } from '../shared/tokens.js';

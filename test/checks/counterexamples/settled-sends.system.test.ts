@@ -1,10 +1,10 @@
 /** Recording a run must not change it, also where hosts send before their step is on disk. */
 import { expect, it } from 'vitest';
-import { traceProblemOf } from '../../../src/campaign/plants/trace-check.js';
 import { counterexamplesOf } from '../../../src/checks/counterexamples/counterexamples.js';
 import { Recorder } from '../../../src/checks/counterexamples/recorder.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { E } from '../../../src/spec/prelude.js';
+import { traceProblemOf } from '../../../src/tools/campaign/plants/trace-check.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
 import type { RsmTypes } from '../../../systems/ironrsm/refinement/types.js';
 

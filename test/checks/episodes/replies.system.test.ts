@@ -6,10 +6,10 @@ import { election } from '../../../examples/election/system.js';
 import { readCounterexample, writeCounterexample } from '../../../src/checks/counterexamples/counterexample.js';
 import { counterexampleOf } from '../../../src/checks/episodes/finding.js';
 import { searchEpisodes } from '../../../src/checks/episodes/search.js';
+import { systemOf, type TypedSystem } from '../../../src/define/define-system.js';
+import { seqNum } from '../../../src/define/transformers/index.js';
 import type { ActionTypes } from '../../../src/refinement/definition.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
-import { systemOf, type TypedSystem } from '../../../src/system/define/define-system.js';
-import { seqNum } from '../../../src/transformers/index.js';
 import { must } from '../../upgrade/fixtures.js';
 import { copier } from './copier.js';
 

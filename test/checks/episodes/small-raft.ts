@@ -1,6 +1,7 @@
 /** A small Raft as a user might write it, with a periodic tick, and optionally with one well-known mistake. */
+
+import { type HandlerContext, handlers } from '../../../src/define/transformers/index.js';
 import { type EndPoint, messagesOf, PersistentMap, S, service, type TypeOf } from '../../../src/index.js';
-import { type HandlerContext, handlers } from '../../../src/transformers/index.js';
 
 export const mistakes = [
   'forgets its vote in a restart',

@@ -1,10 +1,10 @@
 /** The model checker under each network, and the time limit of random walks. */
 import { describe, expect, it } from 'vitest';
 import { explore, randomWalks, sometimes } from '../../../src/checks/explorer/index.js';
+import { handlers } from '../../../src/define/transformers/index.js';
 import { schema } from '../../../src/network/codec/schema.js';
 import { type NetworkName, networks } from '../../../src/protocol/network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
-import { handlers } from '../../../src/transformers/index.js';
 
 const [a, b, c] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1'), endPoint('10.0.0.3:1')];
 

@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest';
 import { ClientRequests } from '../../../src/checks/explorer/client-requests.js';
 import { explore, randomWalks } from '../../../src/checks/explorer/index.js';
 import { scopeLines } from '../../../src/cli/commands/explore/scope-lines.js';
+import { seqNum } from '../../../src/define/transformers/index.js';
 import { E, type ExplorationEntry, endPoint, type System } from '../../../src/index.js';
-import { seqNum } from '../../../src/transformers/index.js';
 import { readingLocally, redirecting, registerClients, registerWith } from '../sample-services.js';
 
 const modelOf = (system: System) => (system.explorations[system.name] as ExplorationEntry).make(2, 4, 0);

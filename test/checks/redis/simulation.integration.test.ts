@@ -6,7 +6,7 @@ import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { withoutLiveness } from '../../../src/checks/simulator/self-tests/optional-checks.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { GatewaySessions } from '../../../src/client/gateway-sessions.js';
-import { loadSystem } from '../../../src/registry/systems.js';
+import { loadSystem } from '../../../src/cluster/registry/systems.js';
 import { campaignOnly, sized } from '../../campaign-size.js';
 import type { AnySystem } from '../../upgrade/behavior.js';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { BootstrapRecord } from '../../../src/bootstrap/messages.js';
 import { BootstrapChecker, type LivingNode } from '../../../src/checks/simulator/checkers/bootstrap.js';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
+import type { BootstrapRecord } from '../../../src/node/bootstrap/messages.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { sized } from '../../campaign-size.js';

@@ -6,8 +6,8 @@ import { StoreChecks } from '../../../src/checks/simulator/checkers/store-checks
 import { tryClusterChecks } from '../../../src/checks/simulator/self-tests/cluster-checks.js';
 import { runOf, tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
+import { loadSystem } from '../../../src/cluster/registry/systems.js';
 import { EtcdMonitor } from '../../../src/etcd/checks/monitor.js';
-import { loadSystem } from '../../../src/registry/systems.js';
 import { KvModelCheck } from '../../../src/replication/checks/simulation/kv-model.js';
 import { holds } from '../../../src/spec/check.js';
 import { campaignOnly } from '../../campaign-size.js';

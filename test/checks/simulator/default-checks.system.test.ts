@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type CheckExceptions, type FaultName, simulate } from '../../../src/checks/index.js';
 import { defaultDifferentialTests } from '../../../src/checks/simulator/differential/default-tests.js';
+import { reliable } from '../../../src/define/transformers/index.js';
 import { type Hosted, O, systemOf } from '../../../src/index.js';
-import { reliable } from '../../../src/transformers/index.js';
 import { LockHost } from '../../../systems/lock/host.js';
 import * as hosted from '../../../systems/lock/refinement.js';
 import { lockSimulation } from '../../../systems/lock/simulation.js';

@@ -7,7 +7,7 @@ import { scopeLines } from '../../../src/cli/commands/simulate/coverage-lines.js
 import { exitCodeOf } from '../../../src/cli/commands/simulate.js';
 import { E, endPoint, type System, violated } from '../../../src/index.js';
 import { Random } from '../../../src/platform/random.js';
-import { violationWords } from '../../../src/system/monitoring/violation-words.js';
+import { violationWords } from '../../../src/tools/status/violation-words.js';
 import { vard } from '../../../systems/vard/system.js';
 import { liveUnder, readingLocally, redirecting, registerClients, registerWith } from '../sample-services.js';
 import { counterSystem } from './counter.js';

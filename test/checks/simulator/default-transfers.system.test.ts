@@ -1,7 +1,7 @@
 /** Default runs transfer leadership, also in a system that wraps another. */
 import { expect, it } from 'vitest';
+import { systemNamed } from '../../../src/cluster/registry/systems.js';
 import { Random } from '../../../src/platform/random.js';
-import { systemNamed } from '../../../src/registry/systems.js';
 
 it.each(['ironrsm', 'raft', 'vard', 'wormpaxos', 'ironkv-replicated'])('%s', async (name) => {
   const { draw } = await (await systemNamed(name)).simulated();

@@ -1,10 +1,10 @@
 /** In a system without replicas, a node whose disk has lost durable data stays down. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Witness } from '../../../src/bootstrap/rollback-witness.js';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { storageGoals } from '../../../src/checks/simulator/storage/storage-goals.js';
-import { MarkFile } from '../../../src/storage/mark-file.js';
+import { Witness } from '../../../src/node/bootstrap/rollback-witness.js';
+import { MarkFile } from '../../../src/node/storage/mark-file.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 afterEach(() => vi.restoreAllMocks());

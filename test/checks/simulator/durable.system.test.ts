@@ -5,8 +5,8 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
 import { SimulatedStore } from '../../../src/checks/simulator/storage/simulated-store.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
+import { GroupCommit } from '../../../src/node/storage/group-commit.js';
 import { Random } from '../../../src/platform/random.js';
-import { GroupCommit } from '../../../src/storage/group-commit.js';
 import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 

@@ -10,8 +10,8 @@ import { safeFaults } from '../../../src/checks/simulator/faults/faults-of-netwo
 import { drawLightCluster, isLightFault } from '../../../src/checks/simulator/light/light-run.js';
 import { tryCanaries } from '../../../src/checks/simulator/self-tests/self-tests.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
+import { simulationNamed, systemNames } from '../../../src/cluster/registry/systems.js';
 import { Random } from '../../../src/platform/random.js';
-import { simulationNamed, systemNames } from '../../../src/registry/systems.js';
 import { E } from '../../../src/spec/prelude.js';
 import { lockServ } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Trigger } from '../../../src/checks/simulator/faults/triggers.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
+import { systemOf } from '../../../src/define/define-system.js';
+import { reliable } from '../../../src/define/transformers/index.js';
 import { networks } from '../../../src/protocol/network.js';
 import { E } from '../../../src/spec/prelude.js';
-import { systemOf } from '../../../src/system/define/define-system.js';
-import { reliable } from '../../../src/transformers/index.js';
 import { lock } from '../../../systems/lock/system.js';
 import { lockServ, lockServReliable } from '../../../systems/lockserv/system.js';
 import { unshrunk } from '../../refinement/broken-systems.js';

@@ -1,6 +1,6 @@
 /** The judge of a host compares all that a protocol's state consists of: the systems whose states are large. */
 import { describe, it } from 'vitest';
-import type { TypesOf } from '../../../src/system/define/define-system.js';
+import type { TypesOf } from '../../../src/define/define-system.js';
 import { ironkv } from '../../../systems/ironkv/system.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 import { expectSeenWhole, type ShapeOf } from './state-shape.js';

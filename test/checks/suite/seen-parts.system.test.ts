@@ -1,10 +1,10 @@
 /** The judge of a host compares all that a protocol's state consists of: of these systems, and of no broken one. */
 import { describe, expect, it } from 'vitest';
 import { alterationsOf, partsOf } from '../../../src/checks/suite/parts.js';
+import type { TypesOf } from '../../../src/define/define-system.js';
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../../src/refinement/values/index.js';
-import type { TypesOf } from '../../../src/system/define/define-system.js';
 import { lock } from '../../../systems/lock/system.js';
 import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';

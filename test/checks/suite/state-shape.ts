@@ -5,10 +5,10 @@ import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { safeFaults } from '../../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SeenParts } from '../../../src/checks/suite/seen-parts.js';
+import type { TypedSystem } from '../../../src/define/define-system.js';
 import type { MapValue } from '../../../src/protocol/maps/map-value.js';
 import type { ActionTypes } from '../../../src/refinement/definition.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
-import type { TypedSystem } from '../../../src/system/define/define-system.js';
 
 type Leaf = string | number | bigint | boolean | null | undefined | Uint8Array;
 

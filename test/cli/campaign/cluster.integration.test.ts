@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { expect, it, onTestFinished } from 'vitest';
-import { releasePorts } from '../../../src/harness/processes/free-ports.js';
+import { releasePorts } from '../../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../../campaign-size.js';
 import { Bench, lastJson } from '../command-line.js';
 import { describeWithNats, NatsServer } from './nats-server.js';

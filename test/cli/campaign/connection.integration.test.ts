@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { nkeys } from '@nats-io/transport-node';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { releasePorts } from '../../../src/harness/processes/free-ports.js';
+import { releasePorts } from '../../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../../campaign-size.js';
 import { Bench } from '../command-line.js';
 import { describeWithNats, NatsServer } from './nats-server.js';

@@ -1,7 +1,7 @@
 /** The commands of docs/guides/run-a-campaign.md work as printed, with a free port in place of 4222. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { freePorts, releasePorts } from '../../../src/harness/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../../src/tools/processes/free-ports.js';
 import { stepsIn } from '../../guides/page-steps.js';
 import { follow } from '../../guides/reader-shell.js';
 import { describeWithNats, natsServerProgram } from './nats-server.js';

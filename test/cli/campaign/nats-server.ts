@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { releasePorts } from '../../../src/harness/processes/free-ports.js';
+import { releasePorts } from '../../../src/tools/processes/free-ports.js';
 import { type Bench, type Ended, lastJson } from '../command-line.js';
 
 /** Debian installs it outside a normal user's PATH. */

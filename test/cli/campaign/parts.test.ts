@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { moduleDigest } from '../../../src/campaign/digests.js';
-import { type Campaign, itemsOf } from '../../../src/campaign/records.js';
-import { OrderedResults } from '../../../src/campaign/results.js';
-import { serverSettingsOf } from '../../../src/campaign/server-settings.js';
+import { moduleDigest } from '../../../src/tools/campaign/digests.js';
+import { type Campaign, itemsOf } from '../../../src/tools/campaign/records.js';
+import { OrderedResults } from '../../../src/tools/campaign/results.js';
+import { serverSettingsOf } from '../../../src/tools/campaign/server-settings.js';
 
 describe('results', () => {
   const campaign = { items: 7, batch: 2 } as Campaign;

@@ -2,9 +2,9 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Queue } from '../../../src/campaign/nats/queue.js';
-import { withQueue } from '../../../src/campaign/open-queue.js';
-import type { Campaign, JobResult } from '../../../src/campaign/records.js';
+import type { Queue } from '../../../src/tools/campaign/nats/queue.js';
+import { withQueue } from '../../../src/tools/campaign/open-queue.js';
+import type { Campaign, JobResult } from '../../../src/tools/campaign/records.js';
 import { isCampaign } from '../../campaign-size.js';
 import { Bench, lastJson } from '../command-line.js';
 import { describeWithNats, NatsServer } from './nats-server.js';

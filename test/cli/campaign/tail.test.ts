@@ -1,6 +1,6 @@
 /** The reader of a stream, with a client that behaves as the real one does after it has reconnected. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { tail } from '../../../src/campaign/nats/tail.js';
+import { tail } from '../../../src/tools/campaign/nats/tail.js';
 
 it('replaces a consumer whose server is down, although its fetch never ends', async () => {
   vi.useFakeTimers();

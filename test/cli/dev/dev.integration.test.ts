@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { lastGoodNote } from '../../../src/registry/last-good-config.js';
+import { lastGoodNote } from '../../../src/cluster/registry/last-good-config.js';
 import { isCampaign, sized } from '../../campaign-size.js';
 import { Bench, type Ended } from '../command-line.js';
 import { counterProject, Developer, patiently, stillAlive } from './developer.js';

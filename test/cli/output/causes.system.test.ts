@@ -7,10 +7,10 @@ import { type ExecutedStep, execute } from '../../../src/checks/counterexamples/
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { stranger } from '../../../src/checks/simulator/users/environment.js';
 import { traceOf } from '../../../src/cli/commands/simulate/violation-report.js';
+import type { TypesOf } from '../../../src/define/define-system.js';
 import { everyPacket } from '../../../src/refinement/cluster/cluster.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { versionSource } from '../../../src/spec/version-source.js';
-import type { TypesOf } from '../../../src/system/define/define-system.js';
 
 type Types = TypesOf<typeof likes>;
 type Input = readonly [EndPoint, Types['message']];

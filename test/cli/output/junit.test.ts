@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { junitXml } from '../../../src/cli/output/junit.js';
 import { testSuiteOf } from '../../../src/cli/output/test-cases.js';
-import type { ExitCode } from '../../../src/system/define/tools/outcome.js';
+import type { ExitCode } from '../../../src/platform/outcome.js';
 
 const problems = (command: string, exitCode: ExitCode, fields: Readonly<Record<string, unknown>>): readonly string[] =>
   testSuiteOf({ command, exitCode, json: false, fields }).cases.flatMap(({ name, problem }) =>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bootstrapModel } from '../../../src/bootstrap/checks/model.js';
+import { bootstrapModel } from '../../../src/checks/bootstrap/model.js';
 import { coverageLabel, goalLabel, modelLabel } from '../../../src/cli/output/labels.js';
 import { serviceGoals } from '../../../src/replication/checks/simulation/goals.js';
 

@@ -7,7 +7,7 @@ import { searchEpisodes } from '../../../src/checks/episodes/search.js';
 import { traceOf } from '../../../src/cli/commands/simulate/violation-report.js';
 import { executionLines } from '../../../src/cli/output/traces/execution-lines.js';
 import { E } from '../../../src/index.js';
-import { evidenceLines } from '../../../src/system/monitoring/violation-words.js';
+import { evidenceLines } from '../../../src/tools/status/violation-words.js';
 import { copier } from '../../checks/episodes/copier.js';
 import { greeter } from '../../checks/episodes/timed-systems.js';
 import { registerWith } from '../../checks/sample-services.js';

@@ -4,9 +4,9 @@ import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { shortNames } from '../../../src/cli/output/traces/short-names.js';
 import { stateChanges } from '../../../src/cli/output/traces/state-changes.js';
+import { thrownAt } from '../../../src/platform/text/thrown-at.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { stackOf } from '../../../src/spec/error-stack.js';
-import { thrownAt } from '../../../src/text/thrown-at.js';
 
 it('an address keeps its short name, and a real address stays', () => {
   const shorten = shortNames(['10.0.0.2:7000', '10.0.3.1:7000']);

@@ -1,7 +1,7 @@
 /** Model-checks the examples, optionally with other constants or with a bug in the spec. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../../src/system/modules/package-root.js';
+import { packageRoot } from '../../../src/platform/package-root.js';
 import { checkTla, type TlaCheckResult } from '../../../src/tla/index.js';
 import { directoryWith } from '../../tla/specs.js';
 

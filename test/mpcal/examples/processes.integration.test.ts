@@ -2,19 +2,15 @@
 import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { AskingClient } from '../../../src/client/asking-client.js';
-import type { NodeProcess } from '../../../src/harness/processes/node-process.js';
-import {
-  ProcessCluster,
-  type ProcessClusterOptions,
-  totalsOf,
-} from '../../../src/harness/processes/process-cluster.js';
-import { clientWords } from '../../../src/mpcal/clients.js';
-import { nodeSchema } from '../../../src/mpcal/shared/messages.js';
+import { loadCluster } from '../../../src/cluster/registry/cluster-config.js';
+import { contextOf } from '../../../src/cluster/registry/tool-context.js';
+import { withClient } from '../../../src/define/tools/answer.js';
 import { codecOf } from '../../../src/network/codec/message-codec.js';
-import { loadCluster } from '../../../src/registry/cluster-config.js';
-import { contextOf } from '../../../src/registry/tool-context.js';
 import { E } from '../../../src/spec/prelude.js';
-import { withClient } from '../../../src/system/define/tools/answer.js';
+import { clientWords } from '../../../src/tla/mpcal/clients.js';
+import { nodeSchema } from '../../../src/tla/mpcal/shared/messages.js';
+import type { NodeProcess } from '../../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions, totalsOf } from '../../../src/tools/processes/process-cluster.js';
 import { isCampaign, sized } from '../../campaign-size.js';
 import { Bench } from '../../cli/command-line.js';
 import { command, RawClient } from '../../redis/raw-client.js';

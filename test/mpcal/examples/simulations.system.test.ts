@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Simulation } from '../../../src/checks/simulator/campaign/simulation.js';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
-import { deployedSystem } from '../../../src/mpcal/system.js';
+import { deployedSystem } from '../../../src/tla/mpcal/system.js';
 import { isCampaign } from '../../campaign-size.js';
 import { directoryWith } from '../../tla/specs.js';
 import { type Bug, type ExampleName, exampleFile, specText } from './models.js';

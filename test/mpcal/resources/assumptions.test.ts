@@ -1,12 +1,12 @@
 /** The assumptions that probing finds in mapping macros, and the invariants that resources state about all nodes. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { reviewDeployment } from '../../../src/mpcal/assumptions/review.js';
-import { ClusterLayout } from '../../../src/mpcal/deployment/cluster-layout.js';
-import { loadDeployment } from '../../../src/mpcal/deployment/deployment.js';
-import type { NodeState } from '../../../src/mpcal/protocol/state.js';
-import { resourceInvariants } from '../../../src/mpcal/resources/invariants.js';
 import { E } from '../../../src/spec/prelude.js';
+import { reviewDeployment } from '../../../src/tla/mpcal/assumptions/review.js';
+import { ClusterLayout } from '../../../src/tla/mpcal/deployment/cluster-layout.js';
+import { loadDeployment } from '../../../src/tla/mpcal/deployment/deployment.js';
+import type { NodeState } from '../../../src/tla/mpcal/protocol/state.js';
+import { resourceInvariants } from '../../../src/tla/mpcal/resources/invariants.js';
 import { directoryWith } from '../../tla/specs.js';
 import { addressesOf } from '../judged-cluster.js';
 import { anyAnswer, deploymentOf, type Subject, specOf } from './specs.js';

@@ -1,7 +1,7 @@
 /** Timers, detectors, CRDTs and shared variables: the host under its judge, and the protocol alone. */
 import { describe, expect, it } from 'vitest';
-import { elementsOf, setOf, textOf } from '../../../src/mpcal/values/index.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { elementsOf, setOf, textOf } from '../../../src/tla/mpcal/values/index.js';
 import { constantsOf, type JudgedCluster } from '../judged-cluster.js';
 import { anyAnswer, booted, disturb, exampleSystem, heal, isolate, type Subject, seenBy, systemOf } from './specs.js';
 

@@ -1,10 +1,10 @@
 /** Small specs for the tests of resources. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { deployedSystem } from '../../../src/mpcal/system.js';
-import type { Data } from '../../../src/mpcal/values/index.js';
+import type { Runner } from '../../../src/define/define-system.js';
 import { bootSource } from '../../../src/spec/boot.js';
-import type { Runner } from '../../../src/system/define/define-system.js';
+import { deployedSystem } from '../../../src/tla/mpcal/system.js';
+import type { Data } from '../../../src/tla/mpcal/values/index.js';
 import { JudgedCluster, systemWith } from '../judged-cluster.js';
 
 export const examplePath = (name: string): string =>

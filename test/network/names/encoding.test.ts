@@ -1,13 +1,13 @@
 /** Host names and IPv6 addresses in messages and in the cluster-wide settings. */
 import { expect, test } from 'vitest';
-import { bootstrapCodec } from '../../../src/bootstrap/messages.js';
 import { decodeHeader, encodeHeader, noDigest } from '../../../src/host/journal/format.js';
 import { codecOf } from '../../../src/network/codec/message-codec.js';
 import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
 import { schema } from '../../../src/network/codec/schema.js';
+import { bootstrapCodec } from '../../../src/node/bootstrap/messages.js';
+import { clusterSettingsOf } from '../../../src/operations/admin/cluster-settings.js';
 import { type EndPoint, endPoint, endPointLengthMax } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { clusterSettingsOf } from '../../../src/system/admin/cluster-settings.js';
 
 const codec = codecOf(schema((S) => S.struct({ at: S.endPoint })));
 const longest = endPoint(`${'a.'.repeat(127)}:65535`);

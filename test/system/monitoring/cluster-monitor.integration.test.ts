@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { loadAsClient } from '../../../src/cli/client-flags.js';
-import { releasePorts } from '../../../src/harness/processes/free-ports.js';
-import { openMonitor } from '../../../src/registry/tool-context.js';
-import { packageRoot } from '../../../src/system/modules/package-root.js';
-import type { ClusterMonitor } from '../../../src/system/monitoring/cluster-monitor.js';
-import type { ClusterView } from '../../../src/system/monitoring/cluster-view.js';
+import { openMonitor } from '../../../src/cluster/registry/tool-context.js';
+import { packageRoot } from '../../../src/platform/package-root.js';
+import { releasePorts } from '../../../src/tools/processes/free-ports.js';
+import type { ClusterMonitor } from '../../../src/tools/status/cluster-monitor.js';
+import type { ClusterView } from '../../../src/tools/status/cluster-view.js';
 import { Bench, lastJson } from '../../cli/command-line.js';
 import { command, RawClient } from '../../redis/raw-client.js';
 

@@ -4,15 +4,15 @@ import { groupTable } from '../../../src/cli/commands/status/group-table.js';
 import { nodeTable } from '../../../src/cli/commands/status/node-table.js';
 import { quorumAdvice } from '../../../src/cli/commands/status/quorum-advice.js';
 import { isUnsettled } from '../../../src/cli/commands/status/verdict-line.js';
+import type { ReportedState } from '../../../src/operations/admin/reports/report.js';
+import type { NodeAnswer } from '../../../src/operations/admin/reports/report-client.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { groupAddress } from '../../../src/spec/groups.js';
-import type { ReportedState } from '../../../src/system/admin/reports/report.js';
-import type { NodeAnswer } from '../../../src/system/admin/reports/report-client.js';
-import { healthOf, requestRateOf } from '../../../src/system/monitoring/cluster-health.js';
-import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/system/monitoring/node-views.js';
-import { ratesOf } from '../../../src/system/monitoring/rates.js';
-import { layoutAfter, layoutOf, summaryOf } from '../../../src/system/monitoring/sections.js';
-import { verdictOf } from '../../../src/system/monitoring/verdict.js';
+import { healthOf, requestRateOf } from '../../../src/tools/status/cluster-health.js';
+import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/tools/status/node-views.js';
+import { ratesOf } from '../../../src/tools/status/rates.js';
+import { layoutAfter, layoutOf, summaryOf } from '../../../src/tools/status/sections.js';
+import { verdictOf } from '../../../src/tools/status/verdict.js';
 
 const [a, b, c, d] = [1, 2, 3, 4].map((port) => endPoint(`127.0.0.1:${port}`)) as [
   EndPoint,

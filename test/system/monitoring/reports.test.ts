@@ -1,16 +1,16 @@
 /** Reports between a node's observer and a tool, over a network in memory. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { bootstrapCodec } from '../../../src/bootstrap/messages.js';
-import { witnessMessageIn } from '../../../src/bootstrap/rollback-witness.js';
-import { advertisementCodec } from '../../../src/bootstrap/version-agreement.js';
+import { bootstrapCodec } from '../../../src/node/bootstrap/messages.js';
+import { witnessMessageIn } from '../../../src/node/bootstrap/rollback-witness.js';
+import { advertisementCodec } from '../../../src/node/bootstrap/version-agreement.js';
+import { type NodeReport, parseReport } from '../../../src/operations/admin/reports/report.js';
+import { ReportClient } from '../../../src/operations/admin/reports/report-client.js';
+import { encodeReportMessage, pageBytes } from '../../../src/operations/admin/reports/report-messages.js';
+import { ReportServer } from '../../../src/operations/admin/reports/report-server.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { type NodeReport, parseReport } from '../../../src/system/admin/reports/report.js';
-import { ReportClient } from '../../../src/system/admin/reports/report-client.js';
-import { encodeReportMessage, pageBytes } from '../../../src/system/admin/reports/report-messages.js';
-import { ReportServer } from '../../../src/system/admin/reports/report-server.js';
-import { NodeEvents } from '../../../src/system/monitoring/events.js';
-import { NodeObserver } from '../../../src/system/monitoring/node-observer.js';
+import { NodeEvents } from '../../../src/tools/status/events.js';
+import { NodeObserver } from '../../../src/tools/status/node-observer.js';
 
 const node = endPoint('192.0.2.1:7001');
 const nodes = [{ id: 'a', address: node }];

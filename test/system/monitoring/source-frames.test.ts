@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { withSourceFrames } from '../../../src/system/monitoring/source-frames.js';
+import { withSourceFrames } from '../../../src/tools/status/source-frames.js';
 
 it('names the source line, unless the map is newer than the process', () => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-test-'));

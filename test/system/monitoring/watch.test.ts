@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Peer } from '../../../src/bootstrap/peer-watch.js';
+import type { Peer } from '../../../src/node/bootstrap/peer-watch.js';
+import type { ServedNode } from '../../../src/operations/real-node/serve.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
-import { NodeWatch } from '../../../src/system/monitoring/watch.js';
-import type { ServedNode } from '../../../src/system/real-node/serve.js';
+import { NodeWatch } from '../../../src/tools/status/watch.js';
 
 const [a, b] = ['127.0.0.1:1', '127.0.0.1:2'].map(endPoint) as [never, never];
 const names = new Map([

@@ -3,14 +3,14 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { thrown } from '../../../src/host/main-loop.js';
 import { service } from '../../../src/index.js';
-import { failAssertion, inLabel } from '../../../src/mpcal/shared/failure.js';
-import { DataError } from '../../../src/mpcal/values/data.js';
 import { assertStorable } from '../../../src/protocol/purity/pure.js';
+import { onRequestFailure } from '../../../src/services/failures.js';
 import { stackOf } from '../../../src/spec/error-stack.js';
 import { StopNode } from '../../../src/spec/stop-node.js';
-import { violationWords } from '../../../src/system/monitoring/violation-words.js';
-import { exceptionWithoutData, violationWithoutData } from '../../../src/system/monitoring/withheld.js';
-import { onRequestFailure } from '../../../src/system/service/failures.js';
+import { failAssertion, inLabel } from '../../../src/tla/mpcal/shared/failure.js';
+import { DataError } from '../../../src/tla/mpcal/values/data.js';
+import { violationWords } from '../../../src/tools/status/violation-words.js';
+import { exceptionWithoutData, violationWithoutData } from '../../../src/tools/status/withheld.js';
 
 const errorOf = (run: () => void): unknown => {
   try {

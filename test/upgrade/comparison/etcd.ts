@@ -1,7 +1,7 @@
 /** The etcd gateway as a subject of a comparison, with unary calls up to the limits of docs/etcd.md. */
 import { createHash } from 'node:crypto';
-import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
 import type { Random } from '../../../src/platform/random.js';
+import type { ProcessCluster } from '../../../src/tools/processes/process-cluster.js';
 import type { Reply } from '../../etcd/client.js';
 import { connect, portOf } from '../../etcd/processes.js';
 import { RandomCalls } from '../../etcd/random-calls.js';

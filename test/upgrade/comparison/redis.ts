@@ -1,6 +1,6 @@
 /** The stores behind the Redis gateway, as subjects of a comparison. */
 import { expect } from 'vitest';
-import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
+import type { ProcessCluster } from '../../../src/tools/processes/process-cluster.js';
 import { PipelinedClient, type Value } from '../../redis/pipelined-client.js';
 import { type Burst, connections } from '../../redis/random-commands.js';
 import { ReplyComparison } from '../../redis/reply-comparison.js';

@@ -5,8 +5,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
 import type { Random } from '../../../src/platform/random.js';
+import type { ProcessCluster } from '../../../src/tools/processes/process-cluster.js';
 import { type Episode, inChunks, type Scale, type Session, type Subject, sizeUpTo, textOf, times } from './subject.js';
 
 /** A request's name and arguments. */

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { vi } from 'vitest';
-import type { NodeProcess } from '../../../src/harness/processes/node-process.js';
-import { ProcessCluster, type ProcessClusterOptions } from '../../../src/harness/processes/process-cluster.js';
-import { packageRoot } from '../../../src/system/modules/package-root.js';
+import { packageRoot } from '../../../src/platform/package-root.js';
+import type { NodeProcess } from '../../../src/tools/processes/node-process.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../../src/tools/processes/process-cluster.js';
 import type { Restart, Session, Subject } from './subject.js';
 
 /** A build, and how to start it. Without `bin`, it is this checkout's. */

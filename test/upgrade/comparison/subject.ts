@@ -1,6 +1,7 @@
 /** What a comparison of two builds needs to know about one kind of node, and the sizes that its generators share. */
-import type { ProcessCluster, ProcessClusterOptions } from '../../../src/harness/processes/process-cluster.js';
+
 import type { Random } from '../../../src/platform/random.js';
+import type { ProcessCluster, ProcessClusterOptions } from '../../../src/tools/processes/process-cluster.js';
 
 /** The node is stopped with this signal, and started again. */
 export type Restart = 'SIGKILL' | 'SIGTERM';

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { digestOfFilesRead } from '../../../text/file.js';
+import { digestOfFilesRead } from '../../../platform/text/file.js';
 import type { CanaryReport } from '../self-tests/self-tests.js';
 import type { Patience } from '../watchdog.js';
 import type { Simulation } from './simulation.js';

@@ -1,8 +1,8 @@
 /**
  * Tracks cluster bootstrap in a simulation: which nodes are members, whether another node may lose its state, and
- * whether nodes ever serve under two cluster IDs (src/bootstrap/README.md).
+ * whether nodes ever serve under two cluster IDs (src/node/bootstrap/README.md).
  */
-import type { BootstrapRecord } from '../../../bootstrap/messages.js';
+import type { BootstrapRecord } from '../../../node/bootstrap/messages.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Progress } from './progress.js';

@@ -4,6 +4,7 @@
  * exact, the probe writes further keys.
  */
 
+import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../../node/storage/snapshot-parts.js';
 import { Random } from '../../../platform/random.js';
 import type { SystemDefinition, WrittenCluster } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
@@ -11,7 +12,6 @@ import type { HostTypes } from '../../../refinement/system-types.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../../storage/snapshot-parts.js';
 import { type AcknowledgedKeys, type LiveKey, roundingMsMax } from './acknowledged-keys.js';
 
 /** The first protocol version of the stores under which no failover shortens a TTL. */

@@ -5,11 +5,11 @@
  * Before a version is agreed, each member must pin it: record on its disk that the data directory needs that version.
  */
 
+import type { StoredVersions } from '../../../node/storage/identity.js';
 import type { Random } from '../../../platform/random.js';
 import { baseVersion } from '../../../refinement/versions.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { StoredVersions } from '../../../storage/identity.js';
 import type { Progress } from './progress.js';
 
 /** Members that all run and support a version agree on it within this simulated time. */

@@ -1,8 +1,8 @@
 /** The machine under a simulated durable node: its boots, its uptime, and a date that may be wrong. */
 import type { MachineTime } from '../../../host/real-time.js';
+import { type ClockAnchor, resumeClock, type StoredClock } from '../../../node/storage/node-clock.js';
 import type { Random } from '../../../platform/random.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
-import { type ClockAnchor, resumeClock, type StoredClock } from '../../../storage/node-clock.js';
 import type { SimulatedClock } from './simulated-clock.js';
 
 const firstBoot = '0';

@@ -3,14 +3,14 @@
  * for them when they restart. A peer that saw a position beyond the restored disk is a witness of the rollback. The
  * oracle uses only the injected faults and the delivered messages.
  */
-import { isAhead, type WalPosition, witnessMessageIn } from '../../../bootstrap/rollback-witness.js';
+import { isAhead, type WalPosition, witnessMessageIn } from '../../../node/bootstrap/rollback-witness.js';
+import type { DurableNode, DurableParts } from '../../../node/storage/durable-node.js';
+import { currentReplay } from '../../../node/storage/replay.js';
+import { StorageGuard } from '../../../node/storage/storage-guard.js';
+import type { StorageProblem } from '../../../node/storage/storage-problem.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import type { DurableNode, DurableParts } from '../../../storage/durable-node.js';
-import { currentReplay } from '../../../storage/replay.js';
-import { StorageGuard } from '../../../storage/storage-guard.js';
-import type { StorageProblem } from '../../../storage/storage-problem.js';
 import { type ProcessTime, timersOf } from '../machine/process-time.js';
 import type { SimulatedDisk } from './simulated-disk.js';
 

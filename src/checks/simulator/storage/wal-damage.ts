@@ -1,9 +1,9 @@
 /** Damages the durable end of a simulated node's WAL. It finds that end without the high-water mark under test. */
 import { join } from 'node:path';
 import { JournalReader } from '../../../host/journal/index.js';
+import { isBefore, type Place, placeOfFile } from '../../../node/storage/wal-recovery.js';
 import type { Random } from '../../../platform/random.js';
 import { actionIn } from '../../../refinement/host/action-text.js';
-import { isBefore, type Place, placeOfFile } from '../../../storage/wal-recovery.js';
 import type { SimulatedDisk } from './simulated-disk.js';
 
 /** The share of faults that hit the last durable record, and not an earlier one. */

@@ -1,7 +1,7 @@
 /** The kinds of work, each loaded on use. */
 
-import type { Kind } from '../../../campaign/kind.js';
-import type { Campaign } from '../../../campaign/records.js';
+import type { Kind } from '../../../tools/campaign/kind.js';
+import type { Campaign } from '../../../tools/campaign/records.js';
 
 const kinds: Readonly<Record<Campaign['kind'], () => Promise<Kind<unknown, unknown>>>> = {
   simulate: async () => (await import('./simulate.js')).simulateKind,

@@ -1,8 +1,8 @@
 /** Mutants of a built-in system. An item is an index into a list that each worker derives from its own build. */
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { Kind, Plan, Report } from '../../../campaign/kind.js';
-import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
+import { exitCodes, UsageError } from '../../../platform/outcome.js';
+import type { Kind, Plan, Report } from '../../../tools/campaign/kind.js';
 import { plants } from '../../plants/plants.js';
 import { digestOfNamed, localName, mutantsScript } from '../local-code.js';
 

@@ -1,8 +1,8 @@
 /** Plants (injected bugs). An item is one hunt for one plant. The worker takes the patches from its own files. */
 
-import type { Kind, Plan } from '../../../campaign/kind.js';
-import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
+import type { Kind, Plan } from '../../../tools/campaign/kind.js';
+import type { LocatedPlant } from '../../../tools/campaign/plants/located-plant.js';
 import type { Row } from '../../commands/plants/rows.js';
 import { chosen, huntFor, type PlantsFlags, report, seedStride } from '../../commands/plants.js';
 import { locatedPlants } from '../../plants/plants.js';

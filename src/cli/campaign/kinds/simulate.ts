@@ -1,6 +1,5 @@
 /** Simulation seeds. Item 0 runs the checkers' self-tests, and item N runs the N-th seed, without guidance. */
 
-import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import { SilentCanaries } from '../../../checks/simulator/campaign/failure.js';
 import { type Mix, runAt } from '../../../checks/simulator/campaign/mix.js';
@@ -10,10 +9,11 @@ import { runSelfTests } from '../../../checks/simulator/campaign/self-test-cache
 import { CampaignSums } from '../../../checks/simulator/campaign/sums.js';
 import type { DeclaredLiveness } from '../../../checks/simulator/checkers/declared-liveness.js';
 import type { RunOptions, RunResult } from '../../../checks/simulator/run-result.js';
-import { simulationNamed } from '../../../registry/systems.js';
-import { runnerOf } from '../../../server/run-flag.js';
+import { simulationNamed } from '../../../cluster/registry/systems.js';
+import { runnerOf } from '../../../cluster/server/run-flag.js';
+import { exitCodes, UsageError } from '../../../platform/outcome.js';
 import { E } from '../../../spec/prelude.js';
-import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
+import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../tools/campaign/kind.js';
 import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
 import { seedFlags } from '../../commands/simulate/flags.js';

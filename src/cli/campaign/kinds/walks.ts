@@ -1,12 +1,12 @@
 /** Random walks of a model. An item is what `explore MODEL --random N` does for one seed. */
 
-import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { type FoundViolation, ModelFault, randomWalks, traceItf, type Walked } from '../../../checks/explorer/index.js';
 import { jointScope, type SearchScope } from '../../../checks/explorer/scope.js';
-import { explorationNamed, fullModelName, type ModelRequest } from '../../../registry/explorations.js';
-import { splitModelName } from '../../../registry/model-names.js';
-import { moduleOf, systemNamed } from '../../../registry/systems.js';
-import { exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
+import { explorationNamed, fullModelName, type ModelRequest } from '../../../cluster/registry/explorations.js';
+import { splitModelName } from '../../../cluster/registry/model-names.js';
+import { moduleOf, systemNamed } from '../../../cluster/registry/systems.js';
+import { exitCodes, UsageError } from '../../../platform/outcome.js';
+import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../tools/campaign/kind.js';
 import { scopeLines } from '../../commands/explore/scope-lines.js';
 import { printViolations, violationTraceOf } from '../../commands/explore/traces.js';
 import { undecidedByWalks, unexaminedLines } from '../../commands/explore/unexamined.js';

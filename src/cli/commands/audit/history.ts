@@ -3,10 +3,10 @@
 import { explanationLines, judgeByName, type ModelName, modelNames } from '../../../checks/linearizability/index.js';
 import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { placeIn } from '../../../platform/text/text-error.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { placeIn } from '../../../text/text-error.js';
 
 /** The result of checking a history. */
 export interface HistoryAnswer {

@@ -1,8 +1,8 @@
 /** Runs `redis-server` as a baseline and `redis-benchmark` as a load generator. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { freePorts, releasePorts } from '../../../harness/processes/free-ports.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { freePorts, releasePorts } from '../../../tools/processes/free-ports.js';
 
 /** The programs that `bench compare` needs on the PATH. */
 export const redisPrograms = ['redis-server', 'redis-benchmark'] as const;

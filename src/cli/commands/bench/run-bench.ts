@@ -1,19 +1,20 @@
 /** One benchmark: starts a cluster of processes, puts the system's load on it, and measures. */
-import { diskOf } from '../../../harness/bench/disk.js';
-import { measured } from '../../../harness/bench/measure.js';
-import { nodesGiveWay } from '../../../harness/bench/open-loop.js';
-import { storeBench } from '../../../harness/bench/store-bench.js';
-import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
-import { loadCluster } from '../../../registry/cluster-config.js';
-import { configuredName, systemNamed } from '../../../registry/systems.js';
-import { contextOf, toolsOf } from '../../../registry/tool-context.js';
+
+import { loadCluster } from '../../../cluster/registry/cluster-config.js';
+import { configuredName, systemNamed } from '../../../cluster/registry/systems.js';
+import { contextOf, toolsOf } from '../../../cluster/registry/tool-context.js';
+import type { Runner, System } from '../../../define/define-system.js';
+import type { BenchTool, LoadFlag, LoadSettings } from '../../../define/tools/bench.js';
+import type { StoreTool } from '../../../define/tools/store.js';
+import { parseConfig } from '../../../operations/config/cluster-file.js';
+import type { CheckLevel } from '../../../operations/real-node/serve.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { E } from '../../../spec/prelude.js';
-import { parseConfig } from '../../../system/config/cluster-file.js';
-import type { Runner, System } from '../../../system/define/define-system.js';
-import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/define/tools/bench.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import type { StoreTool } from '../../../system/define/tools/store.js';
-import type { CheckLevel } from '../../../system/real-node/serve.js';
+import { diskOf } from '../../../tools/bench/disk.js';
+import { measured } from '../../../tools/bench/measure.js';
+import { nodesGiveWay } from '../../../tools/bench/open-loop.js';
+import { storeBench } from '../../../tools/bench/store-bench.js';
+import { ProcessCluster } from '../../../tools/processes/process-cluster.js';
 
 /** A system that can be measured. */
 export interface BenchedSystem {

@@ -1,13 +1,13 @@
 /** The episode search of `ironkeel check`. */
 import { counterexampleOf } from '../../../checks/episodes/finding.js';
 import { type EpisodeCounts, searchEpisodes, whyNoEpisodes } from '../../../checks/episodes/search.js';
-import { checkedAlone } from '../../../layers/checked-alone.js';
+import { systemNamed } from '../../../cluster/registry/systems.js';
+import type { TypedSystem } from '../../../define/define-system.js';
+import { checkedAlone } from '../../../define/layers/checked-alone.js';
 import type { ActionTypes } from '../../../refinement/definition.js';
 import type { SystemTypes } from '../../../refinement/system-types.js';
-import { systemNamed } from '../../../registry/systems.js';
 import { E } from '../../../spec/prelude.js';
-import type { TypedSystem } from '../../../system/define/define-system.js';
-import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
+import { evidenceLines, violationHeadline } from '../../../tools/status/violation-words.js';
 import { counterexampleReport, isEndless, shrinkSecondsForTerminal } from '../simulate/violation-report.js';
 import { counted, type Notes, type Phase, workClock } from './phase.js';
 import { livenessGaps, neverChecked, unexercised } from './warnings.js';

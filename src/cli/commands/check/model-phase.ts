@@ -6,9 +6,9 @@ import {
   ModelFault,
   randomWalks,
 } from '../../../checks/explorer/index.js';
-import { systemNames } from '../../../registry/systems.js';
-import type { ExplorationEntry } from '../../../system/define/checks/exploration-entry.js';
-import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
+import { systemNames } from '../../../cluster/registry/systems.js';
+import type { ExplorationEntry } from '../../../define/checks/exploration-entry.js';
+import { evidenceLines, violationHeadline } from '../../../tools/status/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
 import { plainTrace } from '../explore/traces.js';

@@ -1,14 +1,14 @@
 /** Decides which phases of `ironkeel check` apply to its argument, and shares the time between them. */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { configBeside, readDeployment } from '../../../registry/deployed.js';
-import { serviceNamed, subjectNamed } from '../../../registry/subject.js';
-import { simulationNamed, systemNamed } from '../../../registry/systems.js';
-import { isSpecPath } from '../../../system/config/cluster-file.js';
-import type { ExplorationEntry } from '../../../system/define/checks/exploration-entry.js';
-import { isDeployed } from '../../../system/modules/modules.js';
-import { definitionOf } from '../../../system/service/definition.js';
-import { trialOf } from '../../../system/service/trial.js';
+import { configBeside, readDeployment } from '../../../cluster/registry/deployed.js';
+import { serviceNamed, subjectNamed } from '../../../cluster/registry/subject.js';
+import { simulationNamed, systemNamed } from '../../../cluster/registry/systems.js';
+import type { ExplorationEntry } from '../../../define/checks/exploration-entry.js';
+import { isSpecPath } from '../../../operations/config/cluster-file.js';
+import { definitionOf } from '../../../services/definition.js';
+import { isDeployed } from '../../../services/modules/modules.js';
+import { trialOf } from '../../../services/trial.js';
 import { episodePhase } from './episode-phase.js';
 import { modelPhase, randomPhase } from './model-phase.js';
 import { type Notes, type Phase, workClock } from './phase.js';

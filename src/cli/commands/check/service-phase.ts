@@ -1,11 +1,12 @@
 /** The first phase of `ironkeel check` for a service: it runs by itself, on generated requests. */
+
+import type { AnyService } from '../../../services/api.js';
+import { copiedFieldWarnings } from '../../../services/copied-fields.js';
+import { definitionOf } from '../../../services/definition.js';
+import { searchService } from '../../../services/search.js';
+import { noFailureRule, trialOf } from '../../../services/trial.js';
 import { E } from '../../../spec/prelude.js';
-import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
-import type { AnyService } from '../../../system/service/api.js';
-import { copiedFieldWarnings } from '../../../system/service/copied-fields.js';
-import { definitionOf } from '../../../system/service/definition.js';
-import { searchService } from '../../../system/service/search.js';
-import { noFailureRule, trialOf } from '../../../system/service/trial.js';
+import { evidenceLines, violationHeadline } from '../../../tools/status/violation-words.js';
 import { counted, listed, type Phase, workClock } from './phase.js';
 
 export const noInvariants = "the service's logic: it declares no invariants";

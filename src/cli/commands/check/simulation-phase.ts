@@ -4,7 +4,7 @@ import { earlierFailure, timedCampaign } from '../../../checks/simulator/campaig
 import { monitorWarnings } from '../../../checks/simulator/checkers/monitor-coverage.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { E } from '../../../spec/prelude.js';
-import { evidenceLines, violationHeadline } from '../../../system/monitoring/violation-words.js';
+import { evidenceLines, violationHeadline } from '../../../tools/status/violation-words.js';
 import { ProgressLine } from '../../output/progress.js';
 import { makeCounterexample } from '../counterexamples/save-counterexample.js';
 import { abortLines, monitorLines } from '../simulate/coverage-lines.js';

@@ -1,7 +1,7 @@
 /** Combines the phases of `ironkeel check` into one verdict, which is the first line of the report. */
 
+import { type ExitCode, exitCodes } from '../../../platform/outcome.js';
 import { extraRunNotice } from '../../../protocol/purity/user-code.js';
-import { type ExitCode, exitCodes } from '../../../system/define/tools/outcome.js';
 import { coverageLabel } from '../../output/labels.js';
 import { type Finding, listed, type Notes, type Phase } from './phase.js';
 

@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { moduleContents } from '../../../campaign/module-files.js';
 import { nodeExecutable } from '../../../network/node-executable.js';
-import { binFile } from '../../../system/modules/package-root.js';
+import { binFile } from '../../../platform/package-root.js';
+import { moduleContents } from '../../../tools/campaign/module-files.js';
 
 /** Polling also works on network and container mounts, and with editors that replace a file. */
 const pollMs = 300;

@@ -1,7 +1,7 @@
 /** `ironkeel compile --monitor`: chooses the monitor's file, and lists the names that its link needs. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { GeneratedMonitor } from '../../../tla/monitor/compile.js';
 
 const isInTypeScriptProject = (directory: string): boolean => {

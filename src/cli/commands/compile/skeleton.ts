@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { refusalWords } from '../../../host/directories.js';
 import { isSystemError } from '../../../host/disk.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { GeneratedMonitor } from '../../../tla/monitor/compile.js';
 
 /** A file of the skeleton. One that existed is kept. */

@@ -2,7 +2,7 @@
  * Completion scripts. They hold the whole command tree, so that a key press starts no process. Each finds the command
  * in the same way: a word extends the path if the result is a known command.
  */
-import { shellQuoted } from '../../../text/quote.js';
+import { shellQuoted } from '../../../platform/text/quote.js';
 import type { Candidate, CompletedCommand, Values } from './command-tree.js';
 
 type Tree = readonly CompletedCommand[];

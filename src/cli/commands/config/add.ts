@@ -1,8 +1,8 @@
 /** `ironkeel config add`: lists a new node in a secured configuration, and generates its credentials. */
 import { join } from 'node:path';
-import { clusterFrom } from '../../../registry/cluster-config.js';
+import { clusterFrom } from '../../../cluster/registry/cluster-config.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { addressOf } from '../../../spec/endpoint.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { addKey, certifyNode, keyPathOf, pemFilesOf } from './credentials.js';
 import { containerEntry, type Deployment, type Gateway, recordName, withContainers } from './deployment.js';
 import { adminCommand, filesOfNode, printSteps, serveCommand, startCommand } from './next-steps.js';

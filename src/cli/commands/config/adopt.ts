@@ -1,7 +1,7 @@
 /** `ironkeel config adopt`: gives a directory without a record the files that `config new` writes. */
 import { basename, join, resolve } from 'node:path';
 import { type Document, isNode, parseAllDocuments, parseDocument } from 'yaml';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { backupKeyEntry, certifiedNamesOf, certifyNode, keyPathOf, pemFilesOf, pemPathsOf } from './credentials.js';
 import {
   type ComposeDeployment,

@@ -3,10 +3,10 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { keyPairOf, loadNoise } from '../../../network/encryption/noise.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { passwordHash } from '../../../redis/users.js';
 import { addressOf } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import type { Issued } from './certificates.js';
 import { type Deployment, type Gateway, pathOf } from './deployment.js';
 import type { FileChanges } from './file-changes.js';

@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import * as t from 'io-ts';
 import { Document, isMap, isSeq } from 'yaml';
+import { nameText } from '../../../operations/config/schema.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { TextError } from '../../../platform/text/text-error.js';
+import { parseYaml } from '../../../platform/text/yaml.js';
 import { parseAddress } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import { nameText } from '../../../system/config/schema.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { TextError } from '../../../text/text-error.js';
-import { parseYaml } from '../../../text/yaml.js';
 
 /** The record's file, at the top of a deployment's directory. */
 export const recordName = 'ironkeel-deployment.yaml';

@@ -2,12 +2,12 @@
 import { existsSync, lstatSync, readFileSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder, privateFileMode, refusalWords, syncFolder } from '../../../host/directories.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { decodeText, encodeText } from '../../../text/decode.js';
-import { fileChunks } from '../../../text/file.js';
-import { fileKinds } from '../../../text/limits.js';
-import { createFile, replaceFile } from '../../../text/replace-file.js';
-import { TextError } from '../../../text/text-error.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { decodeText, encodeText } from '../../../platform/text/decode.js';
+import { fileChunks } from '../../../platform/text/file.js';
+import { fileKinds } from '../../../platform/text/limits.js';
+import { createFile, replaceFile } from '../../../platform/text/replace-file.js';
+import { TextError } from '../../../platform/text/text-error.js';
 
 /** A secret file gets mode 600. */
 export type Secrecy = 'public' | 'secret';

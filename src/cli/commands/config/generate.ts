@@ -1,5 +1,5 @@
 /** `ironkeel config generate`: writes the files that derive from a deployment's record again. */
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { recordName } from './deployment.js';
 import { applySteps, printSteps, startCommand } from './next-steps.js';
 import { openSite, saveSite } from './site.js';

@@ -1,7 +1,7 @@
 /** Generates the manifests for Kubernetes. examples/deploy shows the result. */
 import { Document } from 'yaml';
+import { UsageError } from '../../../platform/outcome.js';
 import { joinAddress } from '../../../spec/endpoint.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import {
   adminEnvironment,
   backupArguments,

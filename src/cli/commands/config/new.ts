@@ -1,11 +1,11 @@
 /** `ironkeel config new`: writes the configuration of a secured cluster, with all its credentials. */
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { clusterFrom } from '../../../registry/cluster-config.js';
-import { loadSystem, systemNames } from '../../../registry/systems.js';
-import { isSpecPath } from '../../../system/config/cluster-file.js';
-import { groupWarnings, replicatedName } from '../../../system/config/groups.js';
-import { isPath, nameText } from '../../../system/config/schema.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { clusterFrom } from '../../../cluster/registry/cluster-config.js';
+import { loadSystem, systemNames } from '../../../cluster/registry/systems.js';
+import { isSpecPath } from '../../../operations/config/cluster-file.js';
+import { groupWarnings, replicatedName } from '../../../operations/config/groups.js';
+import { isPath, nameText } from '../../../operations/config/schema.js';
+import { UsageError } from '../../../platform/outcome.js';
 import {
   addCertificate,
   addKey,

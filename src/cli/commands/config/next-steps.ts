@@ -1,6 +1,7 @@
 /** The commands that the `config` commands print, from the files to the first write. */
+
+import { conclude, exitCodes } from '../../../platform/outcome.js';
 import { addressOf, isLoopback, joinAddress } from '../../../spec/endpoint.js';
-import { conclude, exitCodes } from '../../../system/define/tools/outcome.js';
 import { gatewayFlags, mountedConfig } from './container-commands.js';
 import { pemFilesOf } from './credentials.js';
 import { type Deployment, type Gateway, gatewayPorts, usualPorts } from './deployment.js';

@@ -1,4 +1,7 @@
 /** Turns the arguments of `config new` into the nodes, groups and administrators of a cluster. */
+
+import { nameText } from '../../../operations/config/schema.js';
+import { UsageError } from '../../../platform/outcome.js';
 import {
   addressOf,
   type EndPoint,
@@ -9,8 +12,6 @@ import {
   parseEndPoint,
 } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import { nameText } from '../../../system/config/schema.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { type Deployment, type Gateway, type Platform, usualPorts } from './deployment.js';
 
 /** A node of a new configuration. */

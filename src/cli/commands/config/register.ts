@@ -1,8 +1,8 @@
 /** The flags of the commands that write a deployment's files. */
 
 import { type Command, Option } from 'commander';
-import { serviceEngine } from '../../../registry/systems.js';
-import { wholeFlag } from '../../../system/define/tools/outcome.js';
+import { serviceEngine } from '../../../cluster/registry/systems.js';
+import { wholeFlag } from '../../../platform/outcome.js';
 import { addNode } from './add.js';
 import { adoptFiles } from './adopt.js';
 import { generateFiles } from './generate.js';

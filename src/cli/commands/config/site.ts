@@ -2,10 +2,10 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { clusterFrom, type LoadedCluster } from '../../../registry/cluster-config.js';
+import { clusterFrom, type LoadedCluster } from '../../../cluster/registry/cluster-config.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { addressOf, parseAddress } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { composeText } from './compose.js';
 import { loopbackNames, pemFilesOf } from './credentials.js';
 import { type Deployment, deploymentIn, type Gateway, newDeployment, recordName } from './deployment.js';

@@ -1,6 +1,6 @@
 /** Edits of a YAML file that leave all other text as its author wrote it. */
 import { isCollection, isMap, isNode, isPair, isScalar, isSeq, parseDocument } from 'yaml';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 
 /** Appends `item` to the list or map at `path`. An item of a map is written `name: value`. Throws a `UsageError`. */
 export const withItem = (text: string, path: readonly string[], item: string): string => {

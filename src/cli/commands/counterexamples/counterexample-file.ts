@@ -3,14 +3,14 @@
 import { writeFileSync } from 'node:fs';
 import { type Counterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples } from '../../../checks/counterexamples/counterexamples.js';
-import { PlantNeeded } from '../../../harness/processes/planted-process.js';
-import { checkedAlone } from '../../../layers/checked-alone.js';
-import { systemOf } from '../../../registry/systems.js';
+import { systemOf } from '../../../cluster/registry/systems.js';
+import { checkedAlone } from '../../../define/layers/checked-alone.js';
+import { fromFile } from '../../../define/tools/input-file.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { readJsonFile } from '../../../platform/text/json.js';
+import { isModulePath } from '../../../services/modules/modules.js';
 import { E } from '../../../spec/prelude.js';
-import { fromFile } from '../../../system/define/tools/input-file.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { isModulePath } from '../../../system/modules/modules.js';
-import { readJsonFile } from '../../../text/json.js';
+import { PlantNeeded } from '../../../tools/processes/planted-process.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);

@@ -3,10 +3,10 @@
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples, Made } from '../../../checks/counterexamples/counterexamples.js';
 import type { RunOptions } from '../../../checks/simulator/simulator.js';
-import { checkedAlone } from '../../../layers/checked-alone.js';
-import { moduleOf, systemNamed } from '../../../registry/systems.js';
+import { moduleOf, systemNamed } from '../../../cluster/registry/systems.js';
+import { checkedAlone } from '../../../define/layers/checked-alone.js';
+import { placeFrom } from '../../../services/modules/modules.js';
 import { E } from '../../../spec/prelude.js';
-import { placeFrom } from '../../../system/modules/modules.js';
 import { steeringOf } from '../../plants/plants.js';
 import { writeText } from './counterexample-file.js';
 

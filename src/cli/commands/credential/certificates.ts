@@ -1,7 +1,7 @@
 /** `ironkeel credential` for the TLS certificates of nodes and of clients. */
 import type { X509Certificate } from 'node:crypto';
 import { readdirSync } from 'node:fs';
-import { canonicalSerial } from '../../../ports/client-certificates.js';
+import { canonicalSerial } from '../../../network/ports/client-certificates.js';
 import type { Issued } from '../config/certificates.js';
 import {
   addCertificate,

@@ -1,6 +1,6 @@
 /** What the subcommands of `ironkeel credential` share. */
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { parseYaml } from '../../../text/yaml.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { parseYaml } from '../../../platform/text/yaml.js';
 import type { FileChanges, Secrecy } from '../config/file-changes.js';
 import type { Site } from '../config/site.js';
 

@@ -1,6 +1,6 @@
 /** Reads a deployment's certificates, and finds their authorities. */
 import { X509Certificate } from 'node:crypto';
-import { isIssuedBy } from '../../../ports/client-certificates.js';
+import { isIssuedBy } from '../../../network/ports/client-certificates.js';
 import { E } from '../../../spec/prelude.js';
 import { pemFilesOf, withAuthority } from '../config/credentials.js';
 import type { Site } from '../config/site.js';

@@ -1,7 +1,7 @@
 /** `ironkeel credential` for the keys of clients, administrators, backups and nodes. */
-import { serviceOf } from '../../../registry/operations.js';
-import { isModulePath } from '../../../system/modules/modules.js';
-import { definitionOf } from '../../../system/service/definition.js';
+import { serviceOf } from '../../../cluster/registry/operations.js';
+import { definitionOf } from '../../../services/definition.js';
+import { isModulePath } from '../../../services/modules/modules.js';
 import { keyPathOf, newKey, publicKeyOf } from '../config/credentials.js';
 import type { Site } from '../config/site.js';
 import { gatewayOf } from '../config/site.js';

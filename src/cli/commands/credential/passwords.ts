@@ -1,6 +1,7 @@
 /** `ironkeel credential` for the passwords of Redis users. */
+
+import { nameText } from '../../../operations/config/schema.js';
 import { passwordHash } from '../../../redis/users.js';
-import { nameText } from '../../../system/config/schema.js';
 import { newPassword } from '../config/credentials.js';
 import type { Site } from '../config/site.js';
 import { type Kind, needsNoSwitch, refused } from './change.js';

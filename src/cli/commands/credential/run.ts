@@ -1,7 +1,8 @@
 /** Runs the subcommands of `ironkeel credential`, and prints what the operator has to do next. */
-import { nameText } from '../../../system/config/schema.js';
-import { conclude, exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
-import { table } from '../../../system/define/tools/table.js';
+
+import { table } from '../../../define/tools/table.js';
+import { nameText } from '../../../operations/config/schema.js';
+import { conclude, exitCodes, UsageError } from '../../../platform/outcome.js';
 import { applySteps, kubectlApply, printSteps } from '../config/next-steps.js';
 import { openSite, type Site, saveSite } from '../config/site.js';
 import { authority } from './authority.js';

@@ -1,8 +1,8 @@
 /** The flags of `ironkeel explore`, and the search options that they mean for any model. */
 import { availableParallelism } from 'node:os';
 import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { NetworkName } from '../../../protocol/network.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import type { ProgressLine } from '../../output/progress.js';
 

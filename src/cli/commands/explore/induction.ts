@@ -1,7 +1,7 @@
 /** `ironkeel explore SYSTEM --inductive`: one step from every state of a small domain that satisfies the invariants. */
 
-import type { ExplorationEntry } from '../../../system/define/checks/exploration-entry.js';
-import { conclude, exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
+import type { ExplorationEntry } from '../../../define/checks/exploration-entry.js';
+import { conclude, exitCodes, UsageError } from '../../../platform/outcome.js';
 
 /** Checks that a model's invariants are inductive, prints the result and sets the exit code. */
 export const runInduction = async (

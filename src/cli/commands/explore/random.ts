@@ -1,7 +1,7 @@
 /** `ironkeel explore MODEL --random N`: random behaviors of a model that is too large to explore. */
 
 import { type ActionValue, ModelFault, randomWalks, type StateModel } from '../../../checks/explorer/index.js';
-import { conclude, exitCodes } from '../../../system/define/tools/outcome.js';
+import { conclude, exitCodes } from '../../../platform/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import { goalLabel } from '../../output/labels.js';
 import { scopeLines } from './scope-lines.js';

@@ -1,6 +1,6 @@
 /** The lines that name a trace which `explore --traces` has written. */
-import { printable } from '../../../text/printable.js';
-import { shellWord } from '../../../text/quote.js';
+import { printable } from '../../../platform/text/printable.js';
+import { shellWord } from '../../../platform/text/quote.js';
 
 export const announceTrace = (path: string): void => {
   process.stdout.write(

@@ -9,8 +9,8 @@ import {
   traceItf,
   traceTest,
 } from '../../../checks/explorer/index.js';
-import { importOf } from '../../../registry/explorations.js';
-import { evidenceLines, violationHeadline, violationWords } from '../../../system/monitoring/violation-words.js';
+import { importOf } from '../../../cluster/registry/explorations.js';
+import { evidenceLines, violationHeadline, violationWords } from '../../../tools/status/violation-words.js';
 import { modelLines, type Showing } from '../../output/traces/model-lines.js';
 import { shortNames } from '../../output/traces/short-names.js';
 import { announceTrace } from './saved-trace.js';

@@ -1,10 +1,11 @@
 /** A cluster with groups, as the commands `group` and `member` load it. */
+
+import type { LoadedCluster } from '../../../cluster/registry/cluster-config.js';
 import type { Codec } from '../../../network/codec/codec.js';
 import type { GroupMessage } from '../../../network/codec/group-schema.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { ClusterNode } from '../../../refinement/definition.js';
-import type { LoadedCluster } from '../../../registry/cluster-config.js';
 import { groupsOf, type NodeGroup } from '../../../spec/groups.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { type ClientClusterFlags, loadAsClient } from '../../client-flags.js';
 
 /** A cluster, and the codec of its groups' admin commands. */

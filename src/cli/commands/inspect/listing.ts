@@ -1,7 +1,8 @@
 /** The lines that `ironkeel inspect` prints. Long values are shortened; the export has them in full. */
+
+import type { InspectedFile, InspectedRecord } from '../../../define/inspect/inspected-file.js';
 import { fromPlain, showValue } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
-import type { InspectedFile, InspectedRecord } from '../../../system/define/inspect/inspected-file.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 

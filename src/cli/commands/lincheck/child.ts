@@ -1,5 +1,5 @@
 /** The child process of `isolated.ts`: checks the history on stdin, and writes one JSON value to stdout. */
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { type LincheckReport, type LincheckRequest, lincheckReport } from './report.js';
 
 /** The report, or the sentences of a `UsageError`. */

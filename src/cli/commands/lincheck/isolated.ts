@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { nodeExecutable } from '../../../network/node-executable.js';
 import { oldSpaceBytes } from '../../../platform/heap.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { ChildOutput } from './child.js';
 import { type LincheckReport, type LincheckRequest, lincheckReport } from './report.js';
 

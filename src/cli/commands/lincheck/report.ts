@@ -14,9 +14,9 @@ import {
 import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { oldSpaceBytes } from '../../../platform/heap.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { placeIn } from '../../../platform/text/text-error.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { placeIn } from '../../../text/text-error.js';
 
 /** The history file and the options of the check. */
 export interface LincheckRequest {

@@ -1,11 +1,11 @@
 /** What `ironkeel member` needs in a cluster with groups, where each group has its own members. */
 
-import type { LoadedCluster } from '../../../registry/cluster-config.js';
+import type { LoadedCluster } from '../../../cluster/registry/cluster-config.js';
+import { groupMembershipAdmin } from '../../../operations/admin/groups/membership-admin.js';
+import type { MembershipAdmin, MembershipView } from '../../../operations/admin/membership-admin.js';
+import { UsageError } from '../../../platform/outcome.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { E } from '../../../spec/prelude.js';
-import { groupMembershipAdmin } from '../../../system/admin/groups/membership-admin.js';
-import type { MembershipAdmin, MembershipView } from '../../../system/admin/membership-admin.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
 import { answerTimeoutMs } from '../admin.js';
 
 interface AskedGroup {

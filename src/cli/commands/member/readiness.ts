@@ -1,9 +1,9 @@
 /** Waits for a new member to serve. The other members count its vote a moment before its gateway opens. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LoadedCluster } from '../../../registry/cluster-config.js';
-import { openMonitor } from '../../../registry/tool-context.js';
+import type { LoadedCluster } from '../../../cluster/registry/cluster-config.js';
+import { openMonitor } from '../../../cluster/registry/tool-context.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { NodeView } from '../../../system/monitoring/cluster-view.js';
+import type { NodeView } from '../../../tools/status/cluster-view.js';
 
 const pauseMs = 50;
 

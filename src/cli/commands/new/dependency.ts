@@ -4,9 +4,9 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { packageRoot, packageVersion } from '../../../system/modules/package-root.js';
-import { readJsonFile } from '../../../text/json.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { packageRoot, packageVersion } from '../../../platform/package-root.js';
+import { readJsonFile } from '../../../platform/text/json.js';
 
 interface Lockfile {
   readonly packages?: Readonly<Record<string, { readonly resolved?: string; readonly integrity?: string }>>;

@@ -1,7 +1,7 @@
 /** `ironkeel plants --everywhere`: injects a host bug into all nodes, and checks that the cluster keeps serving. */
 import { isOfHostAlone, type Plant } from '../../../checks/plants/plant.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../../system/define/tools/outcome.js';
-import { table } from '../../../system/define/tools/table.js';
+import { table } from '../../../define/tools/table.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../../platform/outcome.js';
 import { type EverywhereRow, type LoadTime, plantEverywhere } from '../../plants/everywhere/everywhere.js';
 import { inParallel } from './in-parallel.js';
 

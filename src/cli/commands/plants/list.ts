@@ -1,8 +1,9 @@
 /** `ironkeel plants --list`: describes plants without running them. */
-import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
+
 import { isOfHostAlone, kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
+import { conclude, exitCodes } from '../../../platform/outcome.js';
 import { checkName } from '../../../refinement/check-kind.js';
-import { conclude, exitCodes } from '../../../system/define/tools/outcome.js';
+import type { LocatedPlant } from '../../../tools/campaign/plants/located-plant.js';
 
 const expectationOf = (plant: Plant): string => {
   const checks = plant.checks.map(checkName).join(' or ');

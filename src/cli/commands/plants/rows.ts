@@ -1,11 +1,11 @@
 /** The rows that `ironkeel plants` reports, one per hunt. */
 
-import type { Verdict } from '../../../campaign/plants/hunts.js';
-import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import type { Tier } from '../../../checks/simulator/run-result.js';
+import { table } from '../../../define/tools/table.js';
 import { checkName } from '../../../refinement/check-kind.js';
-import { table } from '../../../system/define/tools/table.js';
+import type { Verdict } from '../../../tools/campaign/plants/hunts.js';
+import type { LocatedPlant } from '../../../tools/campaign/plants/located-plant.js';
 
 /** One hunt for one plant. */
 export interface Row {

@@ -1,8 +1,8 @@
 /** `ironkeel prove --infer`: finds the lemmas of a module's inductive invariant, and may write them to the module. */
 import { refusalWords } from '../../../host/directories.js';
 import { isSystemError } from '../../../host/disk.js';
-import { isSpecPath } from '../../../system/config/cluster-file.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { isSpecPath } from '../../../operations/config/cluster-file.js';
+import { UsageError } from '../../../platform/outcome.js';
 import type { TlaProofOptions } from '../../../tla/prove/api.js';
 import type { InferResult } from '../../../tla/prove/infer/infer.js';
 import { ProgressLine } from '../../output/progress.js';

@@ -1,6 +1,6 @@
 /** The flag `--max-memory`. */
 import { Option } from 'commander';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 
 /** Redis takes 0 for no limit, and Node's heap flag counts megabytes. Either habit would make the store read-only. */
 const bytesMin = 64 * 1024;

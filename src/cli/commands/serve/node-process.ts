@@ -4,11 +4,11 @@
  */
 
 import { parseArgs } from 'node:util';
-import { boundOutputs, nodeEvents, startLog } from '../../../server/process-log.js';
+import { boundOutputs, nodeEvents, startLog } from '../../../cluster/server/process-log.js';
+import { exitCodes } from '../../../platform/outcome.js';
 import { stackOf } from '../../../spec/error-stack.js';
-import { exitCodes } from '../../../system/define/tools/outcome.js';
-import type { Log } from '../../../system/monitoring/events.js';
-import { exceptionWithoutData } from '../../../system/monitoring/withheld.js';
+import type { Log } from '../../../tools/status/events.js';
+import { exceptionWithoutData } from '../../../tools/status/withheld.js';
 import { environmentValue } from '../../environment-flags.js';
 
 /** How long an exiting node waits for the readers of its output. */

@@ -1,14 +1,14 @@
 /** SIGHUP makes a node reload its TLS files, and the credentials and administrators in its cluster configuration. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { loadCluster, nodeIn } from '../../../registry/cluster-config.js';
-import { asNode } from '../../../registry/secret-key.js';
-import { type ReloadedPort, reloadCertificates } from '../../../server/certificates.js';
-import { announceReloaded } from '../../../server/reloaded-config.js';
+import { loadCluster, nodeIn } from '../../../cluster/registry/cluster-config.js';
+import { asNode } from '../../../cluster/registry/secret-key.js';
+import { type ReloadedPort, reloadCertificates } from '../../../cluster/server/certificates.js';
+import { announceReloaded } from '../../../cluster/server/reloaded-config.js';
+import type { ClusterConfig } from '../../../operations/config/cluster-file.js';
+import type { ServedNode } from '../../../operations/real-node/serve.js';
 import { E } from '../../../spec/prelude.js';
-import type { ClusterConfig } from '../../../system/config/cluster-file.js';
-import type { Log } from '../../../system/monitoring/events.js';
-import type { ServedNode } from '../../../system/real-node/serve.js';
+import type { Log } from '../../../tools/status/events.js';
 import { onHangUp } from './node-process.js';
 
 interface ReloadFlags {

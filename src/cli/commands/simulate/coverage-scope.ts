@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { builtInPart, checking, layerOf } from '../../../registry/source-parts.js';
-import { moduleOf } from '../../../registry/systems.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { ownDirectory } from '../../../system/modules/hooks.js';
-import { isDeployed, isModulePath } from '../../../system/modules/modules.js';
+import { builtInPart, checking, layerOf } from '../../../cluster/registry/source-parts.js';
+import { moduleOf } from '../../../cluster/registry/systems.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { ownDirectory } from '../../../services/modules/hooks.js';
+import { isDeployed, isModulePath } from '../../../services/modules/modules.js';
 
 /** The files of a report. */
 export interface CoverageScope {

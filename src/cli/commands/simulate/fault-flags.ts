@@ -3,8 +3,8 @@
 import type { AnyFaultName } from '../../../checks/simulator/faults/faults.js';
 import { type Trigger, triggeredFaults } from '../../../checks/simulator/faults/triggers.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { shellWord } from '../../../text/quote.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { shellWord } from '../../../platform/text/quote.js';
 
 /** The flags, each as often as it was given. */
 export interface FaultFlags {

@@ -4,7 +4,7 @@ import { transform } from 'sucrase';
 import { coverageOfModule, type Place } from '../../../checks/simulator/line-coverage/places.js';
 import { type ExecutedScript, mergeScripts } from '../../../checks/simulator/line-coverage/recorder.js';
 import { sourcesOf } from '../../../checks/simulator/line-coverage/source-map.js';
-import { printable } from '../../../text/printable.js';
+import { printable } from '../../../platform/text/printable.js';
 import { type CoverageScope, shownPath } from './coverage-scope.js';
 
 interface FileCoverage {

@@ -1,6 +1,6 @@
 /** `--link`, and the line that reports the costs of runs on links. */
 import { defaultLink, type Link, type LinkCosts } from '../../../checks/simulator/links/link.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 
 const settings: ReadonlyMap<string, readonly [field: keyof Link, min: number, max: number, what: string]> = new Map([
   ['rtt', ['rttMs', 0, 2000, 'milliseconds']],

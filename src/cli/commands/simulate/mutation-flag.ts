@@ -1,6 +1,6 @@
 /** `--mutations`: the flag that repeats a run of a guided campaign. */
 import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 
 /** Parses `STEP:SEED,...`. */
 export const mutationsIn = (text: string): readonly Mutation[] => {

@@ -9,7 +9,7 @@ import {
 import type { Simulation } from '../../../checks/simulator/campaign/simulation.js';
 import { campaignInWorkers } from '../../../checks/simulator/campaign/workers.js';
 import type { ExecutedScript } from '../../../checks/simulator/line-coverage/recorder.js';
-import type { simulationNamed } from '../../../registry/systems.js';
+import type { simulationNamed } from '../../../cluster/registry/systems.js';
 import { ProgressLine } from '../../output/progress.js';
 
 /** Below this total number of steps, starting threads takes longer than the runs. */
@@ -48,7 +48,7 @@ export const runCampaign = async (
   const threads = jobsFor(options, jobs);
   const line = new ProgressLine();
   const watched = { ...options, onRun: progressOn(line, Math.ceil(options.runs / (options.shard?.count ?? 1))) };
-  const module = new URL('../../../registry/systems.js', import.meta.url).href;
+  const module = new URL('../../../cluster/registry/systems.js', import.meta.url).href;
   try {
     if (threads === 1) return await campaign(simulation, watched);
     const source = { module, name: 'simulationNamed', args: named };

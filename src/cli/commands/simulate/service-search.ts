@@ -1,8 +1,8 @@
 /** The search of a service's own logic, after a campaign of `ironkeel simulate`. */
 import type { CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
-import { serviceNamed } from '../../../registry/subject.js';
-import { systemNamed } from '../../../registry/systems.js';
-import { definitionOf } from '../../../system/service/definition.js';
+import { serviceNamed } from '../../../cluster/registry/subject.js';
+import { systemNamed } from '../../../cluster/registry/systems.js';
+import { definitionOf } from '../../../services/definition.js';
 
 const requestsPerRun = 200;
 
@@ -16,7 +16,7 @@ export const withServiceSearch = async (
   if (result.runs <= 1 || result.found.length > 0 || !result.complete) return { result };
   const api = (await serviceNamed(application)) ?? (await systemNamed(system)).api;
   if (api === undefined) return { result };
-  const { searchService, upTo } = await import('../../../system/service/search.js');
+  const { searchService, upTo } = await import('../../../services/search.js');
   const { finding, doubt } = searchService(definitionOf(api), seed, upTo(result.runs * requestsPerRun));
   if (finding === undefined) return { result: doubt === undefined ? result : { inconclusive: doubt, ...result } };
   const place = { seed: finding.seed, node: 'cluster', step: 0, timeMs: 0, stoppedBeforeRelease: undefined, trace: [] };

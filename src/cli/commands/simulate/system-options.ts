@@ -7,9 +7,9 @@ import {
   systemOptionsOf,
   type WithSystemOptions,
 } from '../../../checks/simulator/system-options.js';
-import type { System } from '../../../system/define/define-system.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import { shellWord } from '../../../text/quote.js';
+import type { System } from '../../../define/define-system.js';
+import { UsageError } from '../../../platform/outcome.js';
+import { shellWord } from '../../../platform/text/quote.js';
 
 /** The flags that set a system's options. `--changes` and `--hand-overs` are accepted for every system. */
 export interface SystemOptionFlags {

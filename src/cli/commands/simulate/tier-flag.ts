@@ -4,7 +4,7 @@ import type { AnyFaultName } from '../../../checks/simulator/faults/faults.js';
 import { syncEvent, triggeredFaults } from '../../../checks/simulator/faults/triggers.js';
 import { isLightFault } from '../../../checks/simulator/light/light-run.js';
 import type { RunOptions, Tier } from '../../../checks/simulator/run-result.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
+import { UsageError } from '../../../platform/outcome.js';
 
 /** The flags that decide the tiers, beside the options of the runs. */
 export interface TierFlags {

@@ -1,9 +1,9 @@
 /** The report of a simulated violation, with a trace that is short enough to read. */
 import type { Made, ShownExecution } from '../../../checks/counterexamples/counterexamples.js';
 import type { Found } from '../../../checks/simulator/run-result.js';
+import { printable } from '../../../platform/text/printable.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import { printable } from '../../../text/printable.js';
 import { executionLines } from '../../output/traces/execution-lines.js';
 import { type Shorten, shortNames } from '../../output/traces/short-names.js';
 import { counterexamplesFor, type SaveOptions } from '../counterexamples/save-counterexample.js';

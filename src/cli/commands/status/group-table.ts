@@ -1,9 +1,9 @@
 /** The table of groups that `ironkeel status` and `ironkeel group` print. */
 
-import { table } from '../../../system/define/tools/table.js';
-import { quotaWords } from '../../../system/monitoring/byte-words.js';
-import type { ClusterView } from '../../../system/monitoring/cluster-view.js';
-import { printable } from '../../../text/printable.js';
+import { table } from '../../../define/tools/table.js';
+import { printable } from '../../../platform/text/printable.js';
+import { quotaWords } from '../../../tools/status/byte-words.js';
+import type { ClusterView } from '../../../tools/status/cluster-view.js';
 
 /** The table; empty for a cluster without groups. */
 export const groupTable = ({ groups, nodes }: Pick<ClusterView, 'groups' | 'nodes'>): string => {

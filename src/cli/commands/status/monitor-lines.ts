@@ -1,6 +1,6 @@
 /** The lines of `status` about the nodes' monitors. */
-import type { NodeView } from '../../../system/monitoring/cluster-view.js';
-import { monitorWords } from '../../../system/monitoring/monitor-words.js';
+import type { NodeView } from '../../../tools/status/cluster-view.js';
+import { monitorWords } from '../../../tools/status/monitor-words.js';
 
 /** One line for each set of nodes with the same history. Empty if the system has no monitor. */
 export const monitorLines = (nodes: readonly NodeView[]): string => {

@@ -1,11 +1,11 @@
 /** The table of nodes that `ironkeel status` prints. */
 
-import type { StatusFields } from '../../../system/admin/status.js';
-import { table } from '../../../system/define/tools/table.js';
-import { byteWords, quotaWords } from '../../../system/monitoring/byte-words.js';
-import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
-import { transferWords } from '../../../system/monitoring/transfer-watch.js';
-import { printable } from '../../../text/printable.js';
+import { table } from '../../../define/tools/table.js';
+import type { StatusFields } from '../../../operations/admin/status.js';
+import { printable } from '../../../platform/text/printable.js';
+import { byteWords, quotaWords } from '../../../tools/status/byte-words.js';
+import type { Amount, NodeView } from '../../../tools/status/cluster-view.js';
+import { transferWords } from '../../../tools/status/transfer-watch.js';
 
 /** What is known about a node. */
 export interface NodeRow {

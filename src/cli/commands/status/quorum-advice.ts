@@ -1,5 +1,5 @@
 /** What `ironkeel status` says about nodes that answer, but have no vote. */
-import type { ClusterView, NodeView } from '../../../system/monitoring/cluster-view.js';
+import type { ClusterView, NodeView } from '../../../tools/status/cluster-view.js';
 
 const idsIn = (nodes: readonly NodeView[], ...states: readonly NodeView['state'][]): readonly string[] =>
   nodes.flatMap(({ id, state }) => (states.includes(state) ? [id] : []));

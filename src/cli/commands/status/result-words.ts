@@ -1,6 +1,6 @@
 /** The lines of `status` about the confirmation of a service's results. */
-import type { NodeView } from '../../../system/monitoring/cluster-view.js';
-import { deadlockAdvice, differenceWords, disputeAdvice } from '../../../system/monitoring/result-watch.js';
+import type { NodeView } from '../../../tools/status/cluster-view.js';
+import { deadlockAdvice, differenceWords, disputeAdvice } from '../../../tools/status/result-watch.js';
 
 type Results = NonNullable<NodeView['results']>;
 

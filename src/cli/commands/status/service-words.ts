@@ -1,10 +1,11 @@
 /** The lines of `status` about the builds and versions of a user's service. */
+
+import type { LoadedCluster } from '../../../cluster/registry/cluster-config.js';
+import { exitCodes } from '../../../platform/outcome.js';
+import { printable } from '../../../platform/text/printable.js';
 import { abortCauses, abortClause } from '../../../refinement/call-limiter.js';
-import type { LoadedCluster } from '../../../registry/cluster-config.js';
-import { exitCodes } from '../../../system/define/tools/outcome.js';
-import { isModulePath } from '../../../system/modules/modules.js';
-import type { NodeView } from '../../../system/monitoring/cluster-view.js';
-import { printable } from '../../../text/printable.js';
+import { isModulePath } from '../../../services/modules/modules.js';
+import type { NodeView } from '../../../tools/status/cluster-view.js';
 
 type Known = NonNullable<NodeView['service']> & { readonly id: string };
 

@@ -1,6 +1,7 @@
 /** The verdict in `ironkeel status`. The dashboard's banner has the same words. */
-import type { ClusterView, NodeView } from '../../../system/monitoring/cluster-view.js';
-import { printable } from '../../../text/printable.js';
+
+import { printable } from '../../../platform/text/printable.js';
+import type { ClusterView, NodeView } from '../../../tools/status/cluster-view.js';
 
 export const verdictLine = ({ headline, problems }: ClusterView): string =>
   `${printable([headline, ...problems].map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' '))}\n`;

@@ -6,14 +6,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HistoryVerdict } from '../../../checks/linearizability/index.js';
 import type { Plant } from '../../../checks/plants/plant.js';
-import type { History } from '../../../harness/history.js';
-import type { NodeProcess } from '../../../harness/processes/node-process.js';
-import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
-import { loadCluster } from '../../../registry/cluster-config.js';
-import { configuredName, systemNamed } from '../../../registry/systems.js';
-import { contextOf, toolsOf } from '../../../registry/tool-context.js';
-import { UsageError } from '../../../system/define/tools/outcome.js';
-import type { RunningService, ServiceTool } from '../../../system/define/tools/service.js';
+import { loadCluster } from '../../../cluster/registry/cluster-config.js';
+import { configuredName, systemNamed } from '../../../cluster/registry/systems.js';
+import { contextOf, toolsOf } from '../../../cluster/registry/tool-context.js';
+import type { RunningService, ServiceTool } from '../../../define/tools/service.js';
+import { UsageError } from '../../../platform/outcome.js';
+import type { History } from '../../../tools/history.js';
+import type { NodeProcess } from '../../../tools/processes/node-process.js';
+import { ProcessCluster } from '../../../tools/processes/process-cluster.js';
 
 /** The result for one plant. */
 export interface EverywhereRow {

@@ -2,10 +2,11 @@
  * Records the simulated operator's commands with the outcomes that `ironkeel member` would report, and checks those
  * against the configurations in the log.
  */
+
+import type { MemberChange, MembershipView, Objection } from '../../../operations/admin/membership-admin.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembershipView, Objection } from '../../../system/admin/membership-admin.js';
 import { type Fate, fateOf } from '../../client/admin-commands.js';
 import { changed } from '../../protocol/membership.js';
 import type { Membership, Message } from '../../shared/messages.js';

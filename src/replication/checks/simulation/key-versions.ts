@@ -3,7 +3,7 @@
  * commands and replies in log order, and shares only the codecs with the application.
  */
 
-import { textIn } from '../../../key-value/recorded.js';
+import { textIn } from '../../../checks/key-value/recorded.js';
 import type { ExpectedVersion } from '../../../key-value/versions.js';
 import type { Random } from '../../../platform/random.js';
 import type { Evidence } from '../../../refinement/cluster/cluster.js';

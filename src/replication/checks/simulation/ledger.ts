@@ -1,9 +1,9 @@
 /** A service that computes other results on some machines, and the check of what its clients received. */
 import { S } from '../../../network/codec/fields.js';
+import { definitionOf } from '../../../services/definition.js';
+import { loggedLine } from '../../../services/logged-request.js';
+import { service } from '../../../services/service.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
-import { definitionOf } from '../../../system/service/definition.js';
-import { loggedLine } from '../../../system/service/logged-request.js';
-import { service } from '../../../system/service/service.js';
 import { serviceApplication } from '../../service/application.js';
 import { ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';

@@ -3,8 +3,8 @@
  * survive. Fault injection and the operator both obey this, so such a run must make progress.
  */
 import type { Losses } from '../../../checks/simulator/simulated-system.js';
+import type { MemberChange, MembershipView } from '../../../operations/admin/membership-admin.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { MemberChange, MembershipView } from '../../../system/admin/membership-admin.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 
 /** A member list that the cluster has, or may get, from `configuration` on. */

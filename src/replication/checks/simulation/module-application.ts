@@ -12,18 +12,18 @@ import {
   type Result,
   type RunJudgement,
 } from '../../../checks/linearizability/index.js';
+import { definitionAt } from '../../../operations/builds/service-code.js';
 import { Random } from '../../../platform/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
+import { isService } from '../../../services/api.js';
+import { type Definition, definitionOf, versionsOf } from '../../../services/definition.js';
+import { fromJson } from '../../../services/language.js';
+import { loggedLine } from '../../../services/logged-request.js';
+import { assertExercised, trialOf, violationUnder } from '../../../services/trial.js';
+import { RequestSource } from '../../../services/workload.js';
 import { E, O } from '../../../spec/prelude.js';
-import { definitionAt } from '../../../system/builds/service-code.js';
-import { brokenRuleMessage } from '../../../system/monitoring/violation-words.js';
-import { isService } from '../../../system/service/api.js';
-import { type Definition, definitionOf, versionsOf } from '../../../system/service/definition.js';
-import { fromJson } from '../../../system/service/language.js';
-import { loggedLine } from '../../../system/service/logged-request.js';
-import { assertExercised, trialOf, violationUnder } from '../../../system/service/trial.js';
-import { RequestSource } from '../../../system/service/workload.js';
+import { brokenRuleMessage } from '../../../tools/status/violation-words.js';
 import { applicationApart } from '../../applications.js';
 import { serviceOf } from '../../service/application.js';
 import { isManaged, ownStateOf } from '../../service/state.js';

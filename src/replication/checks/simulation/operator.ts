@@ -1,10 +1,10 @@
 /** A simulated operator of any engine. It adds, removes and replaces members, and changes the session limits. */
 
 import type { ClientIo, ClientProgram } from '../../../checks/simulator/simulated-system.js';
+import { type MemberChange, type MembershipView, objectionTo } from '../../../operations/admin/membership-admin.js';
 import type { Random } from '../../../platform/random.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
-import { type MemberChange, type MembershipView, objectionTo } from '../../../system/admin/membership-admin.js';
 import { membershipIn, orderFor } from '../../client/admin-commands.js';
 import type { Limits } from '../../shared/configuration.js';
 import { configurationOf, type Message, type ServiceMessage } from '../../shared/messages.js';

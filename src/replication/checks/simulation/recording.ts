@@ -1,5 +1,6 @@
 /** Translates each application's requests and replies for its linearizability model. */
 import { areCostly } from '../../../checks/key-value/costly.js';
+import { callOf, resultOf } from '../../../checks/key-value/recorded.js';
 import {
   type Call,
   type HistoryRecorder,
@@ -13,7 +14,6 @@ import {
 } from '../../../checks/linearizability/index.js';
 import { isOverBudget } from '../../../key-value/budget.js';
 import { isOutOfMemory } from '../../../key-value/quota.js';
-import { callOf, resultOf } from '../../../key-value/recorded.js';
 import { E } from '../../../spec/prelude.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { counter, decodeCount } from '../../shared/applications/counter.js';

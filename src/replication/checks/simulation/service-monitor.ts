@@ -8,11 +8,11 @@ import { followedBy, type Progress } from '../../../checks/simulator/checkers/pr
 import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
 import type { Random } from '../../../platform/random.js';
 import { equalValues, showValue } from '../../../refinement/values/index.js';
+import { type Definition, type Executed, versionsOf } from '../../../services/definition.js';
+import { ReferenceService } from '../../../services/reference.js';
+import { violationUnder } from '../../../services/trial.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import { type Definition, type Executed, versionsOf } from '../../../system/service/definition.js';
-import { ReferenceService } from '../../../system/service/reference.js';
-import { violationUnder } from '../../../system/service/trial.js';
 import { batchIn } from '../../protocol/machine.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';

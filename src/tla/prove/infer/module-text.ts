@@ -1,8 +1,8 @@
 /** Puts the inferred lemmas at the end of a module, between two comments that let a later run replace them. */
 
 import { readFileSync } from 'node:fs';
-import { decodeText, encodeText } from '../../../text/decode.js';
-import { replaceFile } from '../../../text/replace-file.js';
+import { decodeText, encodeText } from '../../../platform/text/decode.js';
+import { replaceFile } from '../../../platform/text/replace-file.js';
 import { parseModule } from '../../syntax/module.js';
 import type { Source } from '../../syntax/source.js';
 

@@ -1,5 +1,6 @@
 /** Records the calls and results of simulated clients for the `table` linearizability model. */
 import { areCostly } from '../../../../src/checks/key-value/costly.js';
+import { callOf, resultOf, textIn } from '../../../../src/checks/key-value/recorded.js';
 import {
   type Call,
   type CallId,
@@ -15,7 +16,6 @@ import {
 import type { ClientHistory } from '../../../../src/checks/simulator/simulated-system.js';
 import type { Ending } from '../../../../src/checks/simulator/users/simulated-users.js';
 import { isOutOfMemory } from '../../../../src/key-value/quota.js';
-import { callOf, resultOf, textIn } from '../../../../src/key-value/recorded.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { Settlement } from '../../client/outcome.js';

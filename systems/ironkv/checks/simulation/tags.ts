@@ -6,9 +6,9 @@ import { withReplyCheck } from '../../../../src/checks/key-value/reply-check.js'
 import { followedBy, type Healed, type Progress } from '../../../../src/checks/simulator/checkers/progress.js';
 import type { SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
 import { entryBytes } from '../../../../src/key-value/quota.js';
+import { defaultPlacements, placementTerm } from '../../../../src/operations/backup/placements.js';
 import type { Violation } from '../../../../src/spec/check.js';
 import { E } from '../../../../src/spec/prelude.js';
-import { defaultPlacements, placementTerm } from '../../../../src/system/backup/placements.js';
 import { type Owner, sumOf } from '../../client/balance/owners.js';
 import { planFor } from '../../client/balance/plan.js';
 import { type DelegationMap, rangeAt } from '../../protocol/delegation-map.js';

@@ -1,9 +1,10 @@
 /**
  * The planner of `rebalance` and of removals. It empties a leaving owner, joins tags, and evens out sizes, then load.
  */
+
+import { keyText } from '../../../../src/define/tools/answer.js';
 import { groupNameOf } from '../../../../src/spec/groups.js';
-import { keyText } from '../../../../src/system/define/tools/answer.js';
-import { byteWords } from '../../../../src/system/monitoring/byte-words.js';
+import { byteWords } from '../../../../src/tools/status/byte-words.js';
 import { bytesOfKey } from '../../shared/commands.js';
 import { partShare } from '../../shared/size-report.js';
 import { tagPrefixOf } from '../../shared/tags.js';

@@ -2,11 +2,11 @@
 import { groupContactsOf } from '../../../../src/client/group-transport.js';
 import { entryBytes } from '../../../../src/key-value/quota.js';
 import type { Transport } from '../../../../src/network/transport.js';
+import { type ClusterConfig, clientSocketFor } from '../../../../src/operations/config/cluster-file.js';
 import type { OwnerFill } from '../../../../src/redis/owner-fills.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../../src/spec/groups.js';
 import { E } from '../../../../src/spec/prelude.js';
-import { type ClusterConfig, clientSocketFor } from '../../../../src/system/config/cluster-file.js';
 import type { KvMessage, Message } from '../../shared/messages.js';
 import { quotaInCounters } from '../../shared/size-report.js';
 import { covers, movesUnderWay, ownedParts, silentHosts } from '../coverage.js';

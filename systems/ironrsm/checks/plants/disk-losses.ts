@@ -1,8 +1,8 @@
 /** Bugs in the defenses against a disk that has lost durable data. */
 import type { RsmHunt, RsmPlant } from './places.js';
 
-const guard = 'src/storage/storage-guard.js';
-const witness = 'src/bootstrap/rollback-witness.js';
+const guard = 'src/node/storage/storage-guard.js';
+const witness = 'src/node/bootstrap/rollback-witness.js';
 
 const huntWith = (...faults: readonly string[]): RsmHunt => ({
   runs: 100,
@@ -40,7 +40,7 @@ export const diskLossPlants: readonly RsmPlant[] = [
     checks: ['DUR', 'LIVE'],
     patches: [
       {
-        file: 'src/storage/durable-node.js',
+        file: 'src/node/storage/durable-node.js',
         find: 'const step = this.#lastStep;',
         replace: 'const step = this.#lastStep; this.#reportDurable(step);',
       },

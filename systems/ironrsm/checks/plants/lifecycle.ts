@@ -2,8 +2,8 @@
 import type { RsmHunt, RsmPlant } from './places.js';
 
 const entering = 'src/node/phases/entering.js';
-const newcomer = 'src/bootstrap/joining-node.js';
-const agreement = 'src/bootstrap/version-agreement.js';
+const newcomer = 'src/node/bootstrap/joining-node.js';
+const agreement = 'src/node/bootstrap/version-agreement.js';
 const clock = 'src/node/durable-clock.js';
 
 const huntWith = (...faults: readonly string[]): RsmHunt => ({

@@ -3,7 +3,7 @@ import { defaults, library, type RsmHunt, type RsmPlant } from './places.js';
 
 const etcdDefaults: RsmHunt = { ...defaults, application: 'etcd' };
 
-const stateFile = 'src/storage/state-file.js';
+const stateFile = 'src/node/storage/state-file.js';
 const history = 'src/etcd/store/history.js';
 
 /** These plants measure what the default settings find, so none has its own. PB1 and PB2 are among Raft's plants. */

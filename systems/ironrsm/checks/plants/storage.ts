@@ -100,7 +100,7 @@ const failures: readonly RsmPlant[] = [
     checks: ['DUR'],
     patches: [
       {
-        file: 'src/storage/group-commit.js',
+        file: 'src/node/storage/group-commit.js',
         find: 'else this.#fail(error);',
         replace: 'else this.#time.afterStep(() => this.#sync());',
       },
@@ -142,9 +142,13 @@ const recovery: readonly RsmPlant[] = [
     planted: 'the data directory; in the original, a directory was not synced after a rename',
     checks: ['DUR'],
     patches: [
-      { file: 'src/storage/node-store.js', find: 'if (!isDurable) this.#disk.syncFolder(directory);', replace: '' },
       {
-        file: 'src/storage/node-store.js',
+        file: 'src/node/storage/node-store.js',
+        find: 'if (!isDurable) this.#disk.syncFolder(directory);',
+        replace: '',
+      },
+      {
+        file: 'src/node/storage/node-store.js',
         find: 'syncFolderLater(this.#disk, directory,',
         replace: '((synced) => synced(null))(',
       },
@@ -159,7 +163,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['LIVE'],
     patches: [
       {
-        file: 'src/storage/wal-recovery.js',
+        file: 'src/node/storage/wal-recovery.js',
         find: 'if (!reader.wasDurable) break;',
         replace: '',
       },
@@ -174,7 +178,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: 'src/storage/wal-recovery.js',
+        file: 'src/node/storage/wal-recovery.js',
         find: 'if (!reader.wasDurable) break;',
         replace: 'break;',
       },
@@ -189,7 +193,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: 'src/storage/durable-node.js',
+        file: 'src/node/storage/durable-node.js',
         find: 'parts.keeper.resume(recovered.right);',
         replace: `{
           const { proposer } = parts.definition.refinement.protocol.init(parts.constants, parts.me);
@@ -208,7 +212,7 @@ const recovery: readonly RsmPlant[] = [
     checks: ['DUR'],
     patches: [
       {
-        file: 'src/storage/node-store.js',
+        file: 'src/node/storage/node-store.js',
         find: 'this.#isWriting = true;',
         replace: 'this.#isWriting = true; this.#forgetBefore(place);',
       },

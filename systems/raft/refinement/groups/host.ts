@@ -1,9 +1,10 @@
 /** Ties the host code of a group's member to its protocol. */
+
+import { projectedComponent } from '../../../../src/define/transformers/index.js';
 import type { EndPoint } from '../../../../src/protocol/index.js';
 import type { Component, Hosted, NodeHealth, TableComponent } from '../../../../src/refinement/index.js';
 import { positions } from '../../../../src/replication/abstraction/index.js';
 import { itemsOf } from '../../../../src/replication/protocol/index.js';
-import { projectedComponent } from '../../../../src/transformers/index.js';
 import { GroupHost } from '../../host/groups/group-host.js';
 import type { Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';

@@ -1,7 +1,7 @@
 /** The model checking of `ironkeel check` for a TLA+ or PlusCal spec, with the `.cfg` file beside it. */
 
-import { withSpecErrors } from '../../../../registry/deployed.js';
-import { UsageError } from '../../../../system/define/tools/outcome.js';
+import { withSpecErrors } from '../../../../cluster/registry/deployed.js';
+import { UsageError } from '../../../../platform/outcome.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
 import { headlineOf, traceLines } from '../../../../tla/model/report.js';
 import { violationJson } from '../../explore/tla/output.js';

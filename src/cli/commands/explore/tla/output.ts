@@ -1,9 +1,9 @@
 /** What `ironkeel explore FILE.tla` prints and writes. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ExitCode, exitCodes, UsageError } from '../../../../system/define/tools/outcome.js';
-import { table } from '../../../../system/define/tools/table.js';
-import { printableLines } from '../../../../text/printable.js';
+import { table } from '../../../../define/tools/table.js';
+import { type ExitCode, exitCodes, UsageError } from '../../../../platform/outcome.js';
+import { printableLines } from '../../../../platform/text/printable.js';
 import type { SpecResult } from '../../../../tla/model/check.js';
 import { headlineOf, traceLines, violationItf } from '../../../../tla/model/report.js';
 import { type SpecViolation, showState } from '../../../../tla/model/traces.js';

@@ -1,8 +1,8 @@
 /** `ironkeel explore FILE.tla --weaken CLUSTER.yaml`: chooses the macros to replace. */
 
-import { configText } from '../../../../registry/cluster-config.js';
-import { reviewOf } from '../../../../registry/deployed.js';
-import { UsageError } from '../../../../system/define/tools/outcome.js';
+import { configText } from '../../../../cluster/registry/cluster-config.js';
+import { reviewOf } from '../../../../cluster/registry/deployed.js';
+import { UsageError } from '../../../../platform/outcome.js';
 import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import type { ExploreFlags } from '../flags.js';
 import { say } from './output.js';

@@ -1,0 +1,53 @@
+/** Counts a node's signals for its metrics. */
+import { Durations } from '../../host/durations.js';
+import type { RequestOutcome, Signal } from '../../platform/signals.js';
+
+/** The checks of users' code replace `performance.now`. */
+const nowMs = performance.now.bind(performance);
+
+/** The executions of one request name. */
+interface RequestCounts {
+  readonly outcomes: Record<RequestOutcome, number>;
+  readonly durations: Durations;
+}
+
+/** The counts since the process started. */
+export class SignalCounts {
+  readonly refusedLogins = { password: 0, certificate: 0 };
+  /** By the names that the service declares. A client cannot add one. */
+  readonly requests = new Map<string, RequestCounts>();
+  /** When a complete backup was last reported to this node, in ms since 1970; 0 if none was. */
+  backupAtMs = 0;
+  readonly #isInHost: () => boolean;
+  #beganAtMs = 0;
+  #result: Extract<Signal, { tag: 'requestResult' }> | undefined;
+
+  /** The judge executes every request again, and so does recovery. Only a request within `isInHost` counts. */
+  constructor(isInHost: () => boolean) {
+    this.#isInHost = isInHost;
+  }
+
+  receive(signal: Signal): void {
+    if (signal.tag === 'loginRefused') this.refusedLogins[signal.credential]++;
+    else if (signal.tag === 'backupSaved') this.backupAtMs = Date.now();
+    else if (!this.#isInHost()) return;
+    else if (signal.tag === 'requestResult') this.#result = signal;
+    else if (signal.tag === 'requestEnded') this.#count();
+    else {
+      this.#result = undefined;
+      this.#beganAtMs = nowMs();
+    }
+  }
+
+  #count(): void {
+    if (this.#result === undefined) return;
+    const { name, outcome } = this.#result;
+    const counts = this.requests.get(name) ?? {
+      outcomes: { ok: 0, refused: 0, failed: 0 },
+      durations: new Durations(),
+    };
+    this.requests.set(name, counts);
+    counts.outcomes[outcome]++;
+    counts.durations.add(nowMs() - this.#beganAtMs);
+  }
+}

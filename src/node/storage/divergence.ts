@@ -1,0 +1,26 @@
+/** The mark of a data directory whose state differed from the other replicas'. Such a replica must never vote again. */
+import { join } from 'node:path';
+import type { Disk } from '../../host/disk.js';
+import { divergedFile } from './set-aside.js';
+import { damaged, type StorageProblem } from './storage-problem.js';
+
+/** Throws on I/O errors. */
+export const markDiverged = (disk: Disk, directory: string): void => {
+  disk.close(disk.open(join(directory, divergedFile), 'w'));
+  disk.syncFolder(directory);
+};
+
+/** Throws on I/O errors. */
+export const isMarkedDiverged = (disk: Disk, directory: string): boolean => disk.exists(join(directory, divergedFile));
+
+/**
+ * Why a marked directory cannot be used. Only an operator may declare it lost, with `repairs`: if all replicas differ,
+ * each would otherwise discard its data and wait for the others'.
+ */
+export const divergenceIn = (disk: Disk, directory: string, repairs: boolean): StorageProblem | undefined => {
+  if (!isMarkedDiverged(disk, directory)) return undefined;
+  const finding = `the state in ${directory} differed from the other replicas' (STATE_DIFFERS)`;
+  return repairs
+    ? damaged(finding)
+    : `${finding}. Remove the cause. If a majority is running, start this node with --repair to copy their state. Otherwise restore a new cluster from one node's data (docs/guides/handle-a-violation.md)`;
+};

@@ -1,0 +1,139 @@
+/** The snapshot file: one node's state, and the metadata needed to restore it (docs/guides/backup-and-restore.md). */
+import * as t from 'io-ts';
+import { systemDisk } from '../../host/disk.js';
+import { readOutline, readSnapshot } from '../../node/storage/state-file.js';
+import type { Allocate } from '../../node/storage/state-shape.js';
+import { writtenNodeType } from '../../refinement/written-node.js';
+import { E } from '../../spec/prelude.js';
+import { foreignFormatOf } from './foreign-files.js';
+
+const format = 'ironkeel-snapshot';
+
+/** The newest version of the form. It has the fields of version 3, in MessagePack and not in JSON lines. */
+export const version = 4;
+
+/** Only a snapshot with `dataIn` needs version 3. An earlier build would restore it as an empty store. */
+const versionWithoutData = 3;
+const versionWithData = 2;
+
+/** A snapshot without a `protocolVersion`, roles or groups is written as version 1, which is otherwise the same. */
+const versionWithoutProtocol = 1;
+
+const facts = t.intersection([
+  t.type({
+    system: t.string,
+    cluster: t.string,
+    /** The node ID. */
+    node: t.string,
+    application: t.union([t.string, t.null]),
+    nodes: t.readonlyArray(writtenNodeType),
+    parameters: t.record(t.string, t.number),
+    /** The cluster-wide settings. */
+    terms: t.readonlyArray(t.type({ name: t.string, value: t.string })),
+    /** The cluster ID. */
+    birth: t.number,
+    /** A human-readable summary of the state. */
+    holds: t.string,
+    savedAt: t.string,
+  }),
+  t.partial({
+    administrators: t.readonlyArray(t.string),
+    protocolVersion: t.number,
+    /** Set if the file has only a replica's log: the snapshot of the same backup that has the data. */
+    dataIn: t.type({ file: t.string, digest: t.string }),
+  }),
+]);
+
+/** A snapshot's metadata. */
+export type SnapshotFacts = t.TypeOf<typeof facts>;
+
+const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
+  protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
+
+const oldestVersionFor = (of: SnapshotFacts): number => {
+  if (of.dataIn !== undefined) return versionWithoutData;
+  return fitsVersion1(of) ? versionWithoutProtocol : versionWithData;
+};
+
+/** The file header for this metadata, with the oldest format version that can hold it. */
+export const headWith = (of: SnapshotFacts, isCompact = false): unknown => ({
+  format,
+  version: isCompact ? version : oldestVersionFor(of),
+  ...of,
+});
+
+/** Whether the snapshot whose header had these facts is in MessagePack. */
+export const isCompactSnapshot = (of: SnapshotFacts): boolean => 'version' in of && of.version === version;
+
+/** A snapshot that has been read and verified. */
+export interface SnapshotFile {
+  readonly path: string;
+  readonly facts: SnapshotFacts;
+  /** The protocol state, without the fields that derive from the constants. */
+  readonly state: unknown;
+  /** The digest of the file's contents, in hexadecimal. */
+  readonly digest: string;
+}
+
+/** The arguments of `readSnapshot` that decide how a state is held in memory. */
+export interface LoadOptions {
+  readonly allocate?: Allocate | undefined;
+  readonly model?: unknown;
+  readonly omitted?: readonly (readonly string[])[];
+}
+
+/** A verified snapshot whose state stays on disk until it is needed. */
+export class StoredSnapshot implements SnapshotFile {
+  readonly path: string;
+  readonly facts: SnapshotFacts;
+  readonly digest: string;
+  /** See `readOutline`. */
+  readonly outline: unknown;
+
+  constructor({ path, facts: saved, digest }: Omit<SnapshotFile, 'state'>, outline: unknown) {
+    this.path = path;
+    this.facts = saved;
+    this.digest = digest;
+    this.outline = outline;
+  }
+
+  /** Reads the file each time. Throws if it has changed. */
+  get state(): unknown {
+    const state = this.load({});
+    if (E.isLeft(state)) throw new Error(state.left);
+    return state.right;
+  }
+
+  /** Reads the state. `Left` is an error message. */
+  load({ allocate, model, omitted }: LoadOptions): E.Either<string, unknown> {
+    const read = readSnapshot(systemDisk, this.path, allocate, model, omitted);
+    if (E.isLeft(read)) return E.left(`${this.path} is not an intact snapshot: ${read.left}`);
+    if (read.right.digest === this.digest) return E.right(read.right.state);
+    return E.left(`${this.path} was replaced while it was being read. Try again`);
+  }
+}
+
+/** `file`, with `state` in memory. */
+export const withState = ({ path, facts: saved, digest }: SnapshotFile, state: unknown): SnapshotFile => ({
+  path,
+  facts: saved,
+  digest,
+  state,
+});
+
+/** Verifies the snapshot at `path`. Returns `Left` with a message if the file is missing, damaged or unsupported. */
+export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
+  if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
+  const read = readOutline(systemDisk, path);
+  if (E.isLeft(read)) return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${read.left}`}`);
+  const { head, state, digest } = read.right;
+  const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
+  if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
+  if (![versionWithoutProtocol, versionWithData, versionWithoutData, version].includes(found.version as number))
+    return E.left(
+      `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
+    );
+  const decoded = facts.decode(head);
+  if (E.isLeft(decoded)) return E.left(`${path} is not a valid snapshot: its header is incomplete`);
+  return E.right(new StoredSnapshot({ path, facts: decoded.right, digest }, state));
+};

@@ -1,0 +1,265 @@
+/** A service as the framework sees it: without its types, and with every execution checked. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { isStackOverflow, warmedUp } from '../protocol/purity/call-stack.js';
+import { mayCatchWrites } from '../protocol/purity/caught-writes.js';
+import { asUserCall } from '../protocol/purity/detached-errors.js';
+import { seeksHiddenWrites, writesBytes } from '../protocol/purity/hidden-writes.js';
+import {
+  breaksWriteRule,
+  mayHideWritesIndirectly,
+  screenedWrites,
+  triesToWrite,
+  type WriteRule,
+} from '../protocol/purity/ignored-writes.js';
+import { inheritedWriteWords, watchInheritedObjects } from '../protocol/purity/inherited-objects.js';
+import { withPlainBytes } from '../protocol/purity/plain-bytes.js';
+import { isWriteRefused } from '../protocol/purity/pure.js';
+import { asReloaded, isReloading, storedAfter } from '../protocol/purity/reloaded.js';
+import { freeze, mayHoldBytes, storageMistake } from '../protocol/purity/storable.js';
+import { NotStorable } from '../protocol/purity/stored-form.js';
+import { type AbortCause, abortClause } from '../refinement/call-limiter.js';
+import { noteRequest } from '../refinement/user-code.js';
+import { showValue } from '../refinement/values/index.js';
+import { E } from '../spec/prelude.js';
+import { OutsideRecording } from '../spec/stop-node.js';
+import { type AnyService, isRefusal, isService, type Refusal, type Request, type ServiceContext } from './api.js';
+import { recordingContext, storedTimerChanges, type TimerChange } from './context.js';
+import { failure, jsonOf, type Language, refusal, resultBytesMax, type Signature } from './language.js';
+import { lostNumberMistake } from './lost-numbers.js';
+import { ModuleFault } from './modules/modules.js';
+import type { Predicates } from './predicates.js';
+
+type Arguments = Readonly<Record<string, unknown>>;
+
+export interface RequestDefinition extends Signature {
+  readonly isRead: boolean;
+  readonly examples: readonly Arguments[];
+  readonly isTimed: boolean;
+  /** Absent if a copy of release 0.6.0 or earlier has made the service. */
+  readonly aborts?: readonly string[];
+  readonly apply: (state: unknown, args: Arguments, context?: ServiceContext) => unknown;
+}
+
+export interface Definition {
+  readonly name: string;
+  readonly version: number;
+  readonly init: unknown;
+  readonly requests: ReadonlyMap<string, RequestDefinition>;
+  readonly invariants: Predicates<unknown>;
+  /** The names of those that are not inherited. Absent if a copy of release 0.8.0 or earlier has made the service. */
+  readonly declaredInvariants?: readonly string[];
+  readonly linearizable: boolean;
+  readonly language: Language;
+  /** The version that this one upgrades. */
+  readonly previous?: Definition;
+  /** Converts a state of `previous`. */
+  readonly migrate?: (state: unknown, context: ServiceContext) => unknown;
+}
+
+/** The versions of a service, oldest first. The oldest one's number identifies the cluster. */
+export const versionsOf = (service: Definition): readonly [Definition, ...Definition[]] =>
+  service.previous === undefined ? [service] : [...versionsOf(service.previous), service];
+
+/** Whether a request of any version uses the time. */
+export const isTimed = (service: Definition): boolean =>
+  versionsOf(service).some(({ requests }) => [...requests.values()].some((request) => request.isTimed));
+
+/** Throws a `ModuleFault` if the service needs a replication engine. `form` names the system that it was given to. */
+export const assertNeedsNoEngine = (service: Definition, form: string): void => {
+  if (service.previous === undefined && !isTimed(service)) return;
+  throw new ModuleFault(
+    `${service.name} uses "${service.previous ? 'upgrade' : 'timed'}", which ${form} does not support: export the service as the module's default, and name the module as the cluster's "application"`,
+  );
+};
+
+/** A registered symbol, because a test runner and the command line may each load a copy of this module. */
+export const definitionKey = Symbol.for('ironkeel.service');
+
+/** Throws a `ModuleFault` if `api` is not a service. */
+export const definitionOf = (api: AnyService): Definition => {
+  if (!isService(api) || !(definitionKey in api)) throw new ModuleFault('"api" must be the result of service({ ... })');
+  return api[definitionKey] as Definition;
+};
+
+/** The text forms of a service's requests and replies. */
+export const languageOf = (api: AnyService): Language => definitionOf(api).language;
+
+export interface Circumstances {
+  readonly nowMs?: number;
+  /** Whether a leader has found that the request fits the stack, so that an overflow is worth more attempts. */
+  readonly isScreened?: boolean;
+  /** Which writes that JavaScript ignores fail the request. In the logs of release 0.4.0, none did. */
+  readonly writeRule?: WriteRule | 'none';
+  /** Whether the request fails if it turns stored data into NaN. */
+  readonly checksNumbers?: boolean;
+  /** Whether the request gets no Buffers, and fails if it writes to bytes in place or catches the error of a write. */
+  readonly checksBytes?: boolean;
+  /** Whether the request sees only what a reload would give it. */
+  readonly reloads?: boolean;
+  /** Whether the state comes from a user's step, which has got its own state in that form. */
+  readonly isPart?: boolean;
+}
+
+export interface Executed {
+  readonly state: unknown;
+  readonly reply: unknown;
+  /** `jsonOf(reply)`, if the request succeeded. */
+  readonly replyJson?: string | undefined;
+  /** The exception, if there was one. Its stack differs between nodes, so the reply does not include it. */
+  readonly thrown?: unknown;
+  /** The timer changes of a successful timed request, in order. */
+  readonly timerChanges?: readonly TimerChange[];
+}
+
+/** Whether `value` is a promise. Its rejection is then ignored, because an unhandled one would end the process. */
+export const dismissPromise = (value: unknown): boolean => {
+  if (value instanceof Promise) value.catch(() => undefined);
+  return value instanceof Promise;
+};
+
+/** The reply to a request that overflowed the stack. */
+export const overflowFailure = (tag: string): Refusal =>
+  failure(
+    `${tag} overflowed the call stack: use a loop in place of recursion, or of spreading a long list into a call`,
+  );
+
+/** The reply to a request that was aborted in its rehearsal. */
+export const abortFailure = (tag: string, cause: AbortCause): Refusal =>
+  failure(`${abortClause(tag, cause)}, so nothing was changed`);
+
+/** The reply to a request whose write to its frozen state was ignored. */
+export const ignoredWriteFailure = (tag: string): Refusal =>
+  failure(
+    `${tag} changed its state or an argument in place, in code that ignores the error, such as lodash's set or merge: give that code a deep copy`,
+  );
+
+/** `String` itself throws for an object without a prototype. */
+export const thrownText = (thrown: unknown): string =>
+  E.getOrElse(() => 'a value that is not an Error')(E.tryCatch(() => String(thrown), String));
+
+const returnMistake = (language: Language, tag: string, returned: unknown): string | undefined => {
+  if (Array.isArray(returned)) returned.forEach(dismissPromise);
+  if (dismissPromise(returned)) return `${tag} returned a promise: it must not be asynchronous`;
+  if (!Array.isArray(returned) || returned.length !== 2 || returned[0] === undefined)
+    return `${tag} returned ${showValue(returned)}: return [nextState, result], or { error: 'why' } to refuse`;
+  if (isRefusal(returned[1])) return `${tag} returned a state and an error: to refuse, return only { error: 'why' }`;
+  return language.resultMistake(tag, returned[1]);
+};
+
+type Check = (call: readonly unknown[], args: Arguments, passes: () => boolean) => boolean;
+
+/** The check of purity repeats each call at once. Searching its writes again would cost more than the call itself. */
+const checkedOnce = (): Check => {
+  let lastPassed: { readonly call: readonly unknown[]; readonly args: Arguments } | undefined;
+  return (call, args, passes) => {
+    const last = lastPassed;
+    lastPassed = undefined;
+    if (last?.call.every((part, i) => part === call[i]) && isDeepStrictEqual(last.args, args)) return true;
+    if (passes()) lastPassed = { call, args };
+    return lastPassed !== undefined;
+  };
+};
+
+const hasPassed = checkedOnce();
+const hasLeftBytes = checkedOnce();
+const hasNoWrite = checkedOnce();
+
+const inPlaceWords = 'changed its state in place: return a changed copy';
+
+const executeOn = (
+  service: Definition,
+  state: unknown,
+  request: Request,
+  {
+    nowMs = 0,
+    isScreened = false,
+    writeRule = screenedWrites() ?? 'none',
+    checksNumbers = false,
+    checksBytes = seeksHiddenWrites(),
+    reloads = isReloading(),
+  }: Circumstances,
+): Executed => {
+  const { requests, language } = service;
+  const { tag } = request;
+  const args = language.argumentsOf(request);
+  noteRequest(tag);
+  freeze(args);
+  freeze(state);
+  try {
+    const { apply, isTimed, isRead } = requests.get(tag) as RequestDefinition;
+    const again = (view: unknown, given: Arguments): unknown => {
+      const changes: TimerChange[] = [];
+      const result = isTimed ? apply(view, given, recordingContext(service, nowMs, changes)) : apply(view, given);
+      // A read cannot change the state, so only its reply counts.
+      return [isRead && Array.isArray(result) ? result[1] : result, changes];
+    };
+    const call = [service, tag, state, nowMs, writeRule, checksBytes];
+    if (checksBytes && mayHoldBytes() && !hasLeftBytes(call, args, () => !writesBytes([state, args], again)))
+      return { state, reply: failure(`${tag} ${inPlaceWords}`) };
+    const seeksAll = reloads && checksBytes && mayHideWritesIndirectly();
+    const rule = seeksAll ? 'lost' : writeRule;
+    const seeksCaught = seeksAll || (checksBytes && mayCatchWrites());
+    // The check of purity compares two calls. An extra run between them would hide a result that alternates, as that of
+    // a global regular expression does, so it comes first.
+    const makesNoWrite = (): boolean => hasNoWrite(call, args, () => !triesToWrite([state, args], again));
+    const isSuspect = (rule !== 'none' || seeksCaught) && !(reloads && makesNoWrite());
+    const timerChanges: TimerChange[] = [];
+    const returned = warmedUp(() => {
+      timerChanges.length = 0;
+      return isTimed ? apply(state, args, recordingContext(service, nowMs, timerChanges)) : apply(state, args);
+    }, isScreened);
+    if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
+    const mistake = returnMistake(language, tag, returned);
+    if (mistake !== undefined) return { state, reply: failure(mistake) };
+    const [made, reply] = returned as readonly [unknown, unknown];
+    const replyJson = jsonOf(reply);
+    if (Buffer.byteLength(replyJson) > resultBytesMax)
+      return {
+        state,
+        reply: failure(`the result of ${tag} is larger than ${resultBytesMax} bytes: return it in pages`),
+      };
+    // This comes first, because it bounds the size that shared parts have for the later checks.
+    const next = reloads ? storedAfter(state, made, 'request') : made;
+    const keepsRule = (): boolean => !breaksWriteRule(rule, tag, [state, args], again, seeksCaught);
+    if (isSuspect && !hasPassed(call, args, keepsRule)) return { state, reply: ignoredWriteFailure(tag) };
+    const unstorable = reloads ? undefined : storageMistake(state, next);
+    if (unstorable !== undefined) return { state, reply: failure(`after ${tag}, ${unstorable}`) };
+    const lostNumber = checksNumbers ? lostNumberMistake(tag, state, next) : undefined;
+    if (lostNumber !== undefined) return { state, reply: failure(lostNumber) };
+    if (timerChanges.length === 0) return { state: next, reply, replyJson };
+    if (isRead) return { state, reply: failure(`the read ${tag} changed a timer: declare it with "apply"`) };
+    return { state: next, reply, replyJson, timerChanges: reloads ? storedTimerChanges(timerChanges) : timerChanges };
+  } catch (thrown) {
+    if (thrown instanceof OutsideRecording) throw thrown;
+    if (thrown instanceof NotStorable) return { state, reply: failure(`after ${tag}, ${thrown.message}`) };
+    if (isStackOverflow(thrown)) return { state, reply: overflowFailure(tag), thrown };
+    const why = isWriteRefused(thrown)
+      ? inPlaceWords
+      : `threw ${thrownText(thrown)} (to refuse a request, return { error })`;
+    return { state, reply: failure(`${tag} ${why}`), thrown };
+  }
+};
+
+/** Runs a call of the user's function `name` on `state`, and keeps its side effects from harming the process. */
+export const isolated = (name: string, state: unknown, reloads: boolean, call: () => Executed): Executed => {
+  // A trial and a sample run without `reloads`, and must not leave such a write behind either.
+  const undoWrites = watchInheritedObjects();
+  const executed = asUserCall(name, call);
+  return undoWrites() && reloads ? { state, reply: failure(`${name} ${inheritedWriteWords}`) } : executed;
+};
+
+/**
+ * Executes one request. A bug in the service fails only that request: an exception would stop every replica, and stop
+ * it again when it replays its log. Throws a `RangeError` if the request is invalid.
+ */
+export const execute = (service: Definition, state: unknown, request: Request, given: Circumstances = {}): Executed => {
+  const reloads = given.reloads ?? isReloading();
+  const run = (own: unknown): Executed =>
+    isolated(request.tag, own, reloads, () => executeOn(service, own, request, given));
+  if (!reloads) return (given.checksBytes ?? seeksHiddenWrites()) ? withPlainBytes(state, run) : run(state);
+  const before = given.isPart ? state : asReloaded(state, { initial: service.init });
+  const executed = run(before);
+  // An unchanged state keeps its identity, by which a leader recognizes a read.
+  return before !== state && executed.state === before ? { ...executed, state } : executed;
+};

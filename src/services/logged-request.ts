@@ -1,0 +1,98 @@
+/**
+ * A request as clients send it and as a replicated log stores it, across the versions of a service.
+ *
+ * A line such as `pay ann bob 7` always belongs to the oldest version, as in releases that had no others. Later
+ * versions write `pay@2 {"from":"ann",...}`. Until version 2 is active, every replica refuses that as an unknown
+ * request, in the same words whether or not it has the new code.
+ */
+
+import { wordsOf } from '../client/request-words.js';
+import { equalValues } from '../refinement/values/index.js';
+import { E } from '../spec/prelude.js';
+import { isRefusal, type Request } from './api.js';
+import { type Definition, versionsOf } from './definition.js';
+import { fromJson, jsonOf } from './language.js';
+import type { Shape } from './shape.js';
+
+const namedForm = /^([\w-]+)@(\d+) /;
+
+/** Dropping an argument would change the meaning of the call, as would a default in the place of a renamed one. */
+const matchedByName = ({ name, version, requests, language }: Definition, request: Request): Request => {
+  const { tag, ...given } = request;
+  const args = language.argumentsOf(request);
+  const unknown = Object.keys(given).find((key) => given[key] !== undefined && !requests.get(tag)?.args.has(key));
+  if (unknown === undefined) return { tag, ...args };
+  throw new RangeError(`${tag} has no argument "${unknown}" in version ${version} of ${name}: update the client`);
+};
+
+/** The version of the client that wrote `line`, among those up to `service`. */
+const writerOf = (service: Definition, line: string): Definition => {
+  const versions = versionsOf(service);
+  const named = Number(namedForm.exec(line)?.[2]);
+  return versions.find(({ version }) => version === named) ?? versions[0];
+};
+
+/** The request in `line`, for the active version `service`. Throws a `RangeError` if that cannot execute it. */
+export const loggedRequest = (service: Definition, line: string): Request => {
+  if (service.previous === undefined) return service.language.parse(line);
+  const writer = writerOf(service, line);
+  if (writer.previous === undefined) return matchedByName(service, writer.language.parse(line));
+  const [head = '', tag = ''] = namedForm.exec(line) ?? [];
+  const args = fromJson(line.slice(head.length));
+  if (typeof args !== 'object' || args === null) throw new RangeError(`the arguments of ${tag} must be a JSON object`);
+  return matchedByName(service, matchedByName(writer, { ...args, tag }));
+};
+
+/** The request that `loggedRequest` finds in `line`, if it finds one. */
+export const requestNameIn = (line: string): string => namedForm.exec(line)?.[1] ?? wordsOf(line)[0] ?? '';
+
+const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }: Request): string =>
+  previous === undefined ? language.lineOf({ tag, ...args }) : `${tag}@${version} ${jsonOf(args)}`;
+
+/**
+ * Encodes a request for a client of `service`. It uses the oldest version with the same arguments and result, so that
+ * the call also works before the cluster has switched. Throws a `RangeError` if the request is invalid.
+ */
+export const loggedLine = (service: Definition, request: Request): string => {
+  if (service.previous === undefined) return lineUnder(service, request);
+  const meant = matchedByName(service, request);
+  const resultOf = ({ requests }: Definition): Shape | undefined => requests.get(request.tag)?.returns.shape;
+  const fits = (older: Definition): boolean => {
+    // An argument that the older version lacks would take the active version's default, which may differ from ours.
+    const isDropped = (name: string): boolean =>
+      name !== 'tag' && request[name] !== undefined && !older.requests.get(request.tag)?.args.has(name);
+    if (Object.keys(request).some(isDropped)) return false;
+    const read = E.tryCatch(() => loggedRequest(service, lineUnder(older, request)), String);
+    return E.isRight(read) && equalValues(read.right, meant) && equalValues(resultOf(older), resultOf(service));
+  };
+  return lineUnder(versionsOf(service.previous).find(fits) ?? service, request);
+};
+
+/** `value` without the fields that `shape` lacks. */
+const narrowed = (shape: Shape, value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  if (shape.kind === 'optional') return narrowed(shape.present, value);
+  if (shape.kind === 'union') {
+    const [only, ...others] = shape.members.filter(({ kind }) => ['struct', 'list', 'union'].includes(kind));
+    // Among several alternatives, a value without its new fields could pass for another alternative.
+    return only === undefined || others.length > 0 ? value : narrowed(only, value);
+  }
+  if (Array.isArray(value)) return shape.kind === 'list' ? value.map((item) => narrowed(shape.item, item)) : value;
+  if (shape.kind !== 'struct') return value;
+  const known = Object.entries(shape.fields).filter(([name]) => Object.hasOwn(value, name));
+  return Object.fromEntries(known.map(([name, field]) => [name, narrowed(field, Reflect.get(value, name))]));
+};
+
+/** The reply to the request `tag` in `line`, without the fields that its client's version does not know. */
+export const replyToWriter = (service: Definition, line: string, tag: string, reply: unknown): unknown => {
+  const writer = service.previous === undefined ? service : writerOf(service, line);
+  const shape = writer.requests.get(tag)?.returns.shape;
+  return writer === service || shape === undefined || isRefusal(reply) ? reply : narrowed(shape, reply);
+};
+
+/** Rewords the refusal of a cluster that has not switched to a request's version. */
+export const explainedRefusal = (error: string): string =>
+  error.replace(
+    /^(.*) has no request "([\w-]+)@(\d+)": .*/,
+    'this call of $2 needs version $3 of $1, which is not active yet: finish the rollout first',
+  );

@@ -1,0 +1,186 @@
+/** Executes a sequence of requests, timers and switches on a service that runs alone, and shrinks one that fails. */
+
+import { fewer } from '../checks/simulator/fewer.js';
+import { thrownAt } from '../platform/text/thrown-at.js';
+import { ImpureStep } from '../protocol/purity/pure.js';
+import type { Evidence } from '../refinement/cluster/cluster.js';
+import { showValue } from '../refinement/values/index.js';
+import type { Violation } from '../spec/check.js';
+import { stackOf } from '../spec/error-stack.js';
+import type { Request } from './api.js';
+import { type Definition, type Executed, execute, thrownText } from './definition.js';
+import { inheritanceAdvice } from './inherited-invariants.js';
+import { isFailure } from './language.js';
+import { evidenceOf } from './predicates.js';
+import { ReferenceService } from './reference.js';
+import { UnstoredRun } from './unstored-run.js';
+
+export const noFailureRule = 'no request fails with an internal error';
+
+/** An invariant that throws has met a state that its author thought impossible. */
+const evidenceAgainst = (predicate: Definition['invariants'][string], state: unknown): Evidence => {
+  try {
+    return evidenceOf(predicate(state), () => ({ state: showValue(state) }));
+  } catch (thrown) {
+    const at = thrownAt(stackOf(thrown));
+    return { error: `the invariant threw ${thrownText(thrown)}`, ...(at && { at }), state: showValue(state) };
+  }
+};
+
+/** The rule that the outcome of a request breaks, if any. */
+export const violationIn = (service: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
+  if (isFailure(reply)) {
+    const at = thrownAt(stackOf(thrown));
+    return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
+  }
+  for (const [rule, predicate] of Object.entries(service.invariants)) {
+    const evidence = evidenceAgainst(predicate, state);
+    if (evidence === undefined) continue;
+    const advice = inheritanceAdvice(service, rule);
+    return { code: 'INVARIANT', rule, evidence: { ...evidence, ...(advice && { advice }) } };
+  }
+  return undefined;
+};
+
+/**
+ * `violationIn`, except for the bugs of earlier versions: those cannot be edited, and `latest` may exist to fix them.
+ */
+export const violationUnder = (
+  latest: Definition,
+  active: Definition,
+  executed: Executed,
+  isMigration = false,
+): Violation | undefined =>
+  active === latest || (isMigration && isFailure(executed.reply)) ? violationIn(active, executed) : undefined;
+
+export type OnStep = (request: Request, before: unknown, after: Executed) => void;
+
+/** A request, at `atMs` or after a default gap; a wait for the next timer; or the switch to a version. */
+export type Step = { readonly request: Request; readonly atMs?: number } | 'timer' | { readonly version: Definition };
+
+/** Steps from the initial state of `start`. */
+export interface Script {
+  readonly start: Definition;
+  readonly latest: Definition;
+  readonly steps: readonly Step[];
+}
+
+/** The evidence of the violation lists the steps. */
+export interface FailingScript extends Script {
+  readonly violation: Violation;
+}
+
+/** The default time between two requests, in turn. */
+const gapsMs = [1, 0, 7, 1, 100, 0, 2, 1500];
+
+const impure = (name: string, { message }: ImpureStep): Violation => ({
+  code: 'INVARIANT',
+  rule: `${name} depends only on the state and its arguments, and its state can be stored`,
+  evidence: { message },
+});
+
+const isSwitch = (step: Step): step is { readonly version: Definition } => step !== 'timer' && 'version' in step;
+
+export class ScriptRun {
+  readonly reference: ReferenceService;
+  nowMs = 0;
+  violation: Violation | undefined;
+  /** Executes the last request again, on the state before it, and discards the result. */
+  repeatLast = (): unknown => undefined;
+  readonly #script: Script & { readonly steps: Step[] };
+  readonly #lines: (() => string)[] = [];
+  readonly #onStep: OnStep | undefined;
+  #unstored: UnstoredRun;
+  #name = '';
+
+  constructor(start: Definition, latest: Definition, onStep?: OnStep) {
+    this.reference = new ReferenceService(start);
+    this.violation = violationUnder(latest, start, { state: start.init, reply: null });
+    this.#script = { start, latest, steps: [] };
+    this.#onStep = onStep;
+    this.#unstored = new UnstoredRun(start.init);
+  }
+
+  get lastLine(): string | undefined {
+    return this.#lines.at(-1)?.();
+  }
+
+  get failure(): FailingScript | undefined {
+    const { violation } = this;
+    if (violation === undefined) return undefined;
+    const requests = this.#lines.map((line) => line()).join('; ') || 'none';
+    return { ...this.#script, violation: { ...violation, evidence: { requests, ...violation.evidence } } };
+  }
+
+  /** Does nothing after a violation. */
+  take(step: Step): Executed | undefined {
+    if (this.violation !== undefined) return undefined;
+    const { state } = this.reference;
+    this.#script.steps.push(step);
+    try {
+      const executed = this.#execute(step);
+      if (executed !== undefined && (executed.state !== state || isFailure(executed.reply) || isSwitch(step)))
+        this.violation ??= violationUnder(this.#script.latest, this.reference.service, executed, isSwitch(step));
+      return executed;
+    } catch (error) {
+      if (!(error instanceof ImpureStep)) throw error;
+      this.violation = impure(this.#name, error);
+      return undefined;
+    }
+  }
+
+  #execute(step: Step): Executed | undefined {
+    const { reference } = this;
+    const { service, state, timers } = reference;
+    if (isSwitch(step)) {
+      this.#name = 'migrate';
+      this.#lines.push(() => `(switch to version ${step.version.version})`);
+      const executed = reference.switchTo(step.version, this.nowMs);
+      this.#note(this.#unstored.migration(step.version, { before: state, executed, nowMs: this.nowMs }));
+      return executed;
+    }
+    const timer = step === 'timer' ? timers[0] : undefined;
+    const request = step === 'timer' ? timer?.request : step.request;
+    if (request === undefined) return undefined;
+    const gapMs = gapsMs[this.#lines.length % gapsMs.length] as number;
+    const atMs = (step === 'timer' ? undefined : step.atMs) ?? this.nowMs + gapMs;
+    const nowMs = Math.max(this.nowMs, atMs, (timer?.dueMs ?? 0) + 1);
+    this.nowMs = nowMs;
+    this.#name = request.tag;
+    const note = timer || service.requests.get(request.tag)?.isTimed ? ` (${timer ? 'timer ' : ''}at ${nowMs} ms)` : '';
+    this.#lines.push(() => service.language.lineOf(request) + note);
+    this.repeatLast = () => execute(service, state, request, { nowMs });
+    const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs);
+    this.#note(this.#unstored.request(service, request, timer?.key, { before: state, executed, nowMs }));
+    this.#onStep?.(request, state, executed);
+    return executed;
+  }
+
+  /** An earlier version cannot be edited, so its differences are not reported, and the second run starts over. */
+  #note(difference: Violation | undefined): void {
+    if (this.reference.service === this.#script.latest) this.violation = difference;
+    else if (difference !== undefined) this.#unstored = new UnstoredRun(this.reference.state);
+  }
+}
+
+export const failureOf = ({ start, latest, steps }: Script, onStep?: OnStep): FailingScript | undefined => {
+  const run = new ScriptRun(start, latest, onStep);
+  for (const step of steps) run.take(step);
+  return run.failure;
+};
+
+/** Removes steps while the same rule stays broken. `onShorter` gets each success, in case the call is interrupted. */
+export const shrunk = (first: FailingScript, onShorter?: (found: FailingScript) => void): FailingScript => {
+  let best = first;
+  const switches = first.steps.filter(isSwitch).length;
+  const fails = (steps: readonly Step[]): boolean => {
+    // The requests after a switch belong to the new version.
+    const found = steps.filter(isSwitch).length === switches ? failureOf({ ...first, steps }) : undefined;
+    if (found?.violation.rule !== first.violation.rule) return false;
+    best = found;
+    onShorter?.(found);
+    return true;
+  };
+  fewer(first.steps, fails, () => true);
+  return best;
+};
