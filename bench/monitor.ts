@@ -1,11 +1,8 @@
-/**
- * What a monitor costs: one cluster with it and one without, which take turns under one client, so that a busy machine
- * is as busy for both. `npm run bench -- monitor --system raft`.
- */
-
+/** What a monitor costs a write: `npm run bench -- monitor --system raft`. */
 import { parseArgs } from 'node:util';
 import { connect } from '../src/index.js';
 import { ProcessCluster } from '../src/tools/processes/process-cluster.js';
+import { compareInTurns } from './report/turns.js';
 
 const { values: flags } = parseArgs({
   options: { system: { type: 'string', default: 'ironrsm' }, rounds: { type: 'string', default: '10' } },
@@ -22,6 +19,8 @@ if (settings === undefined) throw new Error(`--system must be one of ${[...clust
 const rounds = Number(flags.rounds);
 if (!(Number.isInteger(rounds) && rounds > 0)) throw new Error('--rounds must be a positive integer');
 
+const value = 'v'.repeat(128);
+
 const start = async (mode: 'stop' | 'off') => {
   const cluster = await ProcessCluster.start({
     ...settings,
@@ -31,41 +30,12 @@ const start = async (mode: 'stop' | 'off') => {
     durable: true,
     serveFlags: () => ['--monitor', mode],
   });
-  return { cluster, client: await connect(cluster.configFile, { timeoutMs: 60_000 }), cpuMs: 0 };
+  const client = await connect(cluster.configFile, { timeoutMs: 60_000 });
+  return { cluster, client, write: (i: number) => client.call('set', `key${i % 1000}`, value) };
 };
 
-type Side = Awaited<ReturnType<typeof start>>;
-
-const value = 'v'.repeat(128);
-
-const write = async (side: Side, inFlight: number, count: number): Promise<void> => {
-  const before = await side.cluster.totals();
-  let left = count;
-  const loop = async (): Promise<void> => {
-    while (left-- > 0) await side.client.call('set', `key${left % 1000}`, value);
-  };
-  await Promise.all(Array.from({ length: inFlight }, loop));
-  side.cpuMs += (await side.cluster.totals()).cpuMs - before.cpuMs;
-};
-
-const monitored = await start('stop');
-const unmonitored = await start('off');
-const sides = [monitored, unmonitored];
-
-for (const [inFlight, count] of [
-  [64, 2000],
-  [1, 200],
-] as const) {
-  for (const side of sides) {
-    await write(side, inFlight, 6 * count);
-    side.cpuMs = 0;
-  }
-  for (let round = 0; round < rounds; round++)
-    for (const side of round % 2 === 0 ? sides : sides.toReversed()) await write(side, inFlight, count);
-  const perWrite = sides.map(({ cpuMs }) => `${((1000 * cpuMs) / rounds / count).toFixed(0)} µs`);
-  const ratio = (monitored.cpuMs / unmonitored.cpuMs).toFixed(2);
-  console.log(`${inFlight} in flight: CPU time ${perWrite.join(' against ')} (${ratio})`);
-}
+const sides = [await start('stop'), await start('off')] as const;
+console.log(await compareInTurns(...sides, rounds));
 
 for (const { client, cluster } of sides) {
   await client.close();

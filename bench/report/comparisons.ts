@@ -18,41 +18,51 @@ import type { Figure, Pair, Row } from './table.js';
 export interface Report {
   /** Multiplies every duration and count. */
   readonly scale: number;
-  /** Skips the rows that the README does not quote. */
-  readonly headlineOnly: boolean;
-  /** Calls `measure` once per round, or `rounds` times. */
-  add(row: Row, measure: () => Promise<Pair>, rounds?: number): Promise<void>;
+  readonly rounds: number;
+  /** Adds one round to a row. */
+  record(row: Row, pair: Pair): void;
 }
 
 type Comparison = (report: Report) => Promise<void>;
+
+const addRow = async ({ rounds, record }: Report, row: Row, measure: () => Promise<Pair>): Promise<void> => {
+  for (let round = 0; round < rounds; round++) record(row, await measure());
+};
 
 type Measure = (load: Load) => Promise<Figure>;
 
 const warmUpSeconds = 14;
 
-/** Long enough to include checkpoints. */
-const roundSeconds = 15;
+/** A round of writes is long enough to include checkpoints. */
+const roundSeconds = { set: 15, get: 5 } as const;
 
 const loadOf = ({ scale }: Report, change: Partial<Load>): Load => {
-  const load: Load = { op: 'set', clients: 64, connections: 64, warmUpSeconds: 0.4, seconds: roundSeconds, ...change };
+  const load: Load = {
+    op: 'set',
+    clients: 64,
+    connections: 64,
+    warmUpSeconds: 0.4,
+    seconds: roundSeconds.set,
+    ...change,
+  };
   return { ...load, warmUpSeconds: scale * load.warmUpSeconds, seconds: scale * load.seconds };
 };
 
 /** Both sides get the same load. */
 const besideEtcd = (report: Report, ours: Measure, etcd: EtcdServers) => {
-  const add = (title: string, change: Partial<Load>, rounds?: number): Promise<void> => {
+  const add = (title: string, change: Partial<Load>): Promise<void> => {
     const load = loadOf(report, change);
     const measure = async (): Promise<Pair> => ({ ours: await ours(load), peer: await etcdFigure(etcd, load) });
-    return report.add({ title, peer: 'etcd', unit: '/s' }, measure, rounds);
+    return addRow(report, { title, peer: 'etcd', unit: '/s' }, measure);
   };
-  const addWarm = async (title: string, op: Load['op'], warmUp: number): Promise<void> => {
+  const addWarm = async (title: string, op: 'set' | 'get', warmUp: number): Promise<void> => {
     await ours(loadOf(report, { op, seconds: warmUp }));
-    await add(title, { op });
+    await add(title, { op, seconds: roundSeconds[op] });
   };
   return { add, addWarm };
 };
 
-const redisLoads: Readonly<Record<string, Pick<RedisLoad, 'op' | 'pipeline' | 'requests'>>> = {
+const redisLoads: Readonly<Record<string, Pick<RedisLoad, 'pipeline' | 'requests'> & { op: 'set' | 'get' }>> = {
   SET: { op: 'set', pipeline: 1, requests: 15_000 },
   GET: { op: 'get', pipeline: 1, requests: 20_000 },
   'SET in pipelines of 16': { op: 'set', pipeline: 16, requests: 32_000 },
@@ -63,16 +73,14 @@ const besideRedis = (
   title: string,
   port: number,
   pids: readonly (number | undefined)[],
-  headline?: string,
 ): Promise<void> =>
   using(redisServer(true), async (redis) => {
     for (const [name, { op, pipeline, requests }] of Object.entries(redisLoads)) {
-      if (report.headlineOnly && name !== headline) continue;
       const load = { op, pipeline, requests: Math.ceil(report.scale * requests) };
       await measureCommands(port, pids, { ...load, requests: (name === 'SET' ? 3 : 1) * load.requests });
-      await report.add({ title: `${title}, ${name}`, peer: 'Redis', unit: '/s' }, async () => ({
-        ours: await measureCommands(port, pids, load, report.scale * roundSeconds),
-        peer: await measureCommands(redis.port(), [redis.pid()], load, report.scale * roundSeconds),
+      await addRow(report, { title: `${title}, ${name}`, peer: 'Redis', unit: '/s' }, async () => ({
+        ours: await measureCommands(port, pids, load, report.scale * roundSeconds[op]),
+        peer: await measureCommands(redis.port(), [redis.pid()], load, report.scale * roundSeconds[op]),
       }));
     }
   });
@@ -83,22 +91,28 @@ const ironrsm: Comparison = (report) =>
   EtcdCluster.using(true, (etcd) =>
     usingEngine('ironrsm', { resp: true }, async (measure, cluster) => {
       const { add, addWarm } = besideEtcd(report, measure, etcd);
-      await add('IronRSM, writes in the first 5 s', { warmUpSeconds: 0, seconds: 5 }, 1);
-      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5);
+      await addWarm('IronRSM, writes', 'set', warmUpSeconds);
       await add('IronRSM, writes, one client', { clients: 1, connections: 1 });
-      if (report.headlineOnly) return;
-      await add('IronRSM, writes, 8 connections', { connections: 8 });
       await addWarm('IronRSM, reads', 'get', 3);
       await besideRedis(report, 'IronRSM, Redis gateway', (await findLeader(cluster)).respPort ?? 0, pidsOf(cluster));
-      await report.add({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, () =>
+      await addRow(report, { title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, () =>
         measureClientGet(cluster),
       );
-      await report.add({ title: 'IronRSM, leader failover', peer: 'etcd', unit: 'ms' }, async () => ({
+      await addRow(report, { title: 'IronRSM, leader failover', peer: 'etcd', unit: 'ms' }, async () => ({
         ours: await ironkeelFailover(cluster),
         peer: await etcdFailover(etcd),
       }));
     }),
   );
+
+/** Each round starts both clusters anew. */
+const cold: Comparison = (report) => {
+  const load = loadOf(report, { warmUpSeconds: 0, seconds: 5 });
+  return addRow(report, { title: 'IronRSM, writes in the first 5 s', peer: 'etcd', unit: '/s' }, async () => ({
+    ours: await usingEngine('ironrsm', {}, (measure) => measure(load)),
+    peer: await EtcdCluster.using(true, (etcd) => etcdFigure(etcd, load)),
+  }));
+};
 
 const writesBesideEtcd = (report: Report, title: string, measure: Measure): Promise<void> =>
   EtcdCluster.using(true, (etcd) =>
@@ -125,12 +139,13 @@ const etcdGateway: Comparison = (report) => {
   });
 };
 
-/** The comparisons with a row that the README quotes. */
-export const headlineComparisons: readonly string[] = ['ironrsm', 'etcd', 'unjudged', 'raftkvs', 'ironkv'];
+/** These run only if `--only` names them. */
+export const furtherComparisons: readonly string[] = ['unjudged', 'raftkvs'];
 
 /** By the name that `--only` takes. */
 export const comparisons: Readonly<Record<string, Comparison>> = {
   ironrsm,
+  cold,
   etcd: etcdGateway,
   unjudged: engine('IronRSM, `--check off`', 'ironrsm', 'off'),
   raft: engine('Raft', 'raft'),
@@ -138,7 +153,5 @@ export const comparisons: Readonly<Record<string, Comparison>> = {
   groups: engine('Replicated IronKV, one group', 'ironkv-replicated'),
   raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml')),
   ironkv: (report) =>
-    using(ironkeelServer('ironkv', true), (host) =>
-      besideRedis(report, 'IronKV, one host', host.port(), [host.pid()], 'SET'),
-    ),
+    using(ironkeelServer('ironkv', true), (host) => besideRedis(report, 'IronKV, one host', host.port(), [host.pid()])),
 };

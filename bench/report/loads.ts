@@ -29,18 +29,19 @@ export const etcdFigure = async (servers: EtcdServers, load: Load): Promise<Figu
  * Calls `use`, and then stops the cluster, with SIGKILL after `graceMs`. Throws if a node stopped, reported a violation
  * or traced a recompilation loop.
  */
-export const usingCluster = async (
+export const usingCluster = async <A>(
   starting: Promise<ProcessCluster>,
-  use: (cluster: ProcessCluster) => Promise<void>,
+  use: (cluster: ProcessCluster) => Promise<A>,
   graceMs = 0,
-): Promise<void> => {
+): Promise<A> => {
   const cluster = await starting;
   try {
-    await use(cluster);
+    const result = await use(cluster);
     const stopped = cluster.nodes.find(({ gone }) => gone);
     if (stopped !== undefined) throw new Error(`the node ${stopped.id} stopped:\n${stopped.logTail()}`);
     if ((await cluster.totals()).violations > 0) throw new Error('a node reported a violation');
     assertNoRecompilationLoop(cluster.nodes);
+    return result;
   } finally {
     await cluster.stop(graceMs);
   }
@@ -57,11 +58,11 @@ const awaitReplies = async (running: MeasuredLoad, count: number): Promise<void>
 };
 
 /** Calls `use` with three durable nodes, and a function that loads them through the system's own client. */
-export const usingEngine = async (
+export const usingEngine = async <A>(
   name: string,
   options: Partial<ProcessClusterOptions>,
-  use: (measure: (load: Load) => Promise<Figure>, cluster: ProcessCluster) => Promise<void>,
-): Promise<void> => {
+  use: (measure: (load: Load) => Promise<Figure>, cluster: ProcessCluster) => Promise<A>,
+): Promise<A> => {
   const { system, bench, store } = await benchedSystem(name);
   const starting = ProcessCluster.start({
     name: 'report',
@@ -76,9 +77,9 @@ export const usingEngine = async (
     ...tracing,
     ...options,
   });
-  await usingCluster(starting, async (cluster) => {
+  return usingCluster(starting, async (cluster) => {
     const context = contextOf(await loadCluster(cluster.configFile));
-    await use(async (load) => {
+    return use(async (load) => {
       // A connection is one client object with its own socket, as it is for etcd.
       const spread = { clients: load.connections, bundle: load.clients / load.connections };
       const running = await bench.start(context, {
