@@ -1,4 +1,4 @@
-# Prometheus alert rules for Ironkeel nodes. docs/guides/monitor.md explains how to load them.
+# Prometheus alert rules for Ironkeel nodes. docs/guides/observe.md explains how to load them.
 groups:
   - name: ironkeel
     rules:

@@ -34,8 +34,8 @@ const missing = ['redis-cli', 'curl', 'openssl'].filter(
 const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'the README': () => page('README.md'),
   'Lua scripts': () => [...localCluster(), ...page('docs/redis-scripts.md')],
-  'running, monitoring, using and restoring a cluster': () => [
-    ...['local-cluster', 'monitor', 'client-library'].flatMap(guide),
+  'running, observing, using and restoring a cluster': () => [
+    ...['local-cluster', 'observe', 'client-library'].flatMap(guide),
     ...page('docs/configuration.md').filter(({ heading }) => heading === 'Change parameters'),
     ...['backup-and-restore', 'handle-a-violation', 'deploy', 'benchmark'].flatMap(guide),
   ],
