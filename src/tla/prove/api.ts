@@ -85,6 +85,8 @@ export interface TlaProofResult {
   readonly result: 'proved' | 'counterexample' | 'refused' | 'unknown';
   /** Why the result is not `proved`. */
   readonly reason?: string;
+  /** The place of the mistake, if the result is `refused` and the mistake has one. */
+  readonly refusedAt?: { readonly file: string; readonly line: number };
   /** Everything that the proof assumes. */
   readonly assumptions: readonly string[];
   /** Reasons why the proof may say less than it seems to, such as an action that can never run. */

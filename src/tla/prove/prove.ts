@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { withinStack } from '../model/spec.js';
 import { readSource } from '../modules/files.js';
 import { aboutAlgorithm, aboutStoredText, type TranslationOptions } from '../modules/stored-translations.js';
-import { isStackOverflow, placeOf, Source, TlaError } from '../syntax/source.js';
+import { isStackOverflow, placeOf, positionOf, Source, TlaError } from '../syntax/source.js';
 import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
 import { ProofCache } from './cache.js';
 import { type Claim, LoadedClaim } from './claim.js';
@@ -37,6 +37,7 @@ import { checkCoverage, checkInitialState } from './vacuity.js';
 interface Findings {
   result: TlaProofResult['result'];
   reason?: string;
+  refusedAt?: NonNullable<TlaProofResult['refusedAt']>;
   assumptions: string[];
   warnings: string[];
   storedTranslations?: readonly string[];
@@ -195,9 +196,13 @@ const attempt = async (path: string, options: TlaProofOptions, findings: Finding
 };
 
 /** The result for an error that ends a proof. It rethrows any other. */
-export const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason'> => {
+export const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason' | 'refusedAt'> => {
   if (isStackOverflow(error)) return verdictFor(new TooLarge());
   if (error instanceof Refusal) return verdictFor(new TlaError(error.span, error.message));
+  if (error instanceof TlaError && error.span !== undefined) {
+    const refusedAt = { file: error.span.source.path, line: positionOf(error.span).line };
+    return { result: 'refused', reason: error.message, refusedAt };
+  }
   if (error instanceof TlaError || error instanceof SolverMissing) return { result: 'refused', reason: error.message };
   if (error instanceof SolverFailure) return { result: 'unknown', reason: error.message };
   throw error;

@@ -191,6 +191,17 @@ const cacheLines = (count = 0): string[] =>
     ? []
     : [`The cache had the proof of ${count} goal${count === 1 ? '' : 's'}; --no-cache repeats every query.`];
 
+/** The report of a proof, with `verdict` as the line that states its result. */
+export const reportOf = (proof: Omit<TlaProofResult, 'text'>, verdict: string): string =>
+  [
+    ...section('Assumptions', proof.assumptions),
+    ...hintLines(proof.obligations),
+    ...cacheLines(proof.cachedGoals),
+    ...proof.warnings.map((warning) => `warning: ${warning}`),
+    verdict,
+    ...(proof.counterexample === undefined ? [] : counterexampleLines(proof.counterexample)),
+  ].join('\n');
+
 /** The `text` of a result. */
 export const textOf = (
   proof: Omit<TlaProofResult, 'text'>,
@@ -200,12 +211,5 @@ export const textOf = (
   if (safety !== undefined) claims.push(`it implies ${safety}`);
   if (refines !== undefined) claims.push(`the spec refines the safety part of ${refines}`);
   if (liveness !== undefined) claims.push(`the spec implies ${liveness}`);
-  return [
-    ...section('Assumptions', proof.assumptions),
-    ...hintLines(proof.obligations),
-    ...cacheLines(proof.cachedGoals),
-    ...proof.warnings.map((warning) => `warning: ${warning}`),
-    `${proof.result}: ${proof.reason ?? claims.join('; ')}`,
-    ...(proof.counterexample === undefined ? [] : counterexampleLines(proof.counterexample)),
-  ].join('\n');
+  return reportOf(proof, `${proof.result}: ${proof.reason ?? claims.join('; ')}`);
 };

@@ -5,7 +5,7 @@ import { placeOf } from '../../syntax/source.js';
 import { show } from '../../values/show.js';
 import type { TlaProofResult } from '../api.js';
 import { verdictFor } from '../prove.js';
-import { section } from '../report.js';
+import { reportOf, section } from '../report.js';
 import { Inference } from './inference.js';
 import { OutOfPatience, OutOfTime } from './model/deadline.js';
 import { fingerprintOf } from './model/sample.js';
@@ -133,7 +133,7 @@ const resultOf = (subject: Subject, { lemmas, proof }: Verdict): InferResult => 
       subject,
       lemmas,
       reason.split('\n')[0] ?? '',
-      text.replace(/^(?:unknown|counterexample): /m, 'The prover says: ').split('\n'),
+      reportOf(proof, `The prover says: ${reason}`).split('\n'),
     );
   const lines = subject.linesOf(subject.wording.definitionsOf(lemmas));
   const { path, text: original } = subject.original;

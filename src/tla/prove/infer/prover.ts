@@ -37,7 +37,7 @@ export const proveLemmas = async (
     text: edited(source.text, insertion),
     invariant: wording.invariantName,
   });
-  const { counterexample, obligations, result, reason } = proof;
+  const { counterexample, obligations, refusedAt } = proof;
   const failed = counterexample ? [counterexample] : obligations.filter(({ result }) => result === 'unknown');
   const names = failed.map(({ conjunct }) => conjunct.split('!')[0]);
   // The inserted text has a comment, and then one line for each definition.
@@ -45,9 +45,7 @@ export const proveLemmas = async (
     edited(source.text, insertion)
       .slice(0, insertion.start + 1)
       .split('\n').length + 1;
-  const refused = definitions.find(
-    (_, i) => result === 'refused' && reason?.startsWith(`${source.path}:${firstLine + i}:`),
-  );
+  const refused = refusedAt?.file === source.path ? definitions[refusedAt.line - firstLine] : undefined;
   return { proof, lemmas, suspects: (refused ?? definitions.find(({ name }) => names.includes(name)))?.lemmas ?? [] };
 };
 
