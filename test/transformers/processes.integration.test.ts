@@ -93,7 +93,7 @@ describe('the command line', () => {
     ['simulate lockserv --trigger burn:ask', '--trigger takes FAULT:EVENT[@CHANCE], not "burn:ask"'],
     ['simulate lockserv --trigger crash:ask@2', 'CHANCE is above 0 and at most 1'],
     ['simulate lockserv --strength loss=much', '--strength takes [FAULT=]N with N from 0 to 10'],
-    ['simulate lockserv --strength duplicate=1', '--strength duplicate=1 matches no fault of this campaign'],
+    ['simulate lockserv --strength duplicate=1', '--strength duplicate=1 matches no fault of this simulation'],
     ['explore lockserv --network kind', 'ordered, async, repeating'],
     ['explore lockserv --network async --hosts', '--network cannot be combined with --hosts'],
     ['explore lock-crashes --network async', 'has a network of its own'],

@@ -29,7 +29,7 @@ const strengthsIn = (text: string, faults: readonly AnyFaultName[]): readonly (r
   const named = faults.filter((fault) => name === undefined || fault === name);
   if (named.length === 0)
     throw new UsageError(
-      `--strength ${text} matches no fault of this campaign (${faults.join(', ') || 'none'}). Add the fault to --faults.`,
+      `--strength ${text} matches no fault of this simulation (${faults.join(', ') || 'none'}). Add the fault to --faults.`,
     );
   return named.map((fault) => [fault, strength]);
 };

@@ -188,7 +188,7 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--no-guidance', 'run plain seeds only, instead of mutating the runs that reached something rare')
     .option(
       '--mutations <list>',
-      'repeat a mutated run: STEP:SEED pairs, as a guided campaign prints them',
+      'repeat a mutated run: STEP:SEED pairs, as a guided simulation prints them',
       mutationsIn,
     )
     .option('--every-crash-point', 'test crash recovery at every disk operation instead of a sample')

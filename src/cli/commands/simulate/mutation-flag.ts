@@ -9,7 +9,7 @@ export const mutationsIn = (text: string): readonly Mutation[] => {
     const [, at = -1, seed = -1] = (/^(\d{1,15}):(\d{1,16})$/.exec(part) ?? []).map(Number);
     if (at <= previous || !Number.isSafeInteger(seed))
       throw new UsageError(
-        `--mutations takes STEP:SEED pairs with increasing steps, such as 120:17,340:52, not "${text}". Copy them from the "reproduce:" line of a campaign.`,
+        `--mutations takes STEP:SEED pairs with increasing steps, such as 120:17,340:52, not "${text}". Copy them from the "reproduce:" line of a simulation.`,
       );
     previous = at;
     return { at, seed };
