@@ -1,6 +1,6 @@
 /**
  * A model of cluster bootstrap in which members can lose their state at any time. The real protocol takes every step.
- * ../README.md explains which steps are merged or omitted, and why that loses no behavior.
+ * src/node/bootstrap/README.md explains which steps are merged or omitted, and why that loses no behavior.
  */
 
 import type { BootstrapMessage } from '../../node/bootstrap/messages.js';

@@ -1,4 +1,4 @@
-/** The safety and liveness properties of cluster bootstrap (../README.md, "Why"). */
+/** The safety and liveness properties of cluster bootstrap (src/node/bootstrap/README.md, "Why"). */
 import { always, alwaysStep, leadsTo, type Property, sometimes } from '../explorer/index.js';
 import { type Cluster, type ClusterStep, nameOf, remembered, served } from './cluster.js';
 
