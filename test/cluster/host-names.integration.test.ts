@@ -60,20 +60,16 @@ it.each([
   expect(gatewayAddressOf(text)).toEqual(address);
 });
 
-it('IronRSM on an IPv4 address takes in a node with a name, once no old build can be a member', async () => {
+it('IronRSM on an IPv4 address takes in a node with a name', async () => {
   const first = await port();
   const head = `cluster: test\n${rsm}administrators: ["localhost:${await port()}"]\n`;
   const config = bench.file('cluster.yaml', `${head}nodes:\n  - { id: a, address: "127.0.0.1:${first}" }\n`);
-  const held = start(config, 'a', '--hold-version', '1');
-  await held.printed(ready);
+  const alone = start(config, 'a');
+  await alone.printed(ready);
   expect(await run(config, 'client', 'set', 'k', 'v')).toMatchObject({ code: 0, stderr: '' });
   appendFileSync(config, `  - { id: b, address: "localhost:${await port()}", joined: true }\n`);
-  expect(await run(config, 'member', 'add', 'b')).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining('Upgrade every node'),
-  });
-  held.child.kill('SIGTERM');
-  await held.ended;
+  alone.child.kill('SIGTERM');
+  await alone.ended;
   // Node a's own copy does not list b: it learns the name from the log.
   await start(bench.file('a.yaml', `${head}nodes:\n  - { id: a, address: "127.0.0.1:${first}" }\n`), 'a').printed(
     ready,

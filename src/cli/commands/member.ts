@@ -10,8 +10,7 @@ import { type MemberChange, type Objection, objectionTo } from '../../operations
 import { addressConflict } from '../../operations/config/conflicts.js';
 import { groupOfTwoWarning } from '../../operations/config/groups.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
-import { baseVersion } from '../../refinement/versions.js';
-import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { loadAsClient } from '../client-flags.js';
 import {
@@ -83,11 +82,9 @@ const objectionWords = (
 /** How often a new node is asked before it counts as not running. */
 const surveysMax = 5;
 
-/**
- * Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read.
- */
+/** Throws if the new node has a remaining member's address, or does not run. */
 const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: EndPoint | null): Promise<void> => {
-  const { config, system, told } = office;
+  const { config, told } = office;
   const word = idOf(office, address);
   const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
   if (conflict !== undefined) throw refused(conflict);
@@ -97,13 +94,6 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
   for (let i = 1; i < surveysMax && E.isRight(survey) && survey.right.conditions[place] === undefined; i++)
     survey = await surveyNodes(config, answerTimeoutMs);
   if (E.isLeft(survey)) throw new UsageError(`Cannot open a client socket: ${survey.left}.`);
-  // Until the cluster has left version 1, a member may run a build that cannot decode the change, and would stall.
-  const mayHaveOldBuilds =
-    (survey.right.version ?? baseVersion) === baseVersion && (system.protocolVersion ?? baseVersion) > baseVersion;
-  if (mayHaveOldBuilds && !isIpv4EndPoint(address) && told.members.every(isIpv4EndPoint))
-    throw new UsageError(
-      `${word} has the address ${address}, but the cluster still uses protocol version 1, whose builds may know only IPv4 addresses. Upgrade every node and remove --hold-version first.`,
-    );
   if (survey.right.conditions[place] === undefined)
     throw new UsageError(
       `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory. If it is still loading its data, try again.`,

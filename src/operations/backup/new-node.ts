@@ -44,7 +44,7 @@ import { loadOneCopy, type ReplicaPaths } from './one-copy.js';
 import { defaultPlacements, isOfEarlierRelease, namedPlacement } from './placements.js';
 import { checkFit, restoreLimit } from './restore-memory.js';
 import type { SnapshotFile } from './snapshot-file.js';
-import { divergedTerm, firstEntryTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
+import { divergedTerm, hasMark, shortWalTerm } from './snapshot-marks.js';
 
 /** A node to restore from snapshots. */
 export interface NewNode {
@@ -202,7 +202,7 @@ const digestOf = (
   if (revised) digests.push('revised');
   if (fingerprint !== undefined) digests.push(fingerprint);
   if (bump !== 0) digests.push(`bump ${bump}`);
-  if (isFirstEntry) digests.push(firstEntryTerm.value);
+  if (isFirstEntry) digests.push('first entry');
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 

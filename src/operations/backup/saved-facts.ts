@@ -9,7 +9,7 @@ import type { ClockAtSave, SnapshotParts } from '../../node/storage/snapshot-par
 import { formerNameSettings } from './former-names.js';
 import { namedPlacementTerm, placementTerm } from './placements.js';
 import type { SnapshotFacts } from './snapshot-file.js';
-import { divergedTerm, firstEntryTerm, shortWalTerm } from './snapshot-marks.js';
+import { divergedTerm, shortWalTerm } from './snapshot-marks.js';
 
 /** The metadata in a data directory. */
 export interface DirectoryFacts {
@@ -37,13 +37,12 @@ export const clockAtSave = (
 /** The header of a snapshot of `state`, without the protocol version. */
 export const factsOf = <S>(
   { identity, header, formerNames, gap, isDiverged }: DirectoryFacts,
-  { holds, portable, replicas }: SnapshotParts<S>,
+  { holds, portable }: SnapshotParts<S>,
   state: S,
 ): SnapshotFacts => {
   const { system, cluster, node, application, nodes, parameters, administrators } = header;
   const terms = [...identity.terms, ...formerNameSettings(formerNames)];
   if (portable?.placed !== undefined) terms.push(placementTerm, namedPlacementTerm);
-  if (portable !== undefined || replicas !== undefined) terms.push(firstEntryTerm);
   if (gap !== undefined) terms.push(shortWalTerm);
   if (isDiverged === true) terms.push(divergedTerm);
   return {

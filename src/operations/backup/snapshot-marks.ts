@@ -3,9 +3,6 @@ import type { SnapshotFacts, SnapshotFile } from './snapshot-file.js';
 
 type Term = SnapshotFacts['terms'][number];
 
-/** Tells releases 0.6.0 and 0.7.0 to make the data the first entry of the new log, as later ones always do. */
-export const firstEntryTerm: Term = { name: 'restored as', value: 'first entry' };
-
 /** Marks a snapshot of a data directory that had lost a part of its WAL. */
 export const shortWalTerm: Term = { name: 'saved WAL', value: 'incomplete' };
 

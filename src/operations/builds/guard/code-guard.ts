@@ -212,11 +212,6 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     if (doubt && (isOpen || objection === undefined)) return E.left(`${doubt}. ${override}`);
     if (objection !== undefined) return E.left(objection);
     this.#record = this.#code.record([record, this.#peer?.record].filter((one) => one !== undefined));
-    // The node can still be rolled back to an earlier release, which must find samples of its own kind.
-    if (this.#stored && !this.#stored.sampler && this.#runsFormerRules && this.#mayBeSampler(this.#stored)) {
-      const { sampler: _, ...rest } = this.#record;
-      this.#record = { ...rest, fingerprints: { ...rest.fingerprints, ...this.#stored.fingerprints } };
-    }
     return E.right(undefined);
   }
 
@@ -340,7 +335,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const { id, origin } = configured;
     if (dataDir !== undefined && origin !== undefined)
       this.#builds = new BuildGuard(this.#service, origin, dataDir, (message) => onCodeUnchecked?.(message));
-    // Under a held version, release 0.5.0 must still be able to run the build.
+    // A switch needs the same ID from every member, and members of release 0.8.0 propose this one under such a hold.
     const own = holdVersion < recordingVersion ? (origin?.former?.id ?? id) : id;
     deployment.own = this.#builds === undefined ? unstoredBuild : own;
     if (this.#builds !== undefined && acceptChangedCode !== true)
