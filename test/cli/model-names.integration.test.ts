@@ -31,7 +31,7 @@ const systemIn = (name: string, limit: number, models: readonly string[]): strin
   return `${name}: new URL('${pathToFileURL(module)}')`;
 };
 
-const systems = [systemIn('one', 3, ['sessions', 'shared', 'unique']), systemIn('two', 5, ['shared'])];
+const systems = [systemIn('one', 3, ['age', 'shared', 'unique']), systemIn('two', 5, ['shared'])];
 const main = pathToFileURL(join(packageRoot, 'dist/src/cli/main.js'));
 const program = bench.file(
   'cli.mjs',
@@ -43,7 +43,7 @@ const explore = (...args: readonly string[]): Promise<Ended> =>
 
 describe('ironkeel explore', () => {
   it.each([
-    ...campaignOnly([['one/sessions'], 3]),
+    ...campaignOnly([['one/age'], 3]),
     [['unique'], 3],
     [['two/shared', '--workers', '2'], 5],
     [['two/shared', '--plant', 'X1'], 15],
@@ -58,11 +58,11 @@ describe('ironkeel explore', () => {
     expect(await explore('shared')).toMatchObject({ code: 2, stderr });
   });
 
-  it('keeps the meaning of a bare name of 0.1.0, whose checkpoint resumes under the full name', async () => {
+  it('resumes the checkpoint of a short name under the full name', async () => {
     const checkpoint = join(bench.folder, 'sessions.checkpoint');
     const size = ['--size', '1', '--bound', '2'];
     const bare = await explore('sessions', ...size, '--max-states', '20', '--checkpoint', checkpoint);
-    expect(bare).toMatchObject({ code: 4, stderr: expect.stringContaining('"sessions" means ironrsm/sessions') });
+    expect(bare).toMatchObject({ code: 4 });
     const resumed = await explore('ironrsm/sessions', ...size, '--resume', checkpoint);
     expect(lastJson(resumed.stdout)).toMatchObject({ ok: true, complete: true, model: lastJson(bare.stdout).model });
   });

@@ -8,7 +8,7 @@ const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
 /** The registry and the demo. */
 const mayNameSystems =
-  /^cluster\/registry\/(systems|model-names|explorations|source-parts)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
+  /^cluster\/registry\/(systems|explorations|source-parts)\.ts$|^cli\/(demo\/|commands\/demo\.ts$)/;
 
 /** The linearizability checker has a model that is called `lock`, and etcd has such a method. */
 const isModelName = (file: string, name: string): boolean =>

@@ -15,7 +15,6 @@ import {
   loadExplorations,
   type ModelRequest,
   modelNamed,
-  modelsCalled,
 } from '../../cluster/registry/explorations.js';
 import type { ExplorationEntry, ModelNumber } from '../../define/checks/exploration-entry.js';
 import { table } from '../../define/tools/table.js';
@@ -48,17 +47,6 @@ const entryOf = async (explorations: Explorations, model: string): Promise<Explo
   throw new UsageError(
     `There is no model "${model}" to explore: choose from ${Object.keys(explorations).join(', ')}, or name a module such as ./system.ts.`,
   );
-};
-
-/** A pinned bare name is not refused if another system has such a model too, but the user must learn which one runs. */
-const noteNamesakes = async (name: string): Promise<void> => {
-  if (isModulePath(name)) return;
-  const full = await fullModelName(name);
-  const namesakes = (await modelsCalled(name)).filter((other) => other !== full);
-  if (namesakes.length > 0)
-    process.stderr.write(
-      `ironkeel: "${name}" means ${full}. For another system's model, write ${namesakes.join(' or ')}.\n`,
-    );
 };
 
 const numberOf = (flag: string, given: number | undefined, known: ModelNumber | undefined, model: string): number => {
@@ -219,7 +207,6 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
   if ((flags.weaken ?? flags.assumption ?? flags.inFlight) !== undefined)
     throw new UsageError('--weaken, --assumption and --in-flight apply only to a .tla file. Remove them.');
   const entry = await entryOf(explorations, name);
-  await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
     if ((await explorationPlantNamed(await fullModelName(name), flags.plant)) === undefined)
       throw new UsageError(`The model ${name} has no plant "${flags.plant}".`);

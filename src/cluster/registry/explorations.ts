@@ -6,7 +6,7 @@ import { UsageError } from '../../platform/outcome.js';
 import { type NetworkName, networks } from '../../protocol/network.js';
 import { importModule, isModulePath } from '../../services/modules/modules.js';
 import { E } from '../../spec/prelude.js';
-import { splitModelName, unpinned } from './model-names.js';
+import { splitModelName } from './model-names.js';
 import { exportOf, isSystem, loadSystem, moduleOf, systemNames } from './systems.js';
 
 const others: Readonly<Record<string, ExplorationEntry>> = {
@@ -40,15 +40,15 @@ const modelWithFullName = async (name: string): Promise<ExplorationEntry | undef
 };
 
 /** The full names of all the systems' models that have the bare name `name`. */
-export const modelsCalled = async (name: string): Promise<readonly string[]> => {
+const modelsCalled = async (name: string): Promise<readonly string[]> => {
   const systems = systemNames();
   const models = await Promise.all(systems.map(modelsOf));
   return systems.filter((_, i) => Object.hasOwn(models[i] ?? {}, name)).map((system) => `${system}/${name}`);
 };
 
-/** The full names that `name` may mean. A pinned name and a system's own name have one meaning. */
+/** The full names that `name` may mean. A system's own name has one meaning. */
 const meaningsOf = async (name: string): Promise<readonly string[]> => {
-  for (const full of [unpinned(name), `${name}/${name}`])
+  for (const full of [name, `${name}/${name}`])
     if ((await modelWithFullName(full)) !== undefined) return [full];
   return isModulePath(name) ? [] : modelsCalled(name);
 };
