@@ -1,8 +1,10 @@
-/** How a node tells a peer of a release before 0.7.0 from a later one. */
+/** How a node tells a peer of a release before 0.8.0 from a later one. */
 import { expect, it } from 'vitest';
 import { incarnationsQuestion } from '../../src/node/bootstrap/incarnations-message.js';
 import { type BootstrapMessage, bootstrapCodec, settingsDigestBytes } from '../../src/node/bootstrap/messages.js';
 import { OutdatedPeers } from '../../src/node/bootstrap/outdated-peers.js';
+import { releaseQuestion } from '../../src/operations/admin/reports/release-question.js';
+import { ReportServer } from '../../src/operations/admin/reports/report-server.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 
@@ -20,6 +22,7 @@ const status = (question: number): BootstrapMessage => ({
 
 const started = () => {
   const questions: number[] = [];
+  const reportRequests: Uint8Array[] = [];
   const changes: boolean[] = [];
   const timers = new Set<() => void>();
   const check = new OutdatedPeers({
@@ -27,7 +30,9 @@ const started = () => {
     send: (_, bytes) => {
       const message = bootstrapCodec.decode(bytes);
       if (E.isRight(message) && message.right.tag === 'inquire') questions.push(message.right.question);
+      else reportRequests.push(bytes);
     },
+    release: releaseQuestion,
     repeat: (work) => {
       timers.add(work);
       return () => void timers.delete(work);
@@ -42,8 +47,19 @@ const started = () => {
       if (answers === 'all' || (answers !== 'none' && question !== incarnationsQuestion)) receive(status(question));
     for (const work of timers) work();
   };
+  /** Lets the peer answer the pending requests for its report, and returns their number. */
+  const reportAs = (release: string, source: EndPoint = peer): number => {
+    const transport = { sendAside: (_, page) => check.receive(source, page), keyHeardFrom: () => undefined };
+    const report = JSON.stringify({ state: { run: 1, release }, events: Array(500).fill('event') });
+    const server = new ReportServer(
+      transport,
+      () => ({ nodes: [] }),
+      () => report,
+    );
+    return reportRequests.splice(0).filter((request) => server.receive(client, request)).length;
+  };
   check.start();
-  return { questions, changes, timers, receive, round };
+  return { questions, changes, timers, receive, round, reportAs };
 };
 
 it('leaves a peer of a later release alone', () => {
@@ -82,9 +98,39 @@ it('accepts a peer that has been upgraded, and stops polling it', () => {
   expect([changes, timers.size, receive(status(5))]).toEqual([[true, false], 0, false]);
 });
 
+it('ignores a peer whose report names 0.7.0, until it has been upgraded', () => {
+  const { changes, timers, round, reportAs } = started();
+  const rounds = (release: string): void => {
+    for (let i = 0; i < 10; i++) {
+      reportAs(release);
+      round('as a later release');
+    }
+  };
+  rounds('0.7.0');
+  expect(changes).toEqual([true]);
+  rounds('0.8.0');
+  expect([changes, timers.size]).toEqual([[true, false], 0]);
+});
+
+it.each(['0.8.0', '0.9.0', '0.10.0', '10.7.0'])('leaves a peer of %s alone', (release) => {
+  const { changes, reportAs } = started();
+  expect([reportAs(release), changes]).toEqual([1, []]);
+});
+
+it('asks each process for its report until it has answered', () => {
+  const { changes, receive, reportAs } = started();
+  for (const question of [5, 6]) receive({ tag: 'inquire', question });
+  expect(reportAs('0.8.0')).toBe(3);
+  for (const question of [7, 8]) receive({ tag: 'inquire', question });
+  expect(reportAs('0.8.0')).toBe(0);
+  receive({ tag: 'inquire', question: 1000 });
+  expect([reportAs('0.7.0'), changes]).toEqual([1, [true]]);
+});
+
 it('neither asks nor reports a sender outside the cluster', () => {
-  const { questions, changes, receive, round } = started();
+  const { questions, changes, receive, round, reportAs } = started();
   round('none');
+  reportAs('0.7.0', client);
   receive({ tag: 'inquire', question: 5 }, client);
   receive(status(incarnationsQuestion), client);
   expect([questions, changes]).toEqual([[], []]);

@@ -95,7 +95,7 @@ it.runIf(isCampaign).each(['raft(api)', 'primaryBackup(api)'])(
   },
 );
 
-it.runIf(isCampaign && whyNoBuild(releases['0.7.0']) === undefined).each([
+it.runIf(isCampaign && whyNoBuild(releases['0.8.0']) === undefined).each([
   ['api on raft', '"event":"confirmResults"'],
   ['api on wormpaxos', '"event":"confirmResults"'],
   ['machine on ironrsm', '"event":"confirmResults"'],
@@ -105,9 +105,9 @@ it.runIf(isCampaign && whyNoBuild(releases['0.7.0']) === undefined).each([
   ['seqNum(raft(api))', '"event":"confirmResults"'],
   ['primaryBackup(api)', '"event":"versionActive","version":6'],
   ['primaryBackup(machine)', '"event":"versionActive","version":3'],
-])('%s of 0.7.0 answers throughout a rolling upgrade, and is confirmed afterwards', async (form, event) => {
+])('%s of 0.8.0 answers throughout a rolling upgrade, and is confirmed afterwards', async (form, event) => {
   const { ids, nodes, serve, kill, ask, leader, logged } = await tills(form);
-  await serve(ids, { program: earlierBuild(releases['0.7.0']).bin });
+  await serve(ids, { program: earlierBuild(releases['0.8.0']).bin });
   let total = 100;
   expect(await ask('sell bread')).toBe('100');
   for (const id of ids) {

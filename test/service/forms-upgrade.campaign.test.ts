@@ -5,11 +5,11 @@ import { clusterOf, patiently } from './forms.js';
 
 describe.each(['0.3.0', '0.4.0'] as const)('a service of %s', (release) => {
   it.skipIf(whyNoBuild(releases[release]) !== undefined).each([
-    ['raft', 3, 5],
-    ['primaryBackup', 2, 5],
-    ['handlers', 2, 5],
-    ['application on ironrsm', 3, 8],
-    ['application on raft', 3, 8],
+    ['raft', 3, 6],
+    ['primaryBackup', 2, 6],
+    ['handlers', 2, 6],
+    ['application on ironrsm', 3, 9],
+    ['application on raft', 3, 9],
   ] as const)('as %s keeps its data and its old clients, and gets a quota', async (form, size, version) => {
     const old = { program: earlierBuild(releases[release]).bin };
     const { bench, config, ids, nodes, serve, kill, ask } = await clusterOf(form, size);

@@ -72,7 +72,7 @@ const newClusterAdvice =
   'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes, and run ironkeel init';
 
 /** The error message for a node that the cluster rejects. */
-export const exclusionSentence = (
+const exclusionSentence = (
   { config, id, file, inMemory, system }: NodeName,
   refusal: Refusal,
   different: Waiting['different'],
@@ -316,7 +316,7 @@ export class JoinProgress {
 
   /** Warns of a node that is ignored under any protocol version. */
   oldRelease(peer: EndPoint): void {
-    const message = `node ${this.#idOf(peer)} is ignored: it runs a release before 0.7.0, which cannot share a cluster with this one; upgrade that node (docs/guides/upgrade.md)`;
+    const message = `node ${this.#idOf(peer)} is ignored: it runs a release before 0.8.0, which cannot share a cluster with this one; upgrade that node (docs/guides/upgrade.md)`;
     this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), message });
   }
 

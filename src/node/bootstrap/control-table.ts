@@ -23,7 +23,7 @@ const receiversOf = {
   digest: ['confirmation', 'comparison'],
   service: ['codeGuard', 'rollout'],
   code: ['codeGuard'],
-  report: ['reports'],
+  report: ['outdated', 'reports'],
   access: ['access'],
   backup: ['originCopy', 'copies'],
   watch: ['watches'],

@@ -7,7 +7,7 @@ import { membersMax } from './messages.js';
 
 /**
  * An `inquire` with this question asks for the message. A node must never answer it with an ordinary status, because
- * its peers would take it for a release before 0.7.0 (outdated-peers.ts).
+ * its peers would take it for an outdated release (outdated-peers.ts).
  */
 export const incarnationsQuestion = 0x7_07e5_0000_0000;
 

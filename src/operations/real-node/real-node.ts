@@ -43,6 +43,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { NodeAccess } from '../admin/access/node-access.js';
 import { clusterSettingsOf } from '../admin/cluster-settings.js';
+import { releaseQuestion } from '../admin/reports/release-question.js';
 import { ReportServer } from '../admin/reports/report-server.js';
 import { CopyServer } from '../backup/copy-server.js';
 import { copiedNode } from '../backup/log-snapshot.js';
@@ -215,7 +216,7 @@ const openSocket = <T extends HostTypes>(
 
 const outdatedPollMs = 200;
 
-/** Cuts the node off from its peers of releases before 0.7.0. `members` may include the node itself. */
+/** Cuts the node off from its peers of releases before 0.8.0. `members` may include the node itself. */
 const outdatedPeersOn = <M>(
   transport: Transport<M>,
   { nodes }: ClusterConfig,
@@ -226,6 +227,7 @@ const outdatedPeersOn = <M>(
     peers: () =>
       [...new Set([...nodes.map(({ address }) => address), ...members()])].filter((address) => address !== me),
     send: (target, message) => transport.sendAside(target, message),
+    release: releaseQuestion,
     repeat: (work) => every(realTime, outdatedPollMs, work),
     onChange: (peer, isOutdated) => {
       transport.ignore(peer, isOutdated);

@@ -61,7 +61,7 @@ export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
   readonly onUnlocked?: (message: string) => void;
   /** Called if a sender runs an incompatible build (`TransportOptions.onOtherBuild`). */
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
-  /** Called when the node begins to ignore `peer`, because that runs a release before 0.7.0. */
+  /** Called when the node begins to ignore `peer`, because that runs a release before 0.8.0. */
   readonly onOldRelease?: (peer: EndPoint) => void;
   /** Replaces a state that differed from the other replicas', or whose monitor refused a step, with theirs. */
   readonly repair?: boolean | undefined;
