@@ -131,6 +131,6 @@ export const reverted = (system: Versioned, constants: unknown, state: unknown, 
   return result;
 };
 
-/** The field by which a file names its protocol version. Version 1 omits it, so that older builds can read the file. */
+/** The field by which a file names its protocol version. Version 1 omits it. */
 export const versionField = (protocolVersion: number): { readonly protocolVersion?: number } =>
   protocolVersion > baseVersion ? { protocolVersion } : {};

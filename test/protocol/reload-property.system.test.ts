@@ -134,8 +134,8 @@ const edited = (value: unknown, [turn = 0, ...route]: number[], part: unknown): 
 
 const edit = fc.tuple(fc.array(fc.nat(60), { minLength: 1, maxLength: 3 }), maker);
 
-const fromFile = (write: typeof writeSnapshot, isCompact: boolean) => (app: unknown) => {
-  write(disk, path, {}, { app }, { isCompact });
+const fromFile = (write: typeof writeSnapshot) => (app: unknown) => {
+  write(disk, path, {}, { app });
   return readSnapshot(disk, path).right.state.app;
 };
 
@@ -191,10 +191,9 @@ const assertReloads = (
   app = engine.upgraded(app, version);
   const expected = observed(app);
   const reloads = {
-    checkpoint: fromFile(writeSnapshot, true),
-    'checkpoint in JSON': fromFile(writeSnapshot, false),
-    snapshot: fromFile(writeVerifiable, true),
-    "the host's copy of a checkpoint": (own: unknown) => copied(fromFile(writeSnapshot, true)(own)),
+    checkpoint: fromFile(writeSnapshot),
+    snapshot: fromFile(writeVerifiable),
+    "the host's copy of a checkpoint": (own: unknown) => copied(fromFile(writeSnapshot)(own)),
     "the host's copy of a replayed state": copied,
     transfer: (own: unknown) => transferred(engine, own, 1 << 20),
     'transfer in small pieces': (own: unknown) => transferred(engine, own, 9000),

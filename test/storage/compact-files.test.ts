@@ -1,4 +1,4 @@
-/** When a node writes compact files, and how it recovers from them, on a simulated disk. */
+/** How a node writes compact files, and recovers from them, on a simulated disk. */
 import { describe, expect, it } from 'vitest';
 import { goodManners, SimulatedDisk } from '../../src/checks/simulator/storage/simulated-disk.js';
 import { JournalReader, JournalWriter } from '../../src/host/journal/index.js';
@@ -38,7 +38,7 @@ const systemOf = (sent: readonly Reply[], switchover?: object): SystemDefinition
   return { name: 'replies', refinement, versions } as unknown as SystemDefinition<HostTypes>;
 };
 
-const versioned = systemOf(replies, { compactFilesSince: 2 });
+const versioned = systemOf(replies, {});
 const unversioned = systemOf(replies);
 const owner = { system: 'replies', cluster: 'c', node: 'a' };
 const nodes = [me, peer].map((address, i) => ({ id: 'ab'[i] as string, address }));
@@ -94,7 +94,7 @@ const start = (disk: SimulatedDisk, changes: Changes = {}) => {
     node.keep(recordOf(++steps, n));
     node.gate.hold(() => undefined);
   };
-  return { node, step, size: () => keeper.state.seen.size, pin: () => store.raiseVersions({ pinned: 2, agreed: 2 }) };
+  return { node, step, size: () => keeper.state.seen.size };
 };
 
 const textOf = (disk: SimulatedDisk, name: string): string => {
@@ -104,7 +104,7 @@ const textOf = (disk: SimulatedDisk, name: string): string => {
   return bytes.toString('latin1');
 };
 
-/** For each WAL file and checkpoint, whether release 0.7.0 cannot read it. */
+/** For each WAL file and checkpoint, whether it is compact. */
 const compactness = (disk: SimulatedDisk): readonly boolean[] =>
   disk.names('/node').flatMap((name) => {
     if (name.endsWith('.journal')) return [textOf(disk, name).charCodeAt(7) > 6];
@@ -118,34 +118,38 @@ const runAndStop = (disk: SimulatedDisk, changes?: Changes): readonly boolean[] 
   return compactness(disk);
 };
 
-const pinnedDisk = (): SimulatedDisk => {
+it.each([
+  ['under an earlier protocol version', versioned],
+  ['of a system without versions', unversioned],
+])('a node %s writes compact files', (_, definition) => {
   const disk = new SimulatedDisk();
-  start(disk).pin();
+  for (let run = 0; run < 2; run++) expect(runAndStop(disk, { definition })).toEqual([true, true]);
+  expect(start(disk, { definition }).size()).toBe(2);
+});
+
+/** A crashed node whose WAL keeps whole messages, as that of release 0.7.0 does. */
+const oldDisk = (steps: number): SimulatedDisk => {
+  const disk = new SimulatedDisk();
+  const { life } = start(disk).node.store;
+  disk.remove('/node/a.1.000001.journal');
+  const wal = new JournalWriter({
+    disk,
+    directory: '/node',
+    identity: { ...identity, life },
+    actionText,
+    durable: true,
+  });
+  for (let n = 0; n < steps; n++) wal.append(recordOf(n + 1, n), false);
+  wal.sync(() => undefined, true);
   return disk;
 };
 
-it('a node writes compact files only once its data directory is pinned', () => {
-  const disk = new SimulatedDisk();
-  for (let run = 0; run < 2; run++) expect(runAndStop(disk)).toEqual([false, false]);
-  start(disk).pin();
-  expect(runAndStop(disk)).toEqual([true, true]);
-  expect(start(disk).size()).toBe(3);
-});
-
-it.each([true, false])('without versions, a directory keeps the formats of its first start (held: %s)', (isHeld) => {
-  const disk = new SimulatedDisk();
-  for (const holdsVersion of [isHeld, !isHeld])
-    expect(runAndStop(disk, { definition: unversioned, holdsVersion })).toEqual([!isHeld, !isHeld]);
-});
-
 it('a crash at any point of the change to compact files loses no durable step', () => {
-  const disk = new SimulatedDisk();
-  const changes = { recordBytesMax: 1500 };
-  const old = start(disk, changes);
-  for (let i = 0; i < 5; i++) old.step();
-  expect(compactness(disk)).toEqual([false, false]);
-  const random = new Random(1);
   let durable = 5;
+  const disk = oldDisk(durable);
+  expect(compactness(disk)).toEqual([false]);
+  const changes = { recordBytesMax: 1500 };
+  const random = new Random(1);
   let crashes = 0;
   const crash = (): void => {
     for (const left of [disk.afterProcessEnd(), disk.afterPowerLoss(random), disk.afterPowerLoss(random)]) {
@@ -157,8 +161,7 @@ it('a crash at any point of the change to compact files loses no durable step', 
   };
   disk.manners = { ...goodManners, onCall: crash };
   for (let run = 0; run < 2; run++) {
-    const { step, pin } = start(disk, changes);
-    pin();
+    const { step } = start(disk, changes);
     for (let i = 0; i < 8; i++, durable++) step();
   }
   disk.manners = goodManners;
@@ -168,9 +171,9 @@ it('a crash at any point of the change to compact files loses no durable step', 
 
 describe('a compact WAL', () => {
   it('holds no replies, and is replayed', () => {
-    const disk = pinnedDisk();
+    const disk = new SimulatedDisk();
     start(disk).step();
-    expect(textOf(disk, 'a.2.000001.journal')).not.toContain('stored value');
+    expect(textOf(disk, 'a.1.000001.journal')).not.toContain('stored value');
     expect(start(disk).size()).toBe(1);
   });
 
@@ -181,9 +184,9 @@ describe('a compact WAL', () => {
     ['one reply less', replies.slice(1)],
     ['one reply more', [...replies, { target: client, message: value }]],
   ])('is refused if its replay sends %s', (_, sent) => {
-    const disk = pinnedDisk();
+    const disk = new SimulatedDisk();
     start(disk).step();
-    expect(() => start(disk, { definition: systemOf(sent, { compactFilesSince: 2 }) })).toThrow('SENDS_MISMATCH');
+    expect(() => start(disk, { definition: systemOf(sent, {}) })).toThrow('SENDS_MISMATCH');
   });
 
   it.each([
@@ -198,7 +201,7 @@ describe('a compact WAL', () => {
       { target: peer, message: 'x'.repeat(597) },
     ];
     const options = { disk, directory: '/node', identity, actionText };
-    new JournalWriter(abridges ? { ...options, abridgesSends: () => true } : options).append(recordOf(1, 0, sent));
+    new JournalWriter({ ...options, abridgesSends: abridges }).append(recordOf(1, 0, sent));
     const { record } = new JournalReader(['/node/a.1.000001.journal'], actionIn, disk).next();
     expect(record.events.map(({ target }) => target)).toEqual(whole);
     expect(record.abridgedSends?.map(({ length }) => length)).toEqual(abridged);

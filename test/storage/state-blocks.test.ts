@@ -19,6 +19,7 @@ import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';
+import { jsonFile, jsonLines } from './json-state-file.js';
 
 const fileOf = (state: unknown): Buffer => encodeSnapshot({ nowMs: 1 }, state, Infinity) as Buffer;
 
@@ -125,7 +126,7 @@ const store = {
 
 it.each([true, false])('reads a file of which each call returns a few bytes (compact: %s)', (isCompact) => {
   const state = { values: PersistentMap.of([['key', Uint8Array.of(1)]]) };
-  const disk = diskWith(encodeSnapshot(null, state, Infinity, isCompact) as Buffer, undefined, 7);
+  const disk = diskWith(isCompact ? fileOf(state) : jsonFile(jsonLines(null, state)), undefined, 7);
   expect(equalValues(readSnapshot(disk, 'state').right.state, state)).toBe(true);
 });
 

@@ -1,6 +1,5 @@
 /** States in files: what is read is what was written, or nothing. */
 
-import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,16 +11,15 @@ import {
   readSnapshot,
   SnapshotWriter,
   writeSnapshot,
-  writeVerifiable,
 } from '../../src/node/storage/state-file.js';
 import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import { currentDigest } from '../../src/protocol/maps/content-digest.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { toPlain } from '../../src/protocol/values/plain.js';
 import { equalValues } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
 import { sized } from '../campaign-size.js';
+import { jsonFile, jsonFileOf, jsonLines } from './json-state-file.js';
 
 let folder: string;
 beforeEach(() => {
@@ -42,8 +40,12 @@ const stateOf = (entries: number) => ({
   list: [1, -1.5, 'two', undefined, null],
 });
 
-const inLines = { isCompact: false };
-const encodings = [inLines, { isCompact: true }];
+const encodings = ['JSON', 'MessagePack'] as const;
+
+const write = (path: string, head: unknown, state: unknown, encoding: (typeof encodings)[number]): void => {
+  if (encoding === 'JSON') writeFileSync(path, jsonFile(jsonLines(head, state)));
+  else writeSnapshot(systemDisk, path, head, state);
+};
 
 it('refuses a backup in MessagePack whose state differs from the saved one', () => {
   const path = join(folder, 'state');
@@ -61,11 +63,8 @@ it('refuses a backup in MessagePack whose state differs from the saved one', () 
 
 it('refuses a backup whose encoder has left out an entry, although its bytes are intact', () => {
   const path = join(folder, 'state');
-  const rewrite = (isKept: (line: string) => boolean): void => {
-    writeVerifiable(systemDisk, path, {}, stateOf(3), inLines);
-    const text = `${readFileSync(path, 'utf8').split('\n').slice(0, -2).filter(isKept).join('\n')}\n`;
-    writeFileSync(path, `${text}${createHash('sha256').update(text).digest('hex')}\n`);
-  };
+  const lines = jsonLines({}, stateOf(3), currentDigest(stateOf(3)));
+  const rewrite = (isKept: (line: string) => boolean): void => writeFileSync(path, jsonFile(lines.filter(isKept)));
   rewrite(() => true);
   expect(E.isRight(readSnapshot(systemDisk, path))).toBe(true);
   expect(E.isRight(readSnapshot(systemDisk, path, undefined, undefined, [['votes']]))).toBe(true);
@@ -78,14 +77,14 @@ it('refuses a backup whose encoder has left out an entry, although its bytes are
 it.each(encodings)('stores the header as JSON, which the tables of a monitor need (%j)', (encoding) => {
   const path = join(folder, 'state');
   const list = Array.from({ length: 3000 }, (_, i) => i);
-  writeSnapshot(systemDisk, path, { table: new Date(0), absent: undefined, list }, null, encoding);
+  write(path, { table: new Date(0), absent: undefined, list }, null, encoding);
   expect(readSnapshot(systemDisk, path).right.head).toStrictEqual({ table: '1970-01-01T00:00:00.000Z', list });
 });
 
 it.each(encodings)('round-trips states, including large states (%j)', (encoding) => {
   const path = join(folder, 'state');
   for (const entries of [0, 1, 20_000]) {
-    writeSnapshot(systemDisk, path, { nowMs: 5 }, stateOf(entries), encoding);
+    write(path, { nowMs: 5 }, stateOf(entries), encoding);
     const read = readSnapshot(systemDisk, path);
     if (E.isLeft(read)) throw new Error(read.left);
     expect(read.right.head).toEqual({ nowMs: 5 });
@@ -108,8 +107,8 @@ it.each(encodings)(
     const older = PersistentMap.of<string, unknown>([...plain, ['text', 'no bytes']]);
     const [path, plainPath] = [join(folder, 'state'), join(folder, 'plain')];
     const state = { app: { values }, other: values, empty: new BytesMap(), older };
-    writeSnapshot(systemDisk, path, null, state, encoding);
-    writeSnapshot(systemDisk, plainPath, null, { ...state, app: { values: plain }, other: plain }, encoding);
+    write(path, null, state, encoding);
+    write(plainPath, null, { ...state, app: { values: plain }, other: plain }, encoding);
     expect(readFileSync(path).equals(readFileSync(plainPath))).toBe(true);
     const model = { app: { values: new BytesMap() }, empty: new BytesMap(), older: new BytesMap() };
     const read = readSnapshot(systemDisk, path, undefined, model);
@@ -123,7 +122,7 @@ it.each(encodings)(
 
 it.each(encodings)('refuses a file that is truncated or altered at any position (%j)', (encoding) => {
   const path = join(folder, 'state');
-  writeSnapshot(systemDisk, path, null, stateOf(20), encoding);
+  write(path, null, stateOf(20), encoding);
   const whole = readFileSync(path);
   for (let length = 0; length < whole.length; length += 37) {
     writeFileSync(path, whole);
@@ -156,7 +155,7 @@ it.each(encodings)(
     const path = join(folder, 'state');
     const sizes = [3, 3_000_000, 5, 700_000, 100];
     const state = PersistentMap.of(sizes.map((size) => [`key ${size}`, new Uint8Array(size).fill(size)] as const));
-    writeSnapshot(systemDisk, path, null, state, encoding);
+    write(path, null, state, encoding);
     const read = readSnapshot(systemDisk, path);
     if (E.isLeft(read)) throw new Error(read.left);
     expect(equalValues(read.right.state, state)).toBe(true);
@@ -164,21 +163,16 @@ it.each(encodings)(
   },
 );
 
-it('writes and reads large nested values in parts, in the format of whole lines', () => {
+it('reads large nested values from the long lines of a JSON file', () => {
   const path = join(folder, 'state');
   const text = (i: number): string => `ü"],\n${'x'.repeat(500 + (i % 7))}\\`;
   const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, { text: text(i), more: [i, null, NaN] }] as const);
   const tenant = { jobs: OrderedMap.of(pairs), odd: { '#tag': PersistentMap.of(pairs) }, blob: new Uint8Array(1e6) };
   const state = { list: pairs, tenants: OrderedMap.of<unknown>(Object.entries({ a: tenant, b: 1 })) };
-  const writer = new SnapshotWriter(systemDisk, path, 5, state, inLines);
-  for (let before = 0; writer.write(); before = writer.bytes) expect(writer.bytes - before).toBeLessThan(1.2 * 2 ** 20);
-  writer.finishNow();
-  const shape = { fields: { list: { plain: toPlain(pairs) }, tenants: { map: 0, ordered: true } } };
-  const lines = [{ head: 5, shape }, [0, 'a', toPlain(tenant)], [0, 'b', 1]].map((line) => JSON.stringify(line));
-  expect(readFileSync(path, 'utf8').startsWith(lines.join('\n'))).toBe(true);
+  write(path, 5, state, 'JSON');
   const read = readSnapshot(systemDisk, path);
   expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
-  truncateSync(path, writer.bytes - 2e6);
+  truncateSync(path, readFileSync(path).length - 2e6);
   expect(readSnapshot(systemDisk, path)).toEqual(E.left('it is damaged or truncated'));
 });
 
@@ -187,8 +181,13 @@ it.each(encodings)(
   { timeout: 300_000 },
   (encoding) => {
     const path = join(folder, 'state');
-    const state = [new Uint8Array(sized(2e6, 410e6)).fill(7), ['#bytes', 'A'.repeat(2e5)]];
-    writeSnapshot(systemDisk, path, null, state, encoding);
+    const [block, count] = [Buffer.alloc(3e5, 7), sized(7, 1370)];
+    const stateWith = (bytes: Uint8Array) => [bytes, ['#bytes', 'A'.repeat(2e5)]];
+    const state = stateWith(new Uint8Array(count * block.length).fill(7));
+    if (encoding === 'JSON') {
+      const [before, after] = jsonLines(null, stateWith(Uint8Array.of(7, 7, 7)))[0].split('BwcH');
+      writeFileSync(path, jsonFileOf([before, ...Array(count).fill(block.toString('base64')), after, '\n']));
+    } else write(path, null, state, encoding);
     const read = readSnapshot(systemDisk, path);
     expect(E.isRight(read) && equalValues(read.right.state, state)).toBe(true);
   },

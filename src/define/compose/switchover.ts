@@ -62,22 +62,12 @@ const liftedResults = <S, M, OM>(
 
 /** The inner system's switchover for the outer states and messages. A layer must deliver every input of the runtime. */
 export const liftedSwitchover = <S, M, OM>(
-  {
-    message,
-    active,
-    compactFilesSince,
-    skipsVersions,
-    quota,
-    results,
-    firstRequests,
-    runningService,
-  }: Switchover<S, M>,
+  { message, active, skipsVersions, quota, results, firstRequests, runningService }: Switchover<S, M>,
   envelope: NumberedEnvelope<M, OM>,
   codecs: Codecs<M, OM>,
 ): Switchover<Wrapped<S>, OM> => ({
   message: (version) => envelope.wrap(message(version), 0),
   active: ({ inner }) => active(inner),
-  ...(compactFilesSince !== undefined && { compactFilesSince }),
   ...(skipsVersions && { skipsVersions }),
   ...(quota && { quota: { ...quota, message: (limitBytes) => envelope.wrap(quota.message(limitBytes), 0) } }),
   ...(results && { results: liftedResults(results, envelope, codecs) }),

@@ -113,7 +113,6 @@ export const limitVersions = <S, M>(
   switchover: {
     message: (version) => message(versionInputs[version] ?? version),
     skipsVersions: true,
-    compactFilesSince: confirmingVersion,
     active: (state) => (usageOf(state) === undefined ? 1 : (usageOf(state)?.version ?? limitsVersion)),
     quota: { since: limitsVersion, message: (limitBytes) => message(quotaInput(limitBytes)) },
     runningService: (state) => {

@@ -10,7 +10,6 @@
  */
 import { hash } from 'node:crypto';
 import { checksumOf } from '../../network/checksum.js';
-import { isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { upgradeHeaderV1 } from './header-v1.js';
 
@@ -27,12 +26,9 @@ const versionWithoutReloads = 7;
 const versionWithAllSends = 6;
 
 /**
- * Version 5 lacks `protocolVersion`, roles, groups and endpoints other than IPv4. A header that needs none of these is
- * written as version 5, so that older builds can read the file.
+ * The oldest readable version apart from 1. Version 5 lacks `protocolVersion`, roles, groups and endpoints other than
+ * IPv4. Version 4 also lacks `life`, and version 3 also lacks `salt`.
  */
-const versionWithoutProtocol = 5;
-
-/** The oldest readable version apart from 1. Version 4 lacks `life`, and version 3 also lacks `salt`. */
 const oldestVersion = 3;
 
 /** The size of a SHA-256 digest. */
@@ -42,7 +38,7 @@ export const digestBytes = 32;
 export const noDigest = Buffer.alloc(digestBytes);
 
 /** Magic, version (u16), length of the header's JSON (u32). */
-export const preambleBytes = 12;
+const preambleBytes = 12;
 
 /** The size limit of a file header. */
 export const headerBytesMax = 1024 * 1024;
@@ -239,15 +235,9 @@ export const writeDigest = (bytes: Buffer, from: number, to: number): void => {
 export const recordChecksum = (bytes: Buffer, from: number, to: number, step: number): number =>
   checksumOf(bytes, from, to, step >>> 0);
 
-const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHeader): boolean =>
-  protocolVersion === undefined &&
-  nodes.every(({ roles, group }) => roles === undefined && group === undefined) &&
-  [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
-
 const oldestVersionFor = (header: JournalHeader): number => {
   if (header.needsReloads === true) return version;
-  if (header.abridgesSends === true) return versionWithoutReloads;
-  return fitsVersion5(header) ? versionWithoutProtocol : versionWithAllSends;
+  return header.abridgesSends === true ? versionWithoutReloads : versionWithAllSends;
 };
 
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */

@@ -59,8 +59,8 @@ export interface JournalWriterOptions<W> {
   readonly durable?: boolean;
   /** The number of zeros that `sync` preallocates whenever the previous ones are used up. */
   readonly preallocatedBytes?: number | undefined;
-  /** For a WAL: whether the next file keeps only checksums of sent messages. An audit needs the messages. */
-  readonly abridgesSends?: () => boolean;
+  /** For a WAL: whether it keeps only checksums of sent messages. An audit needs the messages. */
+  readonly abridgesSends?: boolean;
   /** For a WAL: whether the next file's header has that field. */
   readonly needsReloads?: () => boolean;
 }
@@ -107,10 +107,9 @@ export class JournalWriter<W> {
   readonly #heldBytesMax: number;
   readonly #durable: boolean;
   readonly #preallocatedBytes: number;
-  readonly #abridgesSends: (() => boolean) | undefined;
+  readonly #abridgesSends: boolean;
   readonly #needsReloads: (() => boolean) | undefined;
   readonly #nodes: ReadonlySet<string>;
-  #isAbridging = false;
   /** The length and the checksum of the last abridged message, which a broadcast repeats. */
   readonly #abridgement = Buffer.alloc(abridgedBytes);
   #path = '';
@@ -148,7 +147,7 @@ export class JournalWriter<W> {
     this.#heldBytesMax = heldBytesMax ?? heldBytesDefault;
     this.#durable = durable === true;
     this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
-    this.#abridgesSends = options.abridgesSends;
+    this.#abridgesSends = options.abridgesSends === true;
     this.#needsReloads = options.needsReloads;
     this.#nodes = new Set(identity.nodes.map(({ address }) => address));
     try {
@@ -379,13 +378,12 @@ export class JournalWriter<W> {
     this.#file++;
     const common = commonDigest(this.#identity);
     this.#salt = randomBytes(9).toString('base64');
-    this.#isAbridging = this.#abridgesSends?.() === true;
     const place = {
       file: this.#file,
       firstStep,
       firstBlock: this.#block + 1,
       ...(this.#durable && { salt: this.#salt }),
-      ...(this.#isAbridging && { abridgesSends: true }),
+      ...(this.#abridgesSends && { abridgesSends: true }),
       ...(this.#needsReloads?.() === true && { needsReloads: true }),
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
@@ -450,7 +448,7 @@ export class JournalWriter<W> {
   }
 
   #abridges(target: EndPoint, { length }: Uint8Array): boolean {
-    if (!this.#isAbridging || length <= wholeBytesMax.toClient) return false;
+    if (!this.#abridgesSends || length <= wholeBytesMax.toClient) return false;
     return length > wholeBytesMax.toNode || !this.#nodes.has(target);
   }
 

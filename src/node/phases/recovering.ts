@@ -72,7 +72,6 @@ export class Recovering<T extends HostTypes> {
         onSilent: (peers) => listener.onAwaitingWitnesses?.(peers.map((peer) => this.#nameOf(peer))),
       },
       joins,
-      holdsVersion: start.holdVersion !== undefined,
       nameOf: (peer) => this.#nameOf(peer),
       currentState: this.#parts.currentState,
       monitor: judge.monitor,

@@ -142,7 +142,7 @@ export class DurableNode<T extends HostTypes> {
       const continues = this.#parts.keeper.state !== undefined && this.store.inherit(own);
       const identity = continues ? { ...own, followsStep: this.store.recovered.step } : own;
       const needsReloads = (): boolean => this.#parts.hasUnversionedSteps === true && !this.#allowsRollback;
-      const wal = { ...limits, durable: true, abridgesSends: () => this.store.isCompact, needsReloads };
+      const wal = { ...limits, durable: true, abridgesSends: true, needsReloads };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...wal });
       if (!continues) this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
       this.#records = writer;

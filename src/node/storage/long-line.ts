@@ -1,82 +1,12 @@
 /**
- * Writes and reads one line of JSON in parts. A large map inside an array or another map is a single line of a state
- * file. As one string, that line would stall the node, and could exceed V8's limit of 512 MB.
+ * Writes and reads one line of JSON in parts. A large map inside an array or another map is a single line of an old
+ * state file. As one string, that line would stall the node, and could exceed V8's limit of 512 MB.
  */
 
-import { fieldAt } from '../../platform/field.js';
-import { MapValue } from '../../protocol/maps/map-value.js';
-import { OrderedMap } from '../../protocol/maps/ordered-map.js';
-import { isStoredBare, itemsToStore } from '../../protocol/values/exact-forms.js';
-import { isPlainObject, type PlainObject, unsupported } from '../../protocol/values/kind.js';
-import { plainText } from '../../protocol/values/plain.js';
+import { isPlainObject } from '../../protocol/values/kind.js';
 
-/** About the most text in one part, unless it is a single string. */
+/** Base64 text is decoded in parts of this size, which is a multiple of four. */
 const partBytes = 1 << 16;
-
-/** A multiple of three, so that Base64 pads only the last part. */
-const base64PartBytes = 3 << 14;
-
-/** What remains of `room` after a rough estimate of the text of `value`. It stops counting below 0. */
-const roomAfter = (value: unknown, room: number): number => {
-  if (typeof value === 'string' || value instanceof Uint8Array) return room - value.length - 8;
-  let left = room - 8;
-  if (typeof value !== 'object' || value === null) return left;
-  if (Array.isArray(value) || value instanceof MapValue) {
-    for (const item of value) {
-      left = roomAfter(item, left);
-      if (left < 0) break;
-    }
-  } else
-    for (const name in value) if (left >= 0) left = roomAfter(fieldAt(value as PlainObject, name), left - name.length);
-  return left;
-};
-
-/** Whether `plainTextParts` splits the text of `value`. */
-export const isLong = (value: unknown): value is object => typeof value === 'object' && roomAfter(value, partBytes) < 0;
-
-function* listParts(open: string, items: Iterable<unknown>, close: string): Generator<string> {
-  let [text, separator] = [open, ''];
-  for (const item of items) {
-    text += separator;
-    separator = ',';
-    if (text.length > partBytes || isLong(item)) {
-      yield text;
-      yield* plainTextParts(item);
-      text = '';
-    } else text += plainText(item);
-  }
-  yield text + close;
-}
-
-/** The text of an object. `partsOf` gives the text of each field's value. */
-export function* objectParts(value: object, partsOf: (field: unknown) => Iterable<string>): Generator<string> {
-  let separator = '';
-  yield '{';
-  for (const name of Object.keys(value)) {
-    yield `${separator}${JSON.stringify(name)}:`;
-    yield* partsOf((value as PlainObject)[name]);
-    separator = ',';
-  }
-  yield '}';
-}
-
-/** Strings whose concatenation is `plainText(value)`. */
-export function* plainTextParts(value: unknown): Generator<string> {
-  if (!isLong(value)) yield plainText(value);
-  else if (Array.isArray(value)) yield* listParts('[', itemsToStore(value), ']');
-  else if (value instanceof MapValue)
-    yield* listParts(value instanceof OrderedMap ? '{"#ordered":[' : '{"#map":[', value, ']}');
-  else if (value instanceof Uint8Array) {
-    const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
-    yield '{"#bytes":"';
-    for (let at = 0; at < bytes.length; at += base64PartBytes) yield bytes.toString('base64', at, at + base64PartBytes);
-    yield '"}';
-  } else if (!isPlainObject(value)) throw unsupported(value);
-  else if (isStoredBare(value)) yield* listParts('{"#bare":[', Object.entries(value), ']}');
-  else if (Object.keys(value).some((name) => name.startsWith('#')))
-    yield* listParts('{"#object":[', Object.entries(value), ']}');
-  else yield* objectParts(value, plainTextParts);
-}
 
 const itemsPerPart = 1024;
 
@@ -88,7 +18,12 @@ export function* jsonParts(value: unknown): Generator<string> {
     yield ']';
   } else if (typeof value === 'object' && value !== null && isPlainObject(value)) {
     const defined = Object.entries(value).filter(([, field]) => field !== undefined);
-    yield* objectParts(Object.fromEntries(defined), jsonParts);
+    yield '{';
+    for (const [i, [name, field]] of defined.entries()) {
+      yield `${i === 0 ? '' : ','}${JSON.stringify(name)}:`;
+      yield* jsonParts(field);
+    }
+    yield '}';
   } else yield JSON.stringify(value);
 }
 

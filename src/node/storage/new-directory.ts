@@ -20,15 +20,13 @@ export interface FirstFiles {
   readonly state: unknown;
   readonly stateVersion: number | undefined;
   readonly protocolVersion: number;
-  /** See `usesCompactFiles`. */
-  readonly isCompact: boolean;
   readonly origin: unknown;
   readonly writeOtherFiles: (() => void) | undefined;
 }
 
 const writeFirstFiles = (disk: Disk, directory: string, files: FirstFiles, isNew = true): void => {
-  const { identity, state, stateVersion, protocolVersion, isCompact, origin, writeOtherFiles } = files;
-  const options = { isCompact, isNew };
+  const { identity, state, stateVersion, protocolVersion, origin, writeOtherFiles } = files;
+  const options = { isNew };
   const name = stateFile(firstPlace);
   const head: StateHead = {
     nowMs: 0,

@@ -27,7 +27,6 @@ import {
   recordBytesDefault,
   smallStateBytesMax,
 } from './checkpoint-policy.js';
-import { usesCompactFiles } from './compact-files.js';
 import {
   type Identity,
   openIdentity,
@@ -73,8 +72,6 @@ export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
   readonly recordBytesMax?: number;
   /** The memory quota in a state. With one, the files stay within a multiple of it. */
   readonly quotaOf?: (state: T['state']) => number | undefined;
-  /** Whether the operator holds a protocol version, in order to roll back. */
-  readonly holdsVersion?: boolean;
 }
 
 /** The quota is read again whenever the WAL has grown by this much. */
@@ -107,8 +104,6 @@ export class NodeStore<T extends HostTypes> {
   #quotaBytes: number | undefined;
   #quotaPeriod = 0;
   #recoveredVersion: number | undefined;
-  /** Whether the WAL of earlier processes is compact. Without such a WAL, whether this process may start one. */
-  #startedCompact: boolean;
   #recovered = noPosition;
   #recoveredWal: ReplayedWal | undefined;
   /** The WAL bytes that earlier processes wrote since the last checkpoint. */
@@ -123,7 +118,6 @@ export class NodeStore<T extends HostTypes> {
     this.#identity = identity;
     this.#recordBytesMax = parts.recordBytesMax ?? recordBytesDefault;
     this.#cpuMs = parts.cpuMs ?? (() => 0);
-    this.#startedCompact = parts.holdsVersion !== true;
   }
 
   /**
@@ -199,11 +193,6 @@ export class NodeStore<T extends HostTypes> {
     return writtenVersion(this.#parts.definition, this.versions.pinned);
   }
 
-  /** Whether files are written in the compact formats now. */
-  get isCompact(): boolean {
-    return usesCompactFiles(this.#parts.definition, this.writtenVersion, this.#startedCompact);
-  }
-
   /** The protocol version of the files that `recover` read; `undefined` if there were none. */
   get recoveredVersion(): number | undefined {
     return this.#recoveredVersion;
@@ -228,7 +217,6 @@ export class NodeStore<T extends HostTypes> {
     const recovered = recoveredFrom(this.#parts, this.#identity, replay);
     this.#recoveryMs = this.#cpuMs() - startMs;
     if (E.isLeft(recovered)) return recovered;
-    this.#startedCompact = recovered.right.isCompact ?? this.#startedCompact;
     this.#lastMs = recovered.right.lastMs;
     this.#recoveredVersion = recovered.right.version;
     this.#recovered = recovered.right.position;
@@ -392,11 +380,8 @@ export class NodeStore<T extends HostTypes> {
 
   #writeNow(place: Place, state: T['state'], monitor: StoredMonitor | undefined): void {
     const path = join(this.#parts.directory, stateFile(place));
-    const { isCompact } = this;
     const startMs = this.#cpuMs();
-    const bytes = writeSnapshot(this.#disk, path, this.#stateHead(place, monitor), this.#stripped(state), {
-      isCompact,
-    });
+    const bytes = writeSnapshot(this.#disk, path, this.#stateHead(place, monitor), this.#stripped(state));
     this.#checkpointMs = this.#cpuMs() - startMs;
     // Record the size, or the checkpoint policy would write a large state again after a few steps. A small size is left
     // out: it makes no difference under the default WAL limit, but would change the runs of saved simulator seeds,
@@ -429,7 +414,7 @@ export class NodeStore<T extends HostTypes> {
       if (this.#isOver) return;
       try {
         const startMs = this.#cpuMs();
-        snapshot ??= new SnapshotWriter(this.#disk, path, head, this.#stripped(state), { isCompact: this.isCompact });
+        snapshot ??= new SnapshotWriter(this.#disk, path, head, this.#stripped(state));
         let hasMore = snapshot.write();
         while (hasMore && snapshot.bytes < dueBytes()) hasMore = snapshot.write();
         this.#checkpointMs += this.#cpuMs() - startMs;

@@ -1,6 +1,6 @@
 /**
- * Writes and reads the files of checkpoints and snapshots (docs/formats.md). A file is in MessagePack or in JSON lines.
- * In both encodings, its last line is a digest of everything before it.
+ * Writes and reads the files of checkpoints and snapshots (docs/formats.md). A new file is in MessagePack, and an old
+ * one may be in JSON lines. In both encodings, its last line is a digest of everything before it.
  */
 
 import { createHash } from 'node:crypto';
@@ -8,24 +8,20 @@ import { type Disk, isSystemError, readInto, writeAll } from '../../host/disk.js
 import { currentDigest } from '../../protocol/maps/content-digest.js';
 import { E } from '../../spec/prelude.js';
 import { BlockReader, blockEncoding, blockPieces, namedEncoding } from './state-blocks.js';
-import { addLineEntry, linePieces, readLines, readValue } from './state-lines.js';
+import { addLineEntry, readLines, readValue } from './state-lines.js';
 import { type Allocate, type AnyMap, type Front, numbersIn, StateBuilder, shapeOf } from './state-shape.js';
 
 /** How a state file is written. */
 export interface WriteOptions {
-  /** MessagePack, and not JSON lines. See `usesCompactFiles`. */
-  readonly isCompact: boolean;
   /** The path must not exist and is written directly, so a concurrent reader sees a truncated file. */
   readonly isNew?: boolean;
 }
 
-const compact: WriteOptions = { isCompact: true };
-
 /** Serializes `head` and `state` in pieces. */
-const piecesOf = (head: unknown, state: unknown, isCompact: boolean, content?: number): Generator<Buffer, Buffer> => {
+const piecesOf = (head: unknown, state: unknown, content?: number): Generator<Buffer, Buffer> => {
   const maps: AnyMap[] = [];
   const front = { head, content, shape: shapeOf(state, maps) };
-  return isCompact ? blockPieces(front, maps) : linePieces(front, maps);
+  return blockPieces(front, maps);
 };
 
 /** Writes a state to a file in pieces. Any call may throw an I/O error; call `abandon` if it does. */
@@ -41,12 +37,12 @@ export class SnapshotWriter {
   bytes = 0;
 
   /** `head` is the file's metadata. `state` must not change during the write. */
-  constructor(disk: Disk, path: string, head: unknown, state: unknown, options = compact, content?: number) {
-    const { isCompact, isNew = false } = options;
+  constructor(disk: Disk, path: string, head: unknown, state: unknown, options: WriteOptions = {}, content?: number) {
+    const { isNew = false } = options;
     this.#disk = disk;
     this.#path = path;
     this.#draft = isNew ? path : `${path}.draft`;
-    this.#pieces = piecesOf(head, state, isCompact, content);
+    this.#pieces = piecesOf(head, state, content);
     this.#file = disk.open(this.#draft, isNew ? 'wx' : 'w');
   }
 
@@ -124,21 +120,26 @@ const writeAtOnce = (writer: SnapshotWriter): number => {
 };
 
 /** Writes and syncs a whole state, and returns its size. The caller must sync the directory. Throws on I/O errors. */
-export const writeSnapshot = (disk: Disk, path: string, head: unknown, state: unknown, options = compact): number =>
-  writeAtOnce(new SnapshotWriter(disk, path, head, state, options));
-
-/** Like `writeSnapshot`, for a backup or a restored state. `readSnapshot` then verifies what it loads. */
-export const writeVerifiable = (disk: Disk, path: string, head: unknown, state: unknown, options = compact): number =>
-  writeAtOnce(new SnapshotWriter(disk, path, head, state, options, currentDigest(state)));
-
-/** The contents of a state file, or `undefined` if they exceed `bytesMax`. */
-export const encodeSnapshot = (
+export const writeSnapshot = (
+  disk: Disk,
+  path: string,
   head: unknown,
   state: unknown,
-  bytesMax: number,
-  isCompact = true,
-): Buffer | undefined => {
-  const pieces = piecesOf(head, state, isCompact);
+  options: WriteOptions = {},
+): number => writeAtOnce(new SnapshotWriter(disk, path, head, state, options));
+
+/** Like `writeSnapshot`, for a backup or a restored state. `readSnapshot` then verifies what it loads. */
+export const writeVerifiable = (
+  disk: Disk,
+  path: string,
+  head: unknown,
+  state: unknown,
+  options: WriteOptions = {},
+): number => writeAtOnce(new SnapshotWriter(disk, path, head, state, options, currentDigest(state)));
+
+/** The contents of a state file, or `undefined` if they exceed `bytesMax`. */
+export const encodeSnapshot = (head: unknown, state: unknown, bytesMax: number): Buffer | undefined => {
+  const pieces = piecesOf(head, state);
   const digest = createHash('sha256');
   const copies: Buffer[] = [];
   for (let bytes = 0; ;) {

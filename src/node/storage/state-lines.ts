@@ -1,73 +1,19 @@
 /**
- * Encoding 1 of a state file: JSON lines. The first line has the `Front`, and each entry is the array of its map's
- * number, its key and its value's plain form. A long line is written and read in parts.
+ * Reads encoding 1 of a state file, which releases up to 0.8.0 wrote: JSON lines. The first line has the `Front`, and
+ * each entry is the array of its map's number, its key and its value's plain form. A long line is read in parts.
  */
 import type { Disk } from '../../host/disk.js';
-import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import type { MapKey } from '../../protocol/maps/persistent-map.js';
 import type { PlainObject } from '../../protocol/values/kind.js';
-import { fromPlain, plainText } from '../../protocol/values/plain.js';
+import { fromPlain } from '../../protocol/values/plain.js';
 import { E } from '../../spec/prelude.js';
-import { isLong, jsonParts, LongLineParser, objectParts, plainTextParts } from './long-line.js';
-import type { Allocate, AnyMap, Front, MapBuilder, Shape, StateBuilder } from './state-shape.js';
+import { LongLineParser } from './long-line.js';
+import type { Allocate, MapBuilder, StateBuilder } from './state-shape.js';
 
-/** A piece ends once it exceeds this size, so that the node can take steps during a large checkpoint. */
-const pieceBytes = 1 << 16;
-
-/** A piece ends within a line, and a reader parses a line in parts, only beyond this size. */
+/** A line is parsed in parts only beyond this size. */
 const longLineBytes = 1 << 20;
 
 const newline = 0x0a;
-
-function* shapeParts(shape: Shape): Generator<string> {
-  if ('map' in shape) {
-    yield JSON.stringify(shape);
-    return;
-  }
-  yield 'fields' in shape ? '{"fields":' : '{"plain":';
-  yield* 'fields' in shape
-    ? objectParts(shape.fields, (field) => shapeParts(field as Shape))
-    : plainTextParts(shape.plain);
-  yield '}';
-}
-
-function* frontParts({ head, content, shape }: Front): Generator<string> {
-  yield '{';
-  if (head !== undefined) {
-    yield '"head":';
-    yield* jsonParts(head);
-    yield ',';
-  }
-  if (content !== undefined) yield `"content":${content},`;
-  yield '"shape":';
-  yield* shapeParts(shape);
-  yield '}';
-}
-
-/** The bytes of a file before its digest, in pieces. */
-export function* linePieces(front: Front, maps: readonly AnyMap[]): Generator<Buffer, Buffer> {
-  let text = '';
-  const take = (): Buffer => {
-    const bytes = Buffer.from(text);
-    text = '';
-    return bytes;
-  };
-  function* addLine(parts: Iterable<string>): Generator<Buffer> {
-    for (const part of parts) {
-      if (text.length > longLineBytes) yield take();
-      text += part;
-    }
-    text += '\n';
-  }
-  yield* addLine(frontParts(front));
-  for (const [number, map] of maps.entries())
-    for (const [key, value] of BytesMap.borrowed(map)) {
-      if (text.length > pieceBytes) yield take();
-      if (isLong(value)) yield* addLine(plainTextParts([number, key, value]));
-      else text += `[${number},${JSON.stringify(key)},${plainText(value)}]\n`;
-    }
-  return take();
-}
 
 /** Receives the lines of a file. */
 interface LineHandlers {

@@ -128,8 +128,6 @@ export interface Recovered<S> {
   readonly monitor?: StoredMonitor | undefined;
   /** The replayed steps that the monitor refused: at most one of each start. */
   readonly refusals?: readonly ReplayRefusal[];
-  /** Whether the WAL has the compact format. Absent if there is no WAL. */
-  readonly isCompact?: boolean;
 }
 
 /** The position of a node that has no WAL. */
@@ -416,10 +414,9 @@ const replayed = <T extends HostTypes>(
     const stray = parts.mayRun === true ? undefined : strayAfter(parts, wal.last);
     if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
     const isNew = checkpoint === undefined && reader.steps === 0;
-    const end: E.Either<StorageProblem, Recovered<T['state']>> = isNew
+    return isNew
       ? E.right({ state: undefined, lastMs, version, position, monitor: founder })
       : withRefusal(monitor?.refusal, recovered(state, monitor?.save(), lastMs, version, position, wal));
-    return E.isLeft(end) ? end : E.right({ ...end.right, isCompact: header.right.abridgesSends === true });
   } finally {
     reader.close();
   }

@@ -16,7 +16,7 @@ import { type CopyKind, logFile } from './frozen-files.js';
 import { type CopyFailure, NodeCopy } from './node-copy.js';
 import { covers, executedBy, type ReplicaPaths } from './one-copy.js';
 import type { CopiedFrom, Saved } from './saved-node.js';
-import { headWith, isCompactSnapshot, readSnapshotFile, type SnapshotFile, withState } from './snapshot-file.js';
+import { headWith, readSnapshotFile, type SnapshotFile, withState } from './snapshot-file.js';
 
 type Member = ClusterConfig['nodes'][number];
 
@@ -139,9 +139,8 @@ export class BackupAttempt {
     const holder = [...this.#files.values()].find((file) => covers(file, log, this.#parts.replicas));
     if (holder === undefined) return;
     const dataIn = { file: basename(holder.path), digest: holder.digest };
-    const isCompact = isCompactSnapshot(log.facts);
-    const head = headWith({ ...log.facts, dataIn }, isCompact);
-    writeVerifiable(systemDisk, this.#pathOf(node), head, log.state, { isCompact, isNew: true });
+    const head = headWith({ ...log.facts, dataIn });
+    writeVerifiable(systemDisk, this.#pathOf(node), head, log.state, { isNew: true });
     const read = readSnapshotFile(this.#pathOf(node));
     if (E.isRight(read)) this.#files.set(node, read.right);
     else this.skipped.push({ node: node.id, why: read.left });

@@ -21,7 +21,7 @@ interface FrozenFile {
 }
 
 /** Whether a snapshot is made from the file of this name in a data directory. */
-export const isSavedFile = (name: string): boolean =>
+const isSavedFile = (name: string): boolean =>
   !/[/\\]/.test(name) &&
   (placeOfFile(name) !== undefined || [identityFiles.current, clockFileName, formerNamesFile].includes(name));
 

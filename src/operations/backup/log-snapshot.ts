@@ -30,7 +30,7 @@ const logSnapshotOf = <T extends HostTypes>(
   const store = node.flushedStore();
   const { state: live, constants } = node.judge;
   if (parts?.replicas === undefined || store === undefined || live === undefined) return undefined;
-  const { identity, writtenVersion, isCompact } = store;
+  const { identity, writtenVersion } = store;
   // Until an upgrade is complete, the previous release must be able to restore the backup.
   if (writtenVersion < currentVersion(definition)) return undefined;
   const header = store.recordsHeader();
@@ -41,12 +41,11 @@ const logSnapshotOf = <T extends HostTypes>(
   const state = parts.rebased?.(live, clock) ?? live;
   const facts = factsOf({ identity, header: header.right, formerNames: readFormerNames(directory) }, parts, state);
   // The backup fills in `dataIn`. Until then, it keeps the file from being restored as an empty store.
-  const head = headWith({ ...facts, ...versionField(writtenVersion), dataIn: { file: '', digest: '' } }, isCompact);
+  const head = headWith({ ...facts, ...versionField(writtenVersion), dataIn: { file: '', digest: '' } });
   return encodeSnapshot(
     head,
     trace.strip(parts.replicas.withoutData(protocol.init(constants, me), state)),
     logBytesMax,
-    isCompact,
   );
 };
 

@@ -5,7 +5,6 @@ import { systemDisk } from '../../host/disk.js';
 import { BytePool } from '../../network/codec/byte-pool.js';
 import { drawNumber } from '../../node/bootstrap/draw.js';
 import { isInLaterGroup } from '../../node/rejoin-rules.js';
-import { usesCompactFiles } from '../../node/storage/compact-files.js';
 import { makeDataDirectory } from '../../node/storage/new-directory.js';
 import {
   type Beginning,
@@ -412,7 +411,6 @@ export const makeNode = async <T extends HostTypes>(
     state: stored(firstState),
     stateVersion: definition.stateVersion,
     protocolVersion: version,
-    isCompact: usesCompactFiles(definition, version),
     origin: rejoins ? stored(origin) : undefined,
     writeOtherFiles: () =>
       writeFormerNames(

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { systemDisk } from '../../host/disk.js';
 import { digestOfSettings } from '../../node/bootstrap/constants.js';
 import { isInLaterGroup } from '../../node/rejoin-rules.js';
-import { usesCompactFiles } from '../../node/storage/compact-files.js';
 import { snapshotTerm } from '../../node/storage/identity.js';
 import type { FirstFiles } from '../../node/storage/new-directory.js';
 import { type Origin, originFile, readOriginFile, restoredFrom } from '../../node/storage/origin.js';
@@ -93,7 +92,6 @@ export const restoreFromPeers = async <T extends HostTypes>(
     state,
     stateVersion: definition.stateVersion,
     protocolVersion,
-    isCompact: usesCompactFiles(definition, protocolVersion),
     origin: letsForgottenIn(definition) ? state : undefined,
     writeOtherFiles: () => storeFormerNames(directory, facts.formerNames),
   });

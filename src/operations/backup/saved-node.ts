@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { type MachineTime, machineTime } from '../../host/real-time.js';
-import { usesCompactFiles } from '../../node/storage/compact-files.js';
 import { isMarkedDiverged } from '../../node/storage/divergence.js';
 import { type Identity, readIdentity, versionsIn } from '../../node/storage/identity.js';
 import { replayFor } from '../../node/storage/replay.js';
@@ -192,10 +191,9 @@ export const saveNode = async <T extends HostTypes>(
   const facts = { ...factsOf(read.right, parts, state), ...versionField(version) };
   try {
     const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
-    const isCompact = usesCompactFiles(definition, version, read.right.header.abridgesSends);
-    const head = headWith(facts, isCompact);
+    const head = headWith(facts);
     const write = (file: string): number => {
-      const size = writeVerifiable(disk, file, head, stored, { isCompact, isNew: true });
+      const size = writeVerifiable(disk, file, head, stored, { isNew: true });
       const problem = readBackProblem(disk, file, size);
       if (problem === undefined) return size;
       disk.remove(file);

@@ -9,15 +9,13 @@ import { foreignFormatOf } from './foreign-files.js';
 
 const format = 'ironkeel-snapshot';
 
-/** The newest version of the form. It has the fields of version 3, in MessagePack and not in JSON lines. */
+/**
+ * The version of the form. Version 3 has the same fields in JSON lines. Version 2 lacks `dataIn`, and version 1 also
+ * lacks `protocolVersion`, roles and groups.
+ */
 export const version = 4;
 
-/** Only a snapshot with `dataIn` needs version 3. An earlier build would restore it as an empty store. */
-const versionWithoutData = 3;
-const versionWithData = 2;
-
-/** A snapshot without a `protocolVersion`, roles or groups is written as version 1, which is otherwise the same. */
-const versionWithoutProtocol = 1;
+const readableVersions: readonly unknown[] = [1, 2, 3, version];
 
 const facts = t.intersection([
   t.type({
@@ -47,23 +45,8 @@ const facts = t.intersection([
 /** A snapshot's metadata. */
 export type SnapshotFacts = t.TypeOf<typeof facts>;
 
-const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
-  protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
-
-const oldestVersionFor = (of: SnapshotFacts): number => {
-  if (of.dataIn !== undefined) return versionWithoutData;
-  return fitsVersion1(of) ? versionWithoutProtocol : versionWithData;
-};
-
-/** The file header for this metadata, with the oldest format version that can hold it. */
-export const headWith = (of: SnapshotFacts, isCompact = false): unknown => ({
-  format,
-  version: isCompact ? version : oldestVersionFor(of),
-  ...of,
-});
-
-/** Whether the snapshot whose header had these facts is in MessagePack. */
-export const isCompactSnapshot = (of: SnapshotFacts): boolean => 'version' in of && of.version === version;
+/** The file header for this metadata. Facts that were read from a file still hold that file's version. */
+export const headWith = (of: SnapshotFacts): unknown => ({ ...of, format, version });
 
 /** A snapshot that has been read and verified. */
 export interface SnapshotFile {
@@ -129,7 +112,7 @@ export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> =
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
-  if (![versionWithoutProtocol, versionWithData, versionWithoutData, version].includes(found.version as number))
+  if (!readableVersions.includes(found.version))
     return E.left(
       `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
     );

@@ -50,7 +50,7 @@ const stepInvariants: readonly StepInvariant<HostState>[] = [
 ];
 
 /** Builds a cluster's constants from its configuration and the defaults. `Left` has one sentence per error. */
-export const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly string[], Configuration> => {
+const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly string[], Configuration> => {
   const hosts = foundersOf(cluster.nodes).map((n) => n.address);
   const joined = cluster.nodes.filter((n) => n.joined === true).map((n) => n.address);
   const founded = kvConfiguration(hosts, cluster.administrators ?? [], cluster.parameters);
@@ -93,7 +93,6 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
       verifiedCopiesSince: 5,
     },
     switchover: {
-      compactFilesSince: 5,
       message: (version) => ({ tag: 'upgrade', version }),
       active: versionOf,
       quota: { since: quotaVersion, message: (quotaBytes) => ({ tag: 'upgrade', version: quotaVersion, quotaBytes }) },

@@ -222,7 +222,6 @@ export const plainLimits = <A>(machine: StateMachine<A>): MachineLimits<A> => ({
     switchover: {
       message: inputOf,
       skipsVersions: true,
-      compactFilesSince: plainConfirmingVersion,
       active: (state) => (usageOf(state) === undefined ? 1 : (usageOf(state)?.version ?? plainConfirmingVersion)),
     },
   }),

@@ -39,7 +39,7 @@ export const groupVersions = (
   const start = startVersionOf(versions);
   if (versions?.switchover === undefined || versions.current === start) return undefined;
   const { current, earlier = {}, switchover } = versions;
-  const { quota, compactFilesSince } = switchover;
+  const { quota } = switchover;
   const isReadable = (version: number): boolean => {
     const entry = earlier[version];
     return version < start || (entry !== undefined && entry.migrate === undefined && entry.rules === undefined);
@@ -51,7 +51,6 @@ export const groupVersions = (
     switchover: {
       message: (version) => envelope.wrap(switchover.message(version)),
       ...(quota && { quota: { since: quota.since, message: (bytes) => envelope.wrap(quota.message(bytes)) } }),
-      ...(compactFilesSince !== undefined && { compactFilesSince }),
       active: ({ machine }) => memberVersion(versions, switchover.active(machine.inner)),
     },
   };
