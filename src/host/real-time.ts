@@ -22,7 +22,7 @@ const afterArrivals = (callback: () => void): void => {
 };
 
 /** A real-time `LoopTime` whose clock read `fromMs`, in whole milliseconds, when the process started. */
-export const realTimeFrom = (fromMs: number): LoopTime => ({
+const realTimeFrom = (fromMs: number): LoopTime => ({
   nowMs: () => fromMs + monotonicNowMs(),
   // `setImmediate` runs after the I/O poll, so newly arrived packets reach the inbox before the step.
   soon: (callback) => {

@@ -101,7 +101,7 @@ const mebibyte = 1024 * 1024;
  * The default reassembly limits. A source can hold one message of the maximum size, and all sources together two, so no
  * source can lock out the others. The timeout exceeds a sender's `giveUpMs` plus its last retransmission timeout.
  */
-export const reassemblyDefaults: ReassemblyLimits = {
+const reassemblyDefaults: ReassemblyLimits = {
   messageBytesMax: 512 * mebibyte,
   heldBytesMax: 1152 * mebibyte,
   heldBytesPerSourceMax: 576 * mebibyte,
@@ -153,7 +153,6 @@ export class Transport<M> {
   #silent = false;
   #otherWire: (OtherWire & { readonly messagesBefore: number }) | undefined;
   #sendError: { readonly code: string; readonly datagramsBefore: number } | undefined;
-  #serverVersion: number | undefined;
   #closed: Promise<void> | undefined;
 
   /** Takes ownership of `socket`, which is bound to `me`, or of all of `bound`. Prefer `openTransport`. */
@@ -314,11 +313,6 @@ export class Transport<M> {
     return this.#router.isSameHost(one, other);
   }
 
-  /** For clients: the highest protocol version that a server reported as agreed; `undefined` before any did. */
-  get serverVersion(): number | undefined {
-    return this.#serverVersion;
-  }
-
   /** The last sender of another wire version, unless a valid message has arrived since. */
   get otherWire(): OtherWire | undefined {
     return this.#otherWire?.messagesBefore === this.counters.messagesReceived ? this.#otherWire : undefined;
@@ -402,7 +396,6 @@ export class Transport<M> {
 
   readonly #heardSpeaker = (source: EndPoint, { configuration, birth }: Speaker): void => {
     this.#clientTunnel?.onHeard(source);
-    this.#serverVersion = Math.max(this.#serverVersion ?? 0, configuration);
     if (birth === this.#birth || !this.#onBirth(source, birth)) return;
     this.#birth = birth;
     this.#sender.speakAs({ configuration, birth, life: outsider.life });

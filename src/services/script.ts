@@ -28,7 +28,7 @@ const evidenceAgainst = (predicate: Definition['invariants'][string], state: unk
 };
 
 /** The rule that the outcome of a request breaks, if any. */
-export const violationIn = (service: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
+const violationIn = (service: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
   if (isFailure(reply)) {
     const at = thrownAt(stackOf(thrown));
     return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };

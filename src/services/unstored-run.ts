@@ -11,7 +11,7 @@ import { type Definition, type Executed, execute } from './definition.js';
 import { isFailure, jsonOf } from './language.js';
 import { executeMigration } from './migration.js';
 
-export const reloadRule = 'no result depends on what a restart does not keep';
+const reloadRule = 'no result depends on what a restart does not keep';
 
 interface Given {
   readonly state: unknown;

@@ -16,7 +16,7 @@ export interface Viewable {
 export const wholeLengthMax = 100_000;
 
 /** A self-contained page has the details of this many steps, and can filter this many by their values. */
-export const exportedStepsMax = 2_000;
+const exportedStepsMax = 2_000;
 const exportedTextsMax = 50_000;
 
 /** Once its details have this many characters, those of the remaining steps have only the start of each value. */

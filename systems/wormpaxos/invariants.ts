@@ -106,12 +106,7 @@ const tablesAreBounded: Invariant = everyHost(
 );
 
 /** WormPaxos's own invariants, the weakest first. */
-export const paxosInvariants: readonly Invariant[] = [
-  onePerPosition,
-  learnedWasWritten,
-  trimmedWasStored,
-  tablesAreBounded,
-];
+const paxosInvariants: readonly Invariant[] = [onePerPosition, learnedWasWritten, trimmedWasStored, tablesAreBounded];
 
 /** The model of a cluster, for its judge. */
 export const paxosCluster = (

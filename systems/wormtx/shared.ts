@@ -16,7 +16,7 @@ import { addressOf, registerSchema, segmentSize } from '../wormspace/public/shar
 /** The values of the parameter `variant`, from the slowest to the fastest (README.md, "Variants"). */
 export const variants = ['A', 'B', 'C', 'D', 'E', 'F'] as const;
 
-export const managersMax = 8;
+const managersMax = 8;
 
 export const parameterTable = {
   variant: choice(variants, 'how the votes reach the managers', 'E'),

@@ -15,7 +15,7 @@ const slotsMin = 1024;
 const loadMax = 0.6;
 
 /** A set of pairs of 32-bit numbers. */
-export class DigestSet {
+class DigestSet {
   #high = new Uint32Array(slotsMin);
   #low = new Uint32Array(slotsMin);
   #size = 0;

@@ -41,7 +41,7 @@ export interface Searched<S> {
 }
 
 /** How many partial linearizations a search collects. */
-export const partialsMax = 3;
+const partialsMax = 3;
 
 /** Searches for a linearization. Also keeps partial ones that place exactly `collect` answered operations. */
 export const search = <S, Op, Out>(

@@ -21,7 +21,7 @@ const agreementStepsMax = 400;
 const offerChance = 0.1;
 
 /** The goal that a campaign must reach for each version. */
-export const versionGoal = (version: number): string => `version ${version} active`;
+const versionGoal = (version: number): string => `version ${version} active`;
 
 /** The highest protocol version that a run can reach. */
 export const highestVersion = (

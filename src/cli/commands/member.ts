@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
 import { assertAdministratorKey } from '../../define/tools/refused-key.js';
 import { table } from '../../define/tools/table.js';
-import { surveyNodes } from '../../operations/admin/ask-conditions.js';
+import { askConditions } from '../../operations/admin/ask-conditions.js';
 import { groupMembershipAdmin } from '../../operations/admin/groups/membership-admin.js';
 import { type MemberChange, type Objection, objectionTo } from '../../operations/admin/membership-admin.js';
 import { addressConflict } from '../../operations/config/conflicts.js';
@@ -89,12 +89,12 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
   const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
   if (conflict !== undefined) throw refused(conflict);
   const place = config.nodes.findIndex((node) => node.address === address);
-  let survey = await surveyNodes(config, answerTimeoutMs);
+  let survey = await askConditions(config, answerTimeoutMs);
   // A node that joins a restored cluster is silent while it loads the initial state that it has copied.
-  for (let i = 1; i < surveysMax && E.isRight(survey) && survey.right.conditions[place] === undefined; i++)
-    survey = await surveyNodes(config, answerTimeoutMs);
+  for (let i = 1; i < surveysMax && E.isRight(survey) && survey.right[place] === undefined; i++)
+    survey = await askConditions(config, answerTimeoutMs);
   if (E.isLeft(survey)) throw new UsageError(`Cannot open a client socket: ${survey.left}.`);
-  if (survey.right.conditions[place] === undefined)
+  if (survey.right[place] === undefined)
     throw new UsageError(
       `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory. If it is still loading its data, try again.`,
     );

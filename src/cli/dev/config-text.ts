@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { isPair, isScalar, parseDocument, stringify, visit } from 'yaml';
 
 /** The templates use these ports too. */
-export const firstPortDefault = 7501;
+const firstPortDefault = 7501;
 
 /** What the nodes of a module run. */
 export interface Subject {

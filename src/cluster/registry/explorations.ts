@@ -48,8 +48,7 @@ const modelsCalled = async (name: string): Promise<readonly string[]> => {
 
 /** The full names that `name` may mean. A system's own name has one meaning. */
 const meaningsOf = async (name: string): Promise<readonly string[]> => {
-  for (const full of [name, `${name}/${name}`])
-    if ((await modelWithFullName(full)) !== undefined) return [full];
+  for (const full of [name, `${name}/${name}`]) if ((await modelWithFullName(full)) !== undefined) return [full];
   return isModulePath(name) ? [] : modelsCalled(name);
 };
 

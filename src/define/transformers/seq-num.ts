@@ -17,7 +17,7 @@ export type { SeqNumTypes } from './seq-num/types.js';
 const aboveMaxDefault = 1_024;
 
 /** `seqNum`, with `check` in the place of its check of the inner claims. */
-export const uncheckedSeqNum = <T extends ActionTypes & SystemTypes>(
+const uncheckedSeqNum = <T extends ActionTypes & SystemTypes>(
   system: TypedSystem<T>,
   aboveMax = aboveMaxDefault,
   check?: (claims: Claims) => void,

@@ -14,7 +14,7 @@ export const narrowBytes = 65_535;
 const wideBytes = 2 * 2 ** 20;
 
 /** The window of the whole connection. It bounds what a client sends before it learns of a narrower stream window. */
-export const connectionWindowBytes = 2 * wideBytes;
+const connectionWindowBytes = 2 * wideBytes;
 
 const idleMsMax = 10_000;
 

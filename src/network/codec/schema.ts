@@ -112,7 +112,7 @@ export const isText = (value: unknown, lengthMax: number): value is string =>
   typeof value === 'string' && value.length <= lengthMax && !loneSurrogate.test(value);
 
 /** Whether `value` has exactly `count` enumerable keys. If all declared keys are present, this rules out extra ones. */
-export const hasKeyCount = (value: object, count: number): boolean => {
+const hasKeyCount = (value: object, count: number): boolean => {
   let seen = 0;
   for (const _ in value) seen++;
   return seen === count;

@@ -12,7 +12,7 @@ import { aheadChunksOf } from './chunk.js';
 const aheadOverheadBytes = 256;
 
 /** The estimated heap size of an empty assembly. */
-export const assemblyOverheadBytes = 1024;
+const assemblyOverheadBytes = 1024;
 
 const capacityMin = 4096;
 

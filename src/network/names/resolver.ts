@@ -71,7 +71,7 @@ const queuedLookup = limitedResolver(
 );
 
 /** The resolver of this process. A lookup keeps the process alive until it ends, or until its signal aborts. */
-export const systemResolver: Resolver = (host, signal) => {
+const systemResolver: Resolver = (host, signal) => {
   const keepAlive = setInterval(() => signal?.aborted && clearInterval(keepAlive), 100);
   return queuedLookup(host, signal).finally(() => clearInterval(keepAlive));
 };

@@ -15,16 +15,11 @@ import { type ClusterConfig, clientSocketFor } from '../config/cluster-file.js';
  */
 export type Condition = Pick<Message<'condition'>, 'birth' | 'missing' | 'understudy'>;
 
-/** The answers of a cluster's nodes. */
-export interface Survey {
-  /** In the order of the configuration; `undefined` for a node that does not answer. */
-  readonly conditions: readonly (Condition | undefined)[];
-  /** The protocol version that the cluster has agreed on; `undefined` if no member answers. */
-  readonly version: number | undefined;
-}
-
-/** Asks every node in the configuration. `Left`: no socket. */
-export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Promise<E.Either<string, Survey>> => {
+/** The answers in the order of the configuration; `undefined` for a node that does not answer. `Left`: no socket. */
+export const askConditions = async (
+  config: ClusterConfig,
+  timeoutMs: number,
+): Promise<E.Either<string, readonly (Condition | undefined)[]>> => {
   const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
@@ -36,7 +31,7 @@ export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Pro
     timeoutMs,
   });
   await opened.right.close();
-  return E.right({ conditions: targets.map((target) => answers.get(target)), version: opened.right.serverVersion });
+  return E.right(targets.map((target) => answers.get(target)));
 };
 
 /** The first of `targets` to report that it is a member. `undefined` if none does in time. `Left`: no socket. */
@@ -58,10 +53,3 @@ export const firstMemberUp = async (
   await opened.right.close();
   return E.right(targets.find((target) => answers.has(target)));
 };
-
-/** The `conditions` of `surveyNodes`. */
-export const askConditions = async (
-  config: ClusterConfig,
-  timeoutMs: number,
-): Promise<E.Either<string, Survey['conditions']>> =>
-  E.map(({ conditions }: Survey) => conditions)(await surveyNodes(config, timeoutMs));

@@ -4,7 +4,7 @@ import { schema } from '../../network/codec/schema.js';
 import { type DoneRecord, type SessionsRecord, sessionsCodec } from './requests.js';
 
 /** A longer reply is in memory only once: a host shares it with its judge, and with the states that it sends. */
-export const shortReplyBytesMax = 1024;
+const shortReplyBytesMax = 1024;
 
 /** A byte string that begins with `head`, and continues with the parts of `tail`. */
 export interface ByteParts {

@@ -26,7 +26,7 @@ const componentsOf = ({ code }: Emitter, tuple: string, count: number, span: Spa
 };
 
 /** The place in which `pattern` is bound to the value `element`. */
-export const bindPattern = (
+const bindPattern = (
   emitter: Emitter,
   { locals, isTuple }: Pattern,
   element: string,

@@ -54,7 +54,7 @@ export interface Sampled
 }
 
 /** Evaluation always ends, but one step may enumerate a great deal. */
-export const tlaStepMsMaxDefault = 300_000;
+const tlaStepMsMaxDefault = 300_000;
 
 const withoutTrace = (violation: Violation): SpecViolation => ({
   ...violation,

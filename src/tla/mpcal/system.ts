@@ -35,7 +35,7 @@ const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> =>
 const sessionVersions = { current: 2, earlier: { 1: { migrate: (state: never): unknown => state } } };
 
 /** The parts of the system. Throws a `TlaError`. */
-export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> => {
+const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> => {
   const compilation = new Compilation(deployment);
   const health = healthOf(deployment);
   return {

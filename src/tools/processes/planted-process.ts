@@ -14,7 +14,7 @@ export const withPlant = (name: string) => ({
 });
 
 /** Starts `ironkeel ARGS` with the plant `SYSTEM/ID`. The caller ends the process. */
-export const spawnPlanted = (name: string, args: readonly string[], stdio: 'inherit' | 'pipe'): ChildProcess => {
+const spawnPlanted = (name: string, args: readonly string[], stdio: 'inherit' | 'pipe'): ChildProcess => {
   const { execArgv, env } = withPlant(name);
   return spawn(nodeExecutable(), [...execArgv, binFile, ...args], {
     stdio: stdio === 'inherit' ? 'inherit' : ['ignore', 'pipe', 'pipe'],

@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import { loadCluster } from '../../cluster/registry/cluster-config.js';
 import type { Capability } from '../../define/capabilities.js';
 import type { TypedSystem } from '../../define/define-system.js';
-import { surveyNodes } from '../../operations/admin/ask-conditions.js';
+import { askConditions } from '../../operations/admin/ask-conditions.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
@@ -168,8 +168,8 @@ const startSpare = async (
   // A node also logs `waiting` if its application is slow to load, before it has opened its socket.
   const { config } = await loadCluster(processes.configFile);
   await eventually(`node ${node.id} answers`, async () => {
-    const survey = await surveyNodes(config, 250);
-    return E.isRight(survey) && survey.right.conditions[config.nodes.findIndex((one) => one.id === id)] !== undefined;
+    const survey = await askConditions(config, 250);
+    return E.isRight(survey) && survey.right[config.nodes.findIndex((one) => one.id === id)] !== undefined;
   });
   return node;
 };

@@ -194,9 +194,6 @@ const firstCommands = <S>(S: IronSchemable<S>) => ({
   together: S.struct({ tag: S.literal('together'), ...togetherFields(S) }),
 });
 
-/** The commands of protocol version 1. */
-export const firstCommandSchema = schema<Command>((S) => S.sum('tag')(firstCommands(S)));
-
 const secondCommands = <S>(S: IronSchemable<S>) => ({
   ...firstCommands(S),
   version: S.struct({ tag: S.literal('version'), key: S.bytes(wireMax.keyBytes) }),

@@ -29,7 +29,7 @@ export interface KvJudgeRow {
 }
 
 /** Bytes of each value of the table. */
-export const kvValueBytes = 100;
+const kvValueBytes = 100;
 
 const me = endPoint('10.0.0.1:7000');
 const client = endPoint('10.0.1.1:9000');
@@ -117,7 +117,7 @@ export const measureKvJudge = (keys: number, steps: number = measuredSteps): KvJ
 };
 
 /** Measures a small table, a larger one, and one of a million keys. */
-export const benchKvJudge = (): readonly KvJudgeRow[] => [10, 1000, 1_000_000].map((keys) => measureKvJudge(keys));
+const benchKvJudge = (): readonly KvJudgeRow[] => [10, 1000, 1_000_000].map((keys) => measureKvJudge(keys));
 
 /** IronKV's part of `ironkeel bench judge`. */
 export const judgeReport = (): ToolResult => {

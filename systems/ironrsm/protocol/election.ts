@@ -163,7 +163,7 @@ export const processHeartbeat = (s: Replica, sender: number, m: Message<'heartbe
 };
 
 /** The view after `view`: the next proposer, and after the last one the next seqno. */
-export const viewAfter = (replicas: number, view: Ballot): Ballot =>
+const viewAfter = (replicas: number, view: Ballot): Ballot =>
   view.proposer + 1 < replicas
     ? { seqno: view.seqno, proposer: view.proposer + 1 }
     : { seqno: seqnoAfter(view.seqno), proposer: 0 };

@@ -43,7 +43,7 @@ export interface JudgeRow extends JudgeSize {
 }
 
 /** The number of requests in a measured step. */
-export const requestsPerStep = 32;
+const requestsPerStep = 32;
 
 /** The size of the value that each request sets. */
 export const valueBytes = 1000;
@@ -250,7 +250,7 @@ const judgeSizes: readonly JudgeSize[] = [
 ];
 
 /** Measures every size. */
-export const benchJudge = (): readonly JudgeRow[] => judgeSizes.map((size) => measureJudge(size));
+const benchJudge = (): readonly JudgeRow[] => judgeSizes.map((size) => measureJudge(size));
 
 /** IronRSM's part of `ironkeel bench judge`. */
 export const judgeReport = (): ToolResult => {

@@ -12,7 +12,7 @@ const answer = (s: Node, store: Store, target: EndPoint, message: WormMessage): 
 });
 
 /** The ballot that was promised for a register, by itself or with its segment. */
-export const promisedAt = (store: Store, key: number): number => {
+const promisedAt = (store: Store, key: number): number => {
   const segment = segmentOfKey(key);
   const ofSegment = key === ownerKeyOf(segment) ? 0 : (store.segments.get(segment) ?? 0);
   return Math.max(cellAt(store, key).promised, ofSegment);

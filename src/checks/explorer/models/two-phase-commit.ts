@@ -21,7 +21,7 @@ const sentBit = 4;
 const receivedBit = 8;
 
 /** A safe integer holds thirteen hexadecimal digits, and the transaction manager uses one of them. */
-export const resourceManagersMax = 12;
+const resourceManagersMax = 12;
 
 /**
  * Bitwise operators work on 32 bits, so a state is split in two. The low part holds the transaction manager's digit and

@@ -3,7 +3,7 @@ import type { Random } from '../../../platform/random.js';
 import type { ActiveFault, Fault, FaultWorld } from './fault.js';
 
 /** Probabilities per datagram, at full strength. */
-export const lossMax = 0.25;
+const lossMax = 0.25;
 export const duplicateMax = 0.25;
 const delayMax = 0.1;
 const corruptMax = 0.05;

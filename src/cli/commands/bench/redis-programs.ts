@@ -93,7 +93,7 @@ export interface RedisMetrics {
 }
 
 /** The default size of the key space. Each command uses a random key. */
-export const redisKeys = 1000;
+const redisKeys = 1000;
 
 /** Parses the header and the single row that `redis-benchmark --csv` prints. Throws if a value is missing. */
 export const figuresIn = (csv: string): RedisMetrics => {

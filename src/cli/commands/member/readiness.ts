@@ -10,7 +10,7 @@ const pauseMs = 50;
 const answerTimeoutMs = 1000;
 
 /** Why the node does not serve yet; `undefined` if it does. */
-export const whyNotServing = ({ state, problem, gatewayLoading }: NodeView): string | undefined => {
+const whyNotServing = ({ state, problem, gatewayLoading }: NodeView): string | undefined => {
   if (state === 'down') return 'it does not answer';
   return state === 'up' ? gatewayLoading : (problem ?? `it is ${state}`);
 };

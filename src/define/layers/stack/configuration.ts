@@ -36,7 +36,7 @@ export const bothConstants = ({ upper, lower }: Layers<Constants<unknown>>): Con
     : E.left([...new Set([upper, lower].flatMap((one) => (E.isLeft(one) ? one.left : [])))]);
 
 /** The inverse of `layerCluster`. */
-export const joinedCluster = ({ systems }: Stack, clusters: Layers<ClusterDescription>): ClusterDescription => {
+const joinedCluster = ({ systems }: Stack, clusters: Layers<ClusterDescription>): ClusterDescription => {
   const { upper, lower } = clusters;
   const others = lower.nodes.filter(({ address }) => upper.nodes.every((node) => node.address !== address));
   const hasRoles = sides.some((side) => systems[side].roles !== undefined);

@@ -156,7 +156,7 @@ const drawStack = (
 };
 
 /** A stack makes the claims that both layers make. */
-export const commonClaims = (upper: Claims, lower: Claims): Claims => {
+const commonClaims = (upper: Claims, lower: Claims): Claims => {
   const common = (claim: 'safeUnder' | 'liveUnder') =>
     upper[claim].filter(({ name }) => lower[claim].some((n) => n.name === name));
   return { safeUnder: common('safeUnder'), liveUnder: common('liveUnder'), ...inheritedClocks(upper, lower) };

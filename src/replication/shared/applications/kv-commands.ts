@@ -171,7 +171,7 @@ const firstReplies = <S>(S: IronSchemable<S>) => ({
 export const kvCommand: Schema<KvCommand> = schema((S) => S.sum('tag')(firstCommands(S)));
 
 /** The schema of replies. */
-export const kvReply: Schema<KvReply> = schema((S) => S.sum('tag')(firstReplies(S)));
+const kvReply: Schema<KvReply> = schema((S) => S.sum('tag')(firstReplies(S)));
 
 /** `kvCommand` with the commands on versions. */
 export const kvOperation: Schema<KvOperation> = schema((S) =>
@@ -212,7 +212,7 @@ export const operationReplyCodec = codecOf(kvOperationReply);
 export const commandCodec = codecOf(kvCommand);
 
 /** The codec of the replies to commands. */
-export const replyCodec = codecOf(kvReply);
+const replyCodec = codecOf(kvReply);
 
 /** Encodes a command into bytes that the caller owns. Throws if a key or value is too long. */
 export const encodeCommand = (command: KvCommand): Uint8Array => commandCodec.encode(command);

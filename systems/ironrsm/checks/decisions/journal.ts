@@ -31,7 +31,7 @@ export interface Arrival {
 }
 
 /** The packets of the last ballot that the replica prepared. */
-export class BallotJournal {
+class BallotJournal {
   readonly ballot: Ballot;
   /** Each member's first promise in phase 1. */
   readonly promises = new Map<EndPoint, Message<'1b'>>();
@@ -50,7 +50,7 @@ export class BallotJournal {
 }
 
 /** The packets of one configuration. */
-export class ConfigurationJournal {
+class ConfigurationJournal {
   /** The highest ballot of any 1b or 2b that the replica sent. */
   promised: Ballot = { seqno: 0, proposer: 0 };
   led = new BallotJournal(this.promised);

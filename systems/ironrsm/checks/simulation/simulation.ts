@@ -54,7 +54,7 @@ const engine: SimulatedEngine<RsmTypes> = {
 };
 
 /** A simulation with the scenario's settings. The seed determines the rest. */
-export const ironrsmSimulationOf = (fixed: Scenario): SimulatedSystem<RsmTypes> => ({
+const ironrsmSimulationOf = (fixed: Scenario): SimulatedSystem<RsmTypes> => ({
   ...parts,
   ...serviceSimulationOf(engine, fixed),
 });

@@ -38,7 +38,7 @@ const senderOf = (p: Packet<unknown>, c: RsmCluster): EndPoint | undefined =>
 const indexOf = (p: Packet<{ readonly ballot: Ballot }>, c: RsmCluster): number | undefined =>
   c.hosts.has(p.source) ? c.history.indexAt(p.message.ballot, p.source) : undefined;
 
-export const ballotsNameTheirProposer: Invariant = everyPacket(
+const ballotsNameTheirProposer: Invariant = everyPacket(
   "a 1a's ballot carries its sender's index",
   'IronFleet RSL, MaxBallotISent1a: MaxBallotISent1aHasMeAsProposer',
   '1a',

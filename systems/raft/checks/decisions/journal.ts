@@ -26,7 +26,7 @@ export interface Arrival {
 export const nameOf = ({ address, life }: ServerId): string => `${address}/${life}`;
 
 /** The packets of one term. Servers are keyed by `nameOf`. */
-export class TermJournal {
+class TermJournal {
   /** Pre-votes for the next term. */
   readonly preVotes = new Set<string>();
   readonly votes = new Set<string>();

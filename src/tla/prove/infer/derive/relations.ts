@@ -32,7 +32,7 @@ export interface Relation extends Quantifier {
   readonly parent?: Relation | undefined;
 }
 
-export const columnOf = (formula: Formula, type: Type): Place => ({ formula, type, holes: [], needs: [] });
+const columnOf = (formula: Formula, type: Type): Place => ({ formula, type, holes: [], needs: [] });
 
 const fieldsOf = (place: Place): Place[] =>
   place.type.kind === 'structure'

@@ -40,7 +40,7 @@ export interface Place {
 }
 
 /** A new hole, or for a tuple one hole for each position. */
-export const holeFor = (type: Type): Formula =>
+const holeFor = (type: Type): Formula =>
   type.kind === 'structure' && isTuple(type)
     ? builtin('<<>>', ...Array.from(type.fields.values(), holeFor))
     : boundTo({ type });

@@ -10,7 +10,7 @@ export type Names = ReadonlyMap<Bound, string>;
 export type Naming = (bound: Bound, domain: Formula, names: Names) => string;
 
 /** Names that depend only on the formula's structure, so that equal formulas have equal texts. */
-export const plainNaming: Naming = (_bound, _domain, names) => `x${names.size}_`;
+const plainNaming: Naming = (_bound, _domain, names) => `x${names.size}_`;
 
 /** Whether the formula extends as far to the right as possible. */
 const isOpenEnded = (formula: Formula): boolean => applies(formula, '\\A', '\\E', 'CHOOSE', 'IF', 'CASE');

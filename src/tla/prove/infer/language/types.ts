@@ -39,7 +39,7 @@ export const tagOf = (type: Type | undefined): Formula | undefined =>
     : undefined;
 
 /** Whether two structures have the same fields, and no tag tells them apart. */
-export const isSameVariant = (a: Structure, b: Structure): boolean =>
+const isSameVariant = (a: Structure, b: Structure): boolean =>
   a.fields.size === b.fields.size &&
   [...a.fields].every(([field, type]) => {
     const [mine, theirs] = [type, b.fields.get(field)].map((one) => tagOf(one)?.name);
