@@ -66,7 +66,7 @@ describe('a cluster with power failures and disk faults', () => {
   it('is caught if a node cannot recover from a power failure', async () => {
     vi.spyOn(JournalReader.prototype, 'wasDurable', 'get').mockReturnValue(true);
     const found = { code: 'NOT_BACK', check: 'LIVE' };
-    expect(await simulate(lockSimulation, { ...options, seed: 2 })).toMatchObject({ found });
+    expect(await simulate(lockSimulation, { ...options, seed: 3 })).toMatchObject({ found });
   });
 
   it('has lost data if it ignores a full disk, even if a torn write is the first to show it', async () => {
