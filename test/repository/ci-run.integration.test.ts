@@ -36,6 +36,7 @@ const run = (args: readonly string[], failing = '') => {
 
 const callsOf = (share: string): string[] => [
   'ci',
+  'ci --prefix site',
   `run test --shard=${share}`,
   `run test:long --shard=${share}`,
   'run --silent test:costs',
@@ -53,6 +54,10 @@ describe.runIf(process.platform === 'linux')('.ci/run', () => {
 
   it('fails if the checks fail', () => {
     expect(run(['1/4'], 'run check')).toMatchObject({ status: 1, last: '2 passed, 1 failed' });
+  });
+
+  it("fails if the site's tools cannot be installed, because their tests would be skipped", () => {
+    expect(run([], 'ci --prefix site')).toMatchObject({ status: 1, last: '2 passed, 1 failed' });
   });
 
   it.each(['0/4', '5/4', '2', 'all'])('refuses the share %s, and runs nothing', (share) => {
