@@ -3,6 +3,7 @@
  * includes host code, which a node does not need in order to run the protocol directly.
  */
 
+import { type BadArgument, type SessionExpired } from '../client/failure.js';
 import type { AuditedSystem, Audits } from '../checks/audit/index.js';
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
@@ -212,6 +213,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly warnings?: (nodeCount: number) => readonly string[];
   /** For a deployed spec: the ways in which a cluster of this size may differ from the spec that was checked. */
   readonly risks?: (nodeCount: number) => readonly string[];
+  /** For a deployed spec: the client's error if the node, and not the spec, has replied with the error `text`. */
+  readonly failureIn?: (text: string) => BadArgument | SessionExpired | undefined;
   /**
    * The networks under which it claims to be safe. A `simulation` that is a function is loaded only with `mayLoad`.
    * The result is `undefined` if that is needed and not allowed, or if the simulation's code is not installed.

@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs';
 import type { Result } from '../../checks/linearizability/index.js';
-import { sessionExpired } from '../../client/failure.js';
 import { askedOf, askForms } from '../../define/clients/ask-words.js';
 import type { System } from '../../define/define-system.js';
 import type { RequestFailure, ToolResult } from '../../define/tools/answer.js';
@@ -19,26 +18,19 @@ import { toolsOf } from './tool-context.js';
 /** Applies if neither the caller nor the operation sets a timeout. */
 export const timeoutMsDefault = 5000;
 
-/** An error that the system itself replied with. A PlusCal node marks the requests that its spec never saw. */
-const refusalOf = (message: string): RequestFailure => {
-  if (message === sessionExpired.message) return sessionExpired;
-  return message.startsWith('BAD_REQUEST: ')
-    ? { tag: 'BadArgument', known: 'not executed', message }
-    : { tag: 'Refused', known: 'executed', message };
-};
-
-const showResult = (value: Result): ToolResult => {
+const showResult = (value: Result, failureIn?: System['failureIn']): ToolResult => {
   if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
-  const failure = refusalOf(value.error);
+  const message = value.error;
+  const failure: RequestFailure = failureIn?.(message) ?? { tag: 'Refused', known: 'executed', message };
   return {
     exitCode: failure.known === 'unknown' ? exitCodes.inconclusive : exitCodes.usage,
-    text: value.error,
+    text: message,
     failure,
   };
 };
 
 /** One of a system's `asks` as an operation. */
-const askOperation = (name: string, argumentNames: readonly string[]): ClientOperation => ({
+const askOperation = (system: System, name: string, argumentNames: readonly string[]): ClientOperation => ({
   args: argumentNames,
   timeoutMs: 10_000,
   run: async ({ ask, args, timeoutMs }) => {
@@ -50,7 +42,7 @@ const askOperation = (name: string, argumentNames: readonly string[]): ClientOpe
         fields: { ...reply.left },
         failure: { tag: 'Failed', ...reply.left },
       };
-    return showResult(reply.right);
+    return showResult(reply.right, system.failureIn);
   },
 });
 
@@ -104,7 +96,7 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
 export const operationsOf = async (system: System, api?: AnyService): Promise<ClientOperations> => {
   const { store, operations } = await toolsOf(system);
   const asks = Object.fromEntries(
-    Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
+    Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(system, name, args)]),
   );
   const request = system.applicationFiles ? operations?.request : undefined;
   const all =

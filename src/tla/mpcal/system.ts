@@ -1,5 +1,6 @@
 /** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
 
+import { failureIn } from './shared/rejection.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../../define/define-system.js';
 import { networks } from '../../protocol/network.js';
 import { clientPartsOf, modelIn } from './clients.js';
@@ -84,5 +85,5 @@ export const deployedSystem = async (path: string, text: string): Promise<TypedS
   const settingPlaces = new Map(Array.from(specPartsOf(deployment), ([name, { place }]) => [name, place]));
   const warnings = (nodeCount: number): string[] => warningsOf(new ClusterLayout(deployment, nodeCount, false));
   const risks = (nodeCount: number): string[] => risksOf(new ClusterLayout(deployment, nodeCount, false));
-  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces, warnings, risks });
+  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces, warnings, risks, failureIn });
 };

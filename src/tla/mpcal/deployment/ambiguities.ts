@@ -2,11 +2,16 @@
  * Finds text that means one thing to YAML and another to a reader of TLA+. YAML's reading holds, because running
  * clusters depend on it, so these stop only a node without state.
  */
-import { TlaError } from '../../syntax/source.js';
-import type { Entry } from './entry.js';
+import { TlaError, positionOf } from '../../syntax/source.js';
+import { type Entry, EntryError } from './entry.js';
 
 /** Whether the spec defines a name. */
 type IsDefined = (name: string) => boolean;
+
+interface Ambiguity {
+  readonly entry: Entry;
+  readonly problem: string;
+}
 
 /** The names that the deployment section gives to its expressions. */
 const ownNames = ['NodeCount', 'self', 'index', 'message', 'output', 'client', 'seqno', 'pc'];
@@ -55,21 +60,19 @@ const problemOf = (entry: Entry, mayBeString: boolean, isDefined: IsDefined): st
 };
 
 /** A number under `processes` is a position, even if another node has it as its id. */
-const misplacedIn = (file: Entry): readonly string[] => {
+const misplacedIn = (file: Entry): readonly Ambiguity[] => {
   const nodes = file.at('nodes');
   const ids = Array.isArray(nodes.value) ? nodes.items().map((node) => node.at('id').value) : [];
   return scalarsIn(file.at('deployment').at('processes')).flatMap((entry) => {
     const { value } = entry;
     const position = ids.findIndex((id) => String(id) === String(value)) + 1;
     if (position === 0 || position === Number(value) || (typeof value === 'string' && ids.includes(value))) return [];
-    return entry.about(
-      `${value} is read as a position in "nodes"; write ${position} for the node whose id is ${value}`,
-    );
+    const problem = `${value} is read as a position in "nodes"; write ${position} for the node whose id is ${value}`;
+    return { entry, problem };
   });
 };
 
-/** Sentences without a final period, each with its place. `file` is the whole cluster configuration. */
-export const ambiguitiesIn = (file: Entry, isDefined: IsDefined): readonly string[] => {
+const findAmbiguities = (file: Entry, isDefined: IsDefined): readonly Ambiguity[] => {
   const section = file.at('deployment');
   const clients = section.at('clients');
   const requests = clients.at('requests');
@@ -79,14 +82,26 @@ export const ambiguitiesIn = (file: Entry, isDefined: IsDefined): readonly strin
   const names = new Set<unknown>([...ownNames, ...scalarsIn(requests).map(({ value }) => value)]);
   const misread = scalarsIn(section).flatMap((entry) => {
     const problem = problemOf(entry, dataPlaces.has(entry.about('')), (name) => names.has(name) || isDefined(name));
-    return problem === undefined ? [] : entry.about(problem);
+    return problem === undefined ? [] : { entry, problem };
   });
   return [...misread, ...misplacedIn(file)];
 };
 
+const sentenceOf = ({ entry, problem }: Ambiguity): string => entry.about(problem);
+
+/** Sentences without a final period, each with its place. `file` is the whole cluster configuration. */
+export const ambiguitiesIn = (file: Entry, isDefined: IsDefined): readonly string[] =>
+  findAmbiguities(file, isDefined).map(sentenceOf);
+
+/** `file:line`, if the error has a place. */
+const lineOf = (error: TlaError): string | undefined => {
+  if (error instanceof EntryError) return error.place;
+  return error.span && `${error.span.source.path}:${positionOf(error.span).line}`;
+};
+
 /** Adds the ambiguities on the line of an error to its message, because they are its likely cause. */
 export const explained = (error: TlaError, file: Entry): TlaError => {
-  const line = /^.*?:\d+:/.exec(error.message)?.[0];
-  const causes = ambiguitiesIn(file, () => true).filter((cause) => line !== undefined && cause.startsWith(line));
-  return causes.length === 0 ? error : new TlaError(undefined, [error.message, ...causes].join('\n  '));
+  const line = lineOf(error);
+  const causes = findAmbiguities(file, () => true).filter(({ entry }) => entry.place === line);
+  return causes.length === 0 ? error : new TlaError(undefined, [error.message, ...causes.map(sentenceOf)].join('\n  '));
 };

@@ -17,6 +17,17 @@ export const expectedAmong = (name: string, known: readonly string[]): string =>
   return known.length === 0 ? 'remove it' : `expected one of ${known.join(', ')}`;
 };
 
+/** A mistake in a value of the cluster configuration. */
+export class EntryError extends TlaError {
+  /** `file:line`. */
+  readonly place: string;
+
+  constructor(entry: Entry, sentence: string) {
+    super(undefined, entry.about(sentence));
+    this.place = entry.place;
+  }
+}
+
 /** Each method throws a `TlaError` if the value is of another kind. */
 export class Entry {
   /** `undefined` if the file does not have it. */
@@ -56,7 +67,7 @@ export class Entry {
   }
 
   refuse(sentence: string): never {
-    throw new TlaError(undefined, this.about(sentence));
+    throw new EntryError(this, sentence);
   }
 
   at(key: string): Entry {

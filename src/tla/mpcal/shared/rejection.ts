@@ -3,7 +3,7 @@
  * Those are tried out without effects: a write to a resource succeeds, and a read blocks. The process stays where it
  * was, so to the spec the request was never sent.
  */
-import { sessionExpired } from '../../../client/failure.js';
+import { sessionExpired, type BadArgument, type SessionExpired } from '../../../client/failure.js';
 import { type Data, DataError, isModelValue, modelValue } from '../values/data.js';
 import { LocatedError } from './failure.js';
 
@@ -25,7 +25,10 @@ export const reasonFor = (error: unknown, label: string): string | undefined =>
     ? `the spec cannot evaluate the label ${label} for this request: ${error.message}`
     : undefined;
 
-/** No model value of a spec has a space in its name. */
+/**
+ * Replies and stored sessions hold this text, so it is a format. A spec's own result cannot be mistaken for it: no
+ * model value has a space in its name, and any other result is sent as JSON.
+ */
 const prefix = 'BAD_REQUEST: ';
 
 /** The result that stands for an error, in replies and sessions. The codec refuses half a surrogate pair. */
@@ -38,5 +41,11 @@ export const expiredResult: Data = modelValue(sessionExpired.message);
 export const errorTextOf = (result: Data): string | undefined =>
   isModelValue(result) && isErrorText(result.$model) ? result.$model : undefined;
 
+/** The client's error if a reply's text is that of `errorResult` or `expiredResult`. */
+export const failureIn = (text: string): BadArgument | SessionExpired | undefined => {
+  if (text === sessionExpired.message) return sessionExpired;
+  return text.startsWith(prefix) ? { tag: 'BadArgument', known: 'not executed', message: text } : undefined;
+};
+
 /** Whether a reply's text is an error. */
-export const isErrorText = (text: string): boolean => text.startsWith(prefix) || text === sessionExpired.message;
+export const isErrorText = (text: string): boolean => failureIn(text) !== undefined;
