@@ -16,6 +16,10 @@ export interface Signature {
 export const resultBytesMax = 1024 * 1024;
 export const errorLengthMax = 1024;
 
+/**
+ * Session tables hold this text, and replicas compare their results by it, so it is a format. For the same reason, a
+ * service's own refusal that starts with it counts as a failure.
+ */
 const failurePrefix = 'internal error: ';
 
 /** A refusal whose text fits every message. */
@@ -29,6 +33,13 @@ export const isFailure = (reply: unknown): reply is Refusal =>
 
 /** JSON with sorted fields and without `undefined` ones, so that equal values have equal text. */
 export const jsonOf = (value: unknown): string => JSON.stringify(toSortedPlain(value));
+
+/** The start of the JSON of every `failure`. */
+export const failureJsonStart = jsonOf(failure('')).slice(0, -'"}'.length);
+
+/** The start of the refusal of an unknown request. Nodes of earlier releases send it too, so it is a format. */
+export const unknownRequestPrefix = (service: string, tag: string): string =>
+  `${service} has no request ${showValue(tag)}: `;
 
 /** The inverse of `jsonOf`; `undefined` for other text. */
 export const fromJson = (text: string): unknown => {
@@ -167,6 +178,6 @@ export class Language {
     const signature = this.#signatures.get(tag);
     if (signature !== undefined) return signature;
     const known = [...this.#signatures.keys()].join(', ');
-    throw new RangeError(`${this.#service} has no request ${showValue(tag)}: use one of ${known}`);
+    throw new RangeError(`${unknownRequestPrefix(this.#service, tag)}use one of ${known}`);
   }
 }

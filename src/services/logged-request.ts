@@ -11,7 +11,7 @@ import { equalValues } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, versionsOf } from './definition.js';
-import { fromJson, jsonOf } from './language.js';
+import { fromJson, jsonOf, unknownRequestPrefix } from './language.js';
 import type { Shape } from './shape.js';
 
 const namedForm = /^([\w-]+)@(\d+) /;
@@ -90,9 +90,10 @@ export const replyToWriter = (service: Definition, line: string, tag: string, re
   return writer === service || shape === undefined || isRefusal(reply) ? reply : narrowed(shape, reply);
 };
 
-/** Rewords the refusal of a cluster that has not switched to a request's version. */
-export const explainedRefusal = (error: string): string =>
-  error.replace(
-    /^(.*) has no request "([\w-]+)@(\d+)": .*/,
-    'this call of $2 needs version $3 of $1, which is not active yet: finish the rollout first',
-  );
+/** Rewords the refusal of `line` by a cluster that has not switched to the request's version. */
+export const explainedRefusal = ({ name }: Definition, line: string, error: string): string => {
+  const [, tag, version] = namedForm.exec(line) ?? [];
+  return tag !== undefined && error.startsWith(unknownRequestPrefix(name, `${tag}@${version}`))
+    ? `this call of ${tag} needs version ${version} of ${name}, which is not active yet: finish the rollout first`
+    : error;
+};

@@ -91,10 +91,15 @@ describe('a request', () => {
       expect(loggedRequest(current, line)).toEqual(newer);
       const refused = E.tryCatch(
         () => loggedRequest(old, line),
-        (error) => explainedRefusal((error as Error).message),
+        (error) => explainedRefusal(current, line, (error as Error).message),
       );
       expect(refused).toEqual(E.left(expect.stringContaining('needs version 2 of sum')));
     }
+  });
+
+  it("leaves a service's own refusal as it is, even if it resembles that of an old version", () => {
+    const own = 'the backend has no request "get@2": try another';
+    expect(explainedRefusal(current, loggedLine(current, { tag: 'get' }), own)).toBe(own);
   });
 
   it('keeps an explicit argument that equals its default', () => {

@@ -86,7 +86,7 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
       });
       if (result.failure !== undefined) return result;
       const reply = language.resultIn(name, result.text ?? '');
-      return showResult(isRefusal(reply) ? { error: explainedRefusal(reply.error) } : reply);
+      return showResult(isRefusal(reply) ? { error: explainedRefusal(service, line.right, reply.error) } : reply);
     },
   });
   return Object.fromEntries(Object.entries(language.askArguments).map(([name, args]) => [name, operation(name, args)]));

@@ -9,7 +9,7 @@ import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
 import { type AnyService, isService } from '../../services/api.js';
 import { type Definition, definitionOf, isTimed } from '../../services/definition.js';
-import { failure, jsonOf } from '../../services/language.js';
+import { failure, jsonOf, failureJsonStart } from '../../services/language.js';
 import { bytesOf } from '../../services/machine.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
@@ -64,7 +64,7 @@ export const serviceOf = (application: AnyApplication): Definition | undefined =
   return application.storedCopies !== undefined && isService(api) ? definitionOf(api) : undefined;
 };
 
-const failureStart = bytesOf(jsonOf(failure('')).slice(0, -'"}'.length));
+const failureStart = bytesOf(failureJsonStart);
 
 /** An exception's text has the names of variables and V8's wording, which may differ between equal replicas. */
 const comparedReply = (reply: Uint8Array, protocolVersion: number): Uint8Array => {

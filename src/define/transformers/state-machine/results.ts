@@ -2,7 +2,7 @@
 import { differenceDigest } from '../../../protocol/maps/difference-digest.js';
 import { extendedHistory } from '../../../protocol/maps/history-digest.js';
 import type { Definition } from '../../../services/definition.js';
-import { failure, jsonOf } from '../../../services/language.js';
+import { failureJsonStart } from '../../../services/language.js';
 import { requestIn, textOf } from '../../../services/machine.js';
 import { E } from '../../../spec/prelude.js';
 import type { ResultHistory } from '../../../spec/result-history.js';
@@ -27,8 +27,6 @@ export type Comparing = (outcome: Outcome) => Compared;
 
 export const comparingBytes: Comparing = ({ reply }) => ({ name: 'a request', reply, mayChangeState: true });
 
-const failureStart = jsonOf(failure('')).slice(0, -'"}'.length);
-
 /** The texts of exceptions and of parse errors are left out, because they may differ between equal replicas. */
 export const comparingService =
   ({ language, requests }: Definition): Comparing =>
@@ -37,7 +35,7 @@ export const comparingService =
     if (E.isLeft(request)) return { name: 'an invalid request', reply: 'refused', mayChangeState: false };
     const name = request.right.tag;
     const text = textOf(outcome.reply);
-    const reply = text.startsWith(failureStart) ? 'failed' : text;
+    const reply = text.startsWith(failureJsonStart) ? 'failed' : text;
     return { name, reply, mayChangeState: requests.get(name)?.isRead !== true };
   };
 
