@@ -1,4 +1,6 @@
 /** The search of a service's own logic finds what the fixed trial misses. */
+import { thrown } from '../../src/host/main-loop.js';
+import { BrokenRule } from '../../src/spec/stop-node.js';
 import { expect, it } from 'vitest';
 import jobs from '../../examples/jobs/jobs-v2.js';
 import { PersistentMap, S, service } from '../../src/index.js';
@@ -7,7 +9,7 @@ import { definitionOf } from '../../src/services/definition.js';
 import { searchService, upTo } from '../../src/services/search.js';
 import { trialOf } from '../../src/services/trial.js';
 import { E } from '../../src/spec/prelude.js';
-import { brokenRuleMessage, violationHeadline } from '../../src/tools/status/violation-words.js';
+import { violationHeadline } from '../../src/tools/status/violation-words.js';
 import { serviceCase } from '../../src/vitest/service-case.js';
 import { sized } from '../campaign-size.js';
 
@@ -99,8 +101,9 @@ it('a request that does not end stops the search', () => {
 
 it("the suite and the simulator lead with the user's rule", () => {
   expect(serviceCase(meter, 1, 20_000).run).toThrow(/^the rule "the sum is exact" is broken.*\n {2}requests: add/);
-  const { message, stack } = new Error(brokenRuleMessage({ code: 'INVARIANT', rule: 'small', evidence: {} }));
-  expect(violationHeadline({ code: 'HOST_THREW', rule: '', evidence: { message, stack } })).toMatch(
-    /^the rule "small"/,
-  );
+  const broken = new BrokenRule({ code: 'INVARIANT', rule: 'small', evidence: {} });
+  expect(violationHeadline(thrown(broken))).toMatch(/^the rule "small"/);
+  expect(violationHeadline(thrown(new Error('a step failed', { cause: broken })))).toMatch(/^the rule "small"/);
+  // A user's exception that only has the same words is no broken rule.
+  expect(violationHeadline(thrown(new Error(broken.message)))).not.toMatch(/^the rule "small"/);
 });

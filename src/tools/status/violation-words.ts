@@ -2,6 +2,7 @@
 
 import { thrownAt } from '../../platform/text/thrown-at.js';
 import type { Violation } from '../../spec/check.js';
+import type { BrokenRule } from '../../spec/stop-node.js';
 import { evidenceParts } from './evidence-words.js';
 
 const goalsShownMax = 8;
@@ -11,14 +12,10 @@ const pictureOf = ({ evidence }: Violation): readonly string[] =>
 
 const ruleWords = ({ code, rule }: Violation): string => `the rule "${rule}" is broken (${code})`;
 
-/** The message of the exception with which a simulated service stops its node. */
-export const brokenRuleMessage = ({ rule, evidence }: Violation): string =>
-  `it breaks the rule "${rule}": ${JSON.stringify(evidence)}`;
-
-/** Shows such an exception as the service's rule. Its code stays, because saved counterexamples have it. */
+/** Shows a `BrokenRule` exception as the service's rule. Its code stays, because saved counterexamples have it. */
 const withUsersRule = (violation: Violation): Violation => {
-  const [, rule, evidence] = /it breaks the rule "(.*?)": (\{.*\})/s.exec(String(violation.evidence.message)) ?? [];
-  return rule === undefined ? violation : { ...violation, rule, evidence: { evidence } };
+  const broken = violation.evidence.brokenRule as BrokenRule['broken'] | undefined;
+  return broken === undefined ? violation : { ...violation, rule: broken.rule, evidence: { evidence: broken.evidence } };
 };
 
 /** The broken rule; or, for an exception in a system's code, its place and message. */

@@ -3,6 +3,7 @@
  * that it is deterministic.
  */
 
+import { BrokenRule } from '../../../spec/stop-node.js';
 import {
   type Call,
   type CallModel,
@@ -23,7 +24,6 @@ import { loggedLine } from '../../../services/logged-request.js';
 import { assertExercised, trialOf, violationUnder } from '../../../services/trial.js';
 import { RequestSource } from '../../../services/workload.js';
 import { E, O } from '../../../spec/prelude.js';
-import { brokenRuleMessage } from '../../../tools/status/violation-words.js';
 import { applicationApart } from '../../applications.js';
 import { serviceOf } from '../../service/application.js';
 import { isManaged, ownStateOf } from '../../service/state.js';
@@ -157,7 +157,7 @@ const withServiceChecks = (application: AnyApplication, service: Definition): An
             executed,
           );
       if (violation === undefined) return applied;
-      throw new BrokenContract(brokenRuleMessage(violation));
+      throw new BrokenRule(violation);
     },
   };
 };
