@@ -1,4 +1,5 @@
 /** The client errors that all systems share. Each says whether the request may have executed. */
+import { unknownOutcome } from '../platform/unknown-outcome.js';
 
 /** Whether a failed request was executed. With `unknown`, it may have executed, or may still execute. */
 export type Known = 'unknown' | 'not executed' | 'executed';
@@ -51,7 +52,7 @@ export type SessionFailure = Timeout | SessionExpired | Closed;
 
 const whatIsKnown = (sent: boolean): { readonly known: Known; readonly words: string } =>
   sent
-    ? { known: 'unknown', words: 'whether the request was executed is unknown' }
+    ? { known: 'unknown', words: unknownOutcome('the request was executed') }
     : { known: 'not executed', words: 'the request was not sent, and will not be executed' };
 
 /** Creates a `Timeout`. `sent` says whether the request was sent to any node. */
@@ -106,5 +107,5 @@ export const sessionExpired: SessionExpired = {
   tag: 'SessionExpired',
   known: 'unknown',
   message:
-    'SESSION_EXPIRED: the session expired before a reply arrived; the request will not be executed from now on, but whether it already was is unknown',
+    `SESSION_EXPIRED: the session expired before a reply arrived; the request will not be executed from now on, but ${unknownOutcome('it already was')}`,
 };

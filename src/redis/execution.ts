@@ -4,17 +4,7 @@ import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
 import { ShardedSession } from './sharded/session.js';
 import { replyBytes } from './slots.js';
-import {
-  type Condition,
-  metLimit,
-  partlyFailed,
-  type RespStore,
-  type StoreFailure,
-  type StoreSession,
-  type StoreSettlement,
-  type StoreSettlements,
-  storeIsFull,
-} from './store.js';
+import { type Condition, metLimit, partlyFailed, type RespStore, type StoreFailure, type StoreSession, type StoreSettlement, type StoreSettlements, storeIsFull, isOutage } from './store.js';
 
 /** The store, session and limits for executing plans. */
 export interface ExecutionIo {
@@ -39,9 +29,6 @@ export const keyTooLong = ({ keyBytesMax }: Limits): Reply =>
 /** The error for a value above the store's limit. */
 export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
   errorReply(`ERR VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`);
-
-/** Whether an error message has Redis's code for an unavailable or moving shard. Nothing was executed then. */
-export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message);
 
 /** The advice for keys that cannot be used atomically. */
 export const splitAdvice =

@@ -1,12 +1,13 @@
 /** Commands on the whole key space, and WATCH. They make their own requests to the store. */
 
+import { isOutage } from './store.js';
 import { Budget } from '../key-value/budget.js';
 import { bytesOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Of, lower, notAnInteger, quoted, syntaxError, textOf } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import { type ConnectionCommand, type ConnectionState, onceReady } from './connection-state.js';
-import { isOutage, refusalOf, storeError } from './execution.js';
+import { refusalOf, storeError } from './execution.js';
 import { costlyPattern, isMatch, literalPrefixOf } from './glob.js';
 import { keysAtOnce, listKeys, storeSize } from './key-space.js';
 import { watchKeys } from './observe.js';

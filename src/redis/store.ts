@@ -1,4 +1,5 @@
 /** The interface between a Redis gateway and its store. */
+import { unknownOutcome } from '../platform/unknown-outcome.js';
 import { overBudgetError } from '../key-value/budget.js';
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
@@ -30,11 +31,17 @@ export const storeIsFull: StoreFailure = {
   error: { message: "OOM command not allowed when used memory > 'maxmemory'.", known: 'not executed' },
 };
 
+/** A message with Redis's code for an unavailable or moving shard. `why` must say that nothing was executed. */
+export const outageMessage = (code: 'CLUSTERDOWN' | 'TRYAGAIN', why: string): string => `${code} ${why}`;
+
+/** Whether a store's message is an `outageMessage`. No such message starts with a client's text. */
+export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message);
+
 /** The error of a command that writes key by key. That of one key may say "not executed", although others were. */
 export const partlyFailed = ({ message, known }: StoreFailure['error']): string =>
   known === 'unknown'
     ? message
-    : `${message.replace(/^CLUSTERDOWN /, '')}; whether the command's other keys were changed is unknown`;
+    : `${message.replace(/^CLUSTERDOWN /, '')}; ${unknownOutcome("the command's other keys were changed")}`;
 
 /** How a command ended. */
 export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outcome } | StoreFailure;

@@ -1,4 +1,5 @@
 /** The commands of a connection, and what their replies say about their effect. */
+import { hasUnknownOutcome } from '../../platform/unknown-outcome.js';
 import { nameOf } from './model/dispatch.js';
 import type { Resp, Words } from './wire.js';
 
@@ -14,12 +15,15 @@ export interface Operation {
 /** `refused`: the store failed, and the error rules out an effect. `unknown` includes a missing reply. */
 export type Outcome = 'answered' | 'refused' | 'unknown';
 
-/** Reads an error as a client would. */
+/** Redis's errors that quote a client's words, which may be any text. */
+const quotingError = /^-ERR (unknown (sub)?command|Unsupported option) /;
+
+/** Reads an error as a client would: the reply is all that the gateway sends. */
 export const outcomeOf = ({ reply }: Operation): Outcome => {
   if (reply === undefined) return 'unknown';
-  if (typeof reply !== 'string' || !reply.startsWith('-')) return 'answered';
+  if (typeof reply !== 'string' || !reply.startsWith('-') || quotingError.test(reply)) return 'answered';
   if (/^-LOADING|^-CLUSTERDOWN|^-OOM|the script was not run|cannot be counted/.test(reply)) return 'refused';
-  if (reply.includes('is unknown')) return 'unknown';
+  if (hasUnknownOutcome(reply)) return 'unknown';
   return /was not (sent|executed)|nothing was (executed|written)/.test(reply) ? 'refused' : 'answered';
 };
 

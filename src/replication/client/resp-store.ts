@@ -1,5 +1,6 @@
 /** The key-value application behind a gateway of the Redis protocol. */
 
+import { unknownOutcome } from '../../platform/unknown-outcome.js';
 import type { Known } from '../../client/failure.js';
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
@@ -56,7 +57,7 @@ const failed = (message: string, known: Known = 'unknown'): StoreFailure => ({
  * `REPLY_GONE` proves that the request executed, but not that the Redis command took effect. The request may have been
  * only the command's read or a failed commit, or the quota may have refused it.
  */
-const replyGone = failed('REPLY_GONE: the reply is no longer stored; whether the command took effect is unknown');
+const replyGone = failed(`REPLY_GONE: the reply is no longer stored; ${unknownOutcome('the command took effect')}`);
 
 const sentences = {
   MALFORMED: 'the replicas could not decode the command',

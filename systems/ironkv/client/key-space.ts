@@ -1,4 +1,5 @@
 /** Counts, lists and clears the keys of all owners as of one moment (README.md, "Key snapshots"). */
+import { outageMessage } from '../../../src/redis/store.js';
 import { loopNowMs } from '../../../src/network/event-loop.js';
 import { E } from '../../../src/spec/prelude.js';
 import { textOfKey } from '../shared/commands.js';
@@ -48,7 +49,7 @@ const reasonOf = (failure: Failure): string => ('message' in failure ? failure.m
 
 /** The error message of a command that only reads. */
 const refusalOf = (failure: Failure): string =>
-  failure.tag === 'outage' ? failure.message : `TRYAGAIN ${reasonOf(failure)}; nothing was executed`;
+  failure.tag === 'outage' ? failure.message : outageMessage('TRYAGAIN', `${reasonOf(failure)}; nothing was executed`);
 
 const keysIn = (owners: Reports): number => [...owners.values()].reduce((sum, { keys }) => sum + keys, 0);
 

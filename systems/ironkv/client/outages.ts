@@ -2,6 +2,7 @@
  * Finds the hosts and groups that have stopped answering, and the keys that they own (README.md, "What clients add").
  * Silence is counted in probes and not in time, so a client that was itself stalled suspects nobody.
  */
+import { outageMessage } from '../../../src/redis/store.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import { textOfKey } from '../shared/commands.js';
@@ -112,7 +113,7 @@ export class Outages {
     const address = this.#parts.directory.at(host);
     const group = groupNameOf(address);
     const cause = group === undefined ? `host ${address} does not answer` : `group ${group} has no reachable leader`;
-    const message = `CLUSTERDOWN ${cause}; the request was not executed, and will not be`;
+    const message = outageMessage('CLUSTERDOWN', `${cause}; the request was not executed, and will not be`);
     return { tag: 'Timeout', known: 'not executed', message, timeoutMs };
   }
 

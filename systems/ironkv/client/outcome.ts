@@ -1,4 +1,5 @@
 /** The results and errors of client requests (README.md, "What clients add"). */
+import { unknownOutcome } from '../../../src/platform/unknown-outcome.js';
 import type { KeyTooLong, SessionFailure, ValueTooLarge } from '../../../src/client/failure.js';
 import type { CommandError, Outcome } from '../shared/commands.js';
 
@@ -62,7 +63,7 @@ export const outOfWindow: ClientError = {
   tag: 'OutOfWindow',
   known: 'unknown',
   message:
-    "OUT_OF_WINDOW: the client's window is larger than the cluster's; whether the request was executed is unknown",
+    `OUT_OF_WINDOW: the client's window is larger than the cluster's; ${unknownOutcome('the request was executed')}`,
 };
 
 /** The ordered session ended because another of its requests timed out. */
@@ -70,7 +71,7 @@ export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',
   message:
-    'another request of this ordered session was abandoned, which ended the session; whether this request was executed is unknown',
+    `another request of this ordered session was abandoned, which ended the session; ${unknownOutcome('this request was executed')}`,
 };
 
 /**
@@ -81,5 +82,5 @@ export const sessionGone: ClientError = {
   tag: 'SessionExpired',
   known: 'unknown',
   message:
-    'SESSION_EXPIRED: the session expired before a reply arrived; whether the request was executed, or still will be, is unknown',
+    `SESSION_EXPIRED: the session expired before a reply arrived; ${unknownOutcome('the request was executed, or still will be,')}`,
 };
