@@ -36,6 +36,8 @@ export interface ClientSocketOptions {
   readonly keys?: ClientKeys | undefined;
   /** A replacement for Node's dgram module, to carry datagrams some other way. */
   readonly dgram?: typeof dgram;
+  /** Called with the OS error code, such as `EADDRINUSE`, for each local address that cannot be bound. */
+  readonly onBindError?: ((code: string) => void) | undefined;
   /** Shares discovered members with the other sockets of a connection. */
   readonly memberList?: MemberList | undefined;
 }
@@ -70,7 +72,7 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
 export const clientTransportOptions = <M>(
   system: string,
   codec: Codec<M>,
-  { cluster, address, datagramBytesMax = 1200, keys, names, dgram, inboxMessagesMax }: ClientSocketOptions,
+  { cluster, address, datagramBytesMax = 1200, keys, names, dgram, inboxMessagesMax, onBindError }: ClientSocketOptions,
   me?: EndPoint,
 ): E.Either<string, TransportOptions<M>> => {
   const noise = keys === undefined ? E.right(undefined) : loadNoise();
@@ -89,6 +91,7 @@ export const clientTransportOptions = <M>(
     nowMs: monotonicNowMs,
     keys: keys && keysOfClient(keys),
     onOtherBuild: warnOfOtherBuild(),
+    onBindError,
     ...(dgram && { dgram }),
   });
 };

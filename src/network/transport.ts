@@ -82,6 +82,8 @@ export interface TransportOptions<M> {
    * second case, `version` is this build's own. The source may be unauthenticated.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
+  /** Called with the OS error code, such as `EADDRINUSE`, if the transport fails to open because `bind` fails. */
+  readonly onBindError?: ((code: string) => void) | undefined;
   /** A replacement for `machineDgram()`, such as the simulated network's module. */
   readonly dgram?: typeof dgram;
 }
@@ -556,14 +558,15 @@ export class Transport<M> {
 }
 
 const bindAll = async <M>(options: TransportOptions<M>): Promise<E.Either<string, readonly BoundSocket[]>> => {
-  const { bind, dgram, names = {} } = options;
+  const { bind, dgram, names = {}, onBindError } = options;
   if (typeof bind === 'string' && isHostName(addressOf(bind)))
-    return bindName({ me: bind, names, dgram }, options.member === true);
+    return bindName({ me: bind, names, dgram }, options.member === true, onBindError);
   const [address, port] = typeof bind === 'string' ? [addressOf(bind), portOf(bind)] : [bind.address, 0];
   if (isIP(address) === 0)
     return E.left(`the local address "${address}" is not an IP address: give one, or leave it out`);
   const bound = await bindSocket({ address, port }, dgram);
   if (E.isRight(bound)) return E.right([bound.right]);
+  onBindError?.(bound.left);
   return E.left(bindErrorWords(typeof bind === 'string' ? bind : address, bound.left));
 };
 

@@ -22,6 +22,8 @@ export interface OwnNameParts {
 interface NotBound {
   readonly message: string;
   readonly isPassing: boolean;
+  /** The OS error code, if a call of `bind` has failed. */
+  readonly code?: string;
 }
 
 /** The error `code` of binding `where`, as a sentence. */
@@ -51,6 +53,7 @@ const bindAddresses = async (
       return E.left({
         message: bindErrorWords(`${me} (${joinAddress(address, port)})`, result.left),
         isPassing: false,
+        code: result.left,
       });
     }
   }
@@ -75,6 +78,7 @@ const reportListening = ({ me, names }: OwnNameParts, bound: readonly BoundSocke
 export const bindName = async (
   parts: OwnNameParts,
   waits: boolean,
+  onBindError?: (code: string) => void,
 ): Promise<E.Either<string, readonly BoundSocket[]>> => {
   for (let reported = ''; ;) {
     const bound = await bindAddresses(parts, []);
@@ -82,7 +86,8 @@ export const bindName = async (
       reportListening(parts, bound.right);
       return bound;
     }
-    const { message, isPassing } = bound.left;
+    const { message, isPassing, code } = bound.left;
+    if (code !== undefined) onBindError?.(code);
     if (!waits || !isPassing) return E.left(message);
     const waiting = `${message}; this node cannot listen until its name leads to this machine, and keeps retrying`;
     if (message !== reported) parts.names.onEvent?.({ what: 'unusable', host: addressOf(parts.me), message: waiting });

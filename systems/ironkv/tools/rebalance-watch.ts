@@ -32,9 +32,13 @@ const pollMs = 1000;
 const takeTurn = async ({ config, surveyor }: WatchOptions): Promise<Administrator | undefined> => {
   const options = { ...clientOptionsFor(config), ...surveyor.contacts };
   for (const address of options.administrators.toReversed()) {
-    const opened = await Administrator.open({ ...options, administrators: [address] });
+    let isInUse = false;
+    const onBindError = (code: string): void => {
+      isInUse = code === 'EADDRINUSE';
+    };
+    const opened = await Administrator.open({ ...options, administrators: [address], onBindError });
     if (E.isRight(opened)) return opened.right;
-    if (opened.left.includes(' is in use')) return undefined;
+    if (isInUse) return undefined;
   }
   const opened = await Administrator.open(options);
   if (E.isLeft(opened)) throw new UsageError(`Cannot send admin commands: ${opened.left}.`);
