@@ -1,4 +1,5 @@
 /** One cluster: its health, its figures, its nodes and its events. */
+import { problemsBesideUnderstudies } from '../../src/tools/status/cluster-health.js';
 import type { ComponentChildren, VNode } from 'preact';
 import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
 import type { ClusterView } from '../../src/tools/status/cluster-view.js';
@@ -16,7 +17,8 @@ const tones = { healthy: 'good', degraded: 'warn', full: 'bad', unavailable: 'ba
 const headlineOf = (view: ClusterView, isStale: boolean): readonly [tone: string, text: string] =>
   isStale ? ['warn', 'The state of the cluster is unknown'] : [tones[view.health], view.headline];
 
-const summaryOf = ({ nodes, leader, problems, mayBeUnavailable }: ClusterView): string => {
+const summaryOf = (view: ClusterView): string => {
+  const { nodes, leader, mayBeUnavailable } = view;
   const members = nodes.filter(({ state }) => state !== 'removed');
   const up = members.filter(({ state }) => state === 'up').length;
   const understudies = nodes.filter(({ understudy }) => understudy !== undefined).map(({ id }) => id);
@@ -24,7 +26,7 @@ const summaryOf = ({ nodes, leader, problems, mayBeUnavailable }: ClusterView): 
     `${up} of ${members.length} nodes are up`,
     ...(leader === undefined ? [] : [`the leader is ${leader}`]),
     // A bug usually strikes every replica, and one sentence is enough for all of them.
-    ...problems.filter((problem) => understudies.length === 0 || !problem.includes('has taken over')),
+    ...problemsBesideUnderstudies(view),
     ...(understudies.length === 0 ? [] : [`the protocol has replaced faulty host code on ${understudies.join(', ')}`]),
     ...(mayBeUnavailable ? ['this system does not report which nodes it needs to serve clients'] : []),
   ];

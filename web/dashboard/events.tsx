@@ -2,7 +2,6 @@
 import type { VNode } from 'preact';
 import type { ClusterPanel } from '../../src/cli/dashboard/model.js';
 import type { EventView } from '../../src/tools/status/cluster-view.js';
-import type { Difference } from '../../src/web/viewer-model.js';
 import { DifferencePairs, Pair } from '../shared/difference.js';
 import { addressOf } from '../shared/page.js';
 import { count, timeOfDay } from './format.js';
@@ -15,26 +14,12 @@ const traceAddress = ({ view, controls }: ClusterPanel, { id, refusal }: EventVi
     ? undefined
     : addressOf('trace', { cluster: view.cluster, event: id });
 
-/** A node reports the judge's evidence as one line. The two usual forms are split, so that they can be compared. */
-const Evidence = ({ words }: { readonly words: string }): VNode => {
-  const forms = [
-    /^in (?<place>.*?) the host has (?<host>.*) and the protocol (?<protocol>.*)$/,
-    /^protocolOnly: (?<protocol>.*); hostOnly: (?<host>.*)$/,
-  ];
-  const difference = forms.map((form) => form.exec(words)?.groups).find(Boolean) as Difference | undefined;
-  return difference === undefined ? (
-    <Pair name="Difference">{words}</Pair>
-  ) : (
-    <DifferencePairs difference={difference} />
-  );
-};
-
 export const Refusal = ({ panel }: { readonly panel: ClusterPanel }): VNode | null => {
   const { events, nodes } = panel.view;
   const understudies = nodes.filter(({ understudy }) => understudy !== undefined).map(({ id }) => id);
   const event = events.findLast(({ refusal, node }) => refusal !== undefined && understudies.includes(node));
   if (event?.refusal === undefined) return null;
-  const { step, rule, difference, traceFile } = event.refusal;
+  const { step, rule, difference, sides, traceFile } = event.refusal;
   const address = traceAddress(panel, event);
   return (
     <section class="banner warn" aria-label="Refused step">
@@ -55,7 +40,8 @@ export const Refusal = ({ panel }: { readonly panel: ClusterPanel }): VNode | nu
       <dl class="pairs">
         <dt>Rule</dt>
         <dd>{rule}</dd>
-        {difference !== undefined && <Evidence words={difference} />}
+        {sides !== undefined && <DifferencePairs difference={sides} />}
+        {sides === undefined && difference !== undefined && <Pair name="Difference">{difference}</Pair>}
         {address === undefined && traceFile !== undefined && (
           <>
             <dt>Trace on {event.node}</dt>

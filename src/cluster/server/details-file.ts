@@ -2,7 +2,7 @@
 import { appendFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { privateFileMode, refusalWords } from '../../host/directories.js';
-import type { NodeEvent } from '../../tools/status/events.js';
+import { type NodeEvent, noFile } from '../../tools/status/events.js';
 import { logWriter } from './log.js';
 
 /** A client can repeat a failing request forever. At this size the file replaces its one predecessor. */
@@ -19,7 +19,7 @@ export const detailsWriter = (directory: string, node: string): ((event: NodeEve
       append(event);
       return path;
     } catch (error) {
-      return `none: ${refusalWords(error)}`;
+      return noFile(refusalWords(error));
     }
   };
 };

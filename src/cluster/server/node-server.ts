@@ -25,7 +25,7 @@ import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { logAborts } from '../../tools/status/abort-watch.js';
-import type { Log, NodeEvents } from '../../tools/status/events.js';
+import { type Log, type NodeEvents, noFile } from '../../tools/status/events.js';
 import { monitorWords } from '../../tools/status/monitor-words.js';
 import { NodeObserver } from '../../tools/status/node-observer.js';
 import { logStoreTooLarge } from '../../tools/status/quota-watch.js';
@@ -326,14 +326,14 @@ export class NodeServer {
         if (earlierStart !== undefined) {
           const message = (words: string): string =>
             `The monitor refused step ${step} of start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
-          const none = 'none: the step was taken before this start';
+          const none = noFile('the step was taken before this start');
           this.#logRefusal('monitorWarning', message, violation, step, none);
           return;
         }
         const message = (words: string): string =>
           `The monitor refused step ${step}, and the node takes it all the same: ${words}.`;
         // A false alarm may repeat for as long as the node runs, and each trace holds the whole state.
-        const path = hasWarned ? 'none: only the first warning gets one' : this.#saved(step, trace);
+        const path = hasWarned ? noFile('only the first warning gets one') : this.#saved(step, trace);
         hasWarned = true;
         this.#logRefusal('monitorWarning', message, violation, step, path);
       },
@@ -497,11 +497,11 @@ export class NodeServer {
     const path = join(this.#flags.traceDir, `ironkeel-${this.#flags.node}-step-${step}.trace.json`);
     try {
       const text = trace();
-      if (text === undefined) return 'none: refinement checking was off';
+      if (text === undefined) return noFile('refinement checking was off');
       writeFileSync(path, text, { mode: privateFileMode });
       return path;
     } catch (error) {
-      return `none: ${error instanceof Error ? error.message : String(error)}`;
+      return noFile(error instanceof Error ? error.message : String(error));
     }
   }
 

@@ -1,15 +1,21 @@
 /** Derives the health of a set of replicas from the views of its nodes. Pure. */
 
-import type { NodeView } from './cluster-view.js';
+import type { ClusterView, NodeView } from './cluster-view.js';
 import type { Roster } from './node-views.js';
 
 export const isMember = ({ state }: NodeView): boolean => state !== 'removed' && state !== 'not a member';
+
+const understudyProblem = (id: string): string => `on node ${id}, the protocol has taken over from faulty host code`;
+
+/** The cluster's problems, without those that its nodes' `understudy` fields state too. */
+export const problemsBesideUnderstudies = ({ nodes, problems }: ClusterView): readonly string[] =>
+  problems.filter((problem) => !nodes.some(({ id }) => problem.endsWith(understudyProblem(id))));
 
 const problemsOf = ({ id, state, understudy, unreachable = [] }: NodeView, down: readonly string[]): string[] => {
   const cutOff = unreachable.filter((peer) => !down.includes(peer));
   return [
     ...(state === 'up' ? [] : [state === 'down' ? `node ${id} does not answer` : `node ${id} is ${state}`]),
-    ...(understudy === undefined ? [] : [`on node ${id}, the protocol has taken over from faulty host code`]),
+    ...(understudy === undefined ? [] : [understudyProblem(id)]),
     ...(cutOff.length === 0 ? [] : [`node ${id} cannot reach ${cutOff.join(', ')}`]),
   ];
 };

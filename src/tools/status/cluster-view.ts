@@ -170,6 +170,8 @@ export interface RefusalView {
   readonly rule: string;
   /** The difference that the judge found, in words. Absent without the right to users' data. */
   readonly difference?: string;
+  /** The two values in `difference`, unless it has another form or was cut. `place` is absent for a packet. */
+  readonly sides?: { readonly place?: string; readonly host: string; readonly protocol: string };
   /** The absolute path of the trace on the node's machine. */
   readonly traceFile?: string;
 }

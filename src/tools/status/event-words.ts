@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { RefusalView } from './cluster-view.js';
-import type { EventFields, NodeEvent } from './events.js';
-import { evidenceWords } from './evidence-words.js';
+import { type EventFields, type NodeEvent, isNoFile } from './events.js';
+import { evidenceWords, sidesIn } from './evidence-words.js';
 
 /** An event in words. */
 export interface EventWords {
@@ -24,8 +24,10 @@ const refusalWords = (fields: EventFields['violation'], withUserData: boolean): 
   const rule = clipped(fields.rule);
   const text = `The ${code === monitorRefused ? 'monitor' : 'judge'} refused step ${step}: the rule "${rule}" is broken (${code}).`;
   if (!withUserData) return { text, refusal: { step, code, rule } };
-  const difference = clipped(evidenceWords(evidence));
-  const isSaved = trace !== undefined && !trace.startsWith('none: ');
+  const words = evidenceWords(evidence);
+  const difference = clipped(words);
+  const sides = difference === words ? sidesIn(evidence) : undefined;
+  const isSaved = trace !== undefined && !isNoFile(trace);
   return {
     text,
     refusal: {
@@ -33,6 +35,7 @@ const refusalWords = (fields: EventFields['violation'], withUserData: boolean): 
       code,
       rule,
       ...(difference !== '' && { difference }),
+      ...(sides && { sides }),
       ...(isSaved && { traceFile: resolve(trace) }),
     },
   };

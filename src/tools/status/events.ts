@@ -166,3 +166,11 @@ export class NodeEvents {
     return () => this.#listeners.delete(listener);
   }
 }
+
+const noFilePrefix = 'none: ';
+
+/** The value of an event's field for a file that was not written. Operators' tools read it, so it is a format. */
+export const noFile = (reason: string): string => `${noFilePrefix}${reason}`;
+
+/** Whether the value of such a field is `noFile`, and not a path. */
+export const isNoFile = (value: string): boolean => value.startsWith(noFilePrefix);

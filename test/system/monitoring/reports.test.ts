@@ -101,9 +101,17 @@ describe('a report', () => {
         code: 'STATE_MISMATCH',
         rule: 'the states are equal',
         difference: 'in table at k the host has secret and the protocol other',
+        sides: { place: 'table at k', host: 'secret', protocol: 'other' },
         traceFile: '/traces/a.trace.json',
       },
     ]);
+  });
+
+  it('keeps the values of host and protocol apart, even if one resembles the words between them', async () => {
+    const { log, report } = connected();
+    const sides = { host: 'a', protocol: 'b and the protocol c' };
+    log('error', 'violation', { ...violation, evidence: { component: 'table', ...sides } });
+    expect((await report()).events[0]?.refusal?.sides).toEqual({ place: 'table', ...sides });
   });
 
   it('keeps a violation through many later events, and arrives whole although datagrams are lost', async () => {
