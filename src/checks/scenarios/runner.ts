@@ -66,8 +66,6 @@ const readable = (line: string, abbreviates: boolean): string =>
 
 const tooMuchOutput = `the output exceeds ${sizeText(fileKinds.scenario.bytesMax)} or ${linesMax} lines; silence commands with ">>"`;
 
-const violation = 'VIOLATION';
-
 const isFilter = (order: Order | undefined): order is Extract<Order, { readonly names: unknown }> =>
   order?.do === 'hide' || order?.do === 'only';
 
@@ -85,6 +83,8 @@ class ScenarioRunner<T extends SystemTypes> {
   #side: readonly EndPoint[] = [];
   #continue: ((steps: Schedule) => Execution) | undefined;
   #lines: string[] = [];
+  /** Those of `#lines` that are printed even for a hidden command. */
+  #violations: string[] = [];
   #cluster: DrawnCluster<T['constants']> | undefined;
   #way: Sent[] = [];
   #steps = 0;
@@ -99,8 +99,9 @@ class ScenarioRunner<T extends SystemTypes> {
 
   tell({ text, order, isShown }: Line): readonly string[] {
     this.#lines = [];
+    this.#violations = [];
     if (order !== undefined) this.#obey(order);
-    const told = isShown ? this.#lines : this.#lines.filter((line) => line.startsWith(violation));
+    const told = isShown ? this.#lines : this.#violations;
     const isShort = order === undefined || isFilter(order) || (!isShown && told.length === 0);
     return [
       text,
@@ -317,7 +318,9 @@ class ScenarioRunner<T extends SystemTypes> {
     const found = this.#continue?.(steps).found;
     if (found === undefined) return;
     this.#isOver = true;
-    this.#lines.push(`${violation} (${checkName(found.check)}) at ${found.node}: ${found.code}: ${found.rule}`);
+    const line = `VIOLATION (${checkName(found.check)}) at ${found.node}: ${found.code}: ${found.rule}`;
+    this.#lines.push(line);
+    this.#violations.push(line);
   }
 
   #describe({ scheduled, before, after, spec, transitions, watched }: ExecutedStep<T>): void {

@@ -115,24 +115,34 @@ const counts = (record: Readonly<Record<string, number>>, label = (name: string)
     .map(([name, count]) => `${label(name)} ${count}`)
     .join(', ');
 
+interface Doubt {
+  /** Absent for a doubt about the whole campaign. */
+  readonly seed?: number;
+  readonly why: string;
+}
+
 /** The reasons why a campaign without a violation is inconclusive, with advice. */
-const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: CampaignResult): readonly string[] => [
-  ...undecided.map(({ seed, why }) => `inconclusive in seed ${seed}: ${why}`),
-  ...untried.map((why) => `inconclusive: ${why}`),
+const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: CampaignResult): readonly Doubt[] => [
+  ...undecided,
+  ...untried.map((why) => ({ why })),
   ...(complete
     ? []
     : [
-        `inconclusive: out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs`,
+        { why: `out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs` },
       ]),
   ...(runs > 1 && unreached.length > 0
-    ? [`inconclusive: never reached ${unreached.map(goalLabel).join(', ')}; raise --runs or --steps`]
+    ? [{ why: `never reached ${unreached.map(goalLabel).join(', ')}; raise --runs or --steps` }]
     : []),
 ];
+
+const doubtWords = ({ seed, why }: Doubt): string => (seed === undefined ? why : `in seed ${seed}: ${why}`);
+
+const doubtLine = (doubt: Doubt): string => `inconclusive${doubt.seed === undefined ? ':' : ''} ${doubtWords(doubt)}`;
 
 /** Prints the first line of an inconclusive campaign's report: what it left unexamined. */
 export const tellIfInconclusive = (result: CampaignResult, runs: number): void => {
   if (exitCodeOf(result, runs) !== exitCodes.inconclusive) return;
-  const reason = result.inconclusive ?? doubts(result)[0]?.replace(/^inconclusive:? /, '');
+  const reason = result.inconclusive ?? doubts(result).map(doubtWords)[0];
   if (reason !== undefined) process.stdout.write(`INCONCLUSIVE: ${reason.split('\n')[0]}\n`);
 };
 
@@ -167,7 +177,7 @@ export const tell = (
   if (result.differing.length > 0)
     say(`not deterministic: a second run of seed ${result.differing.join(', ')} differs`);
   if (found === undefined) {
-    for (const line of [...scopeLines(result), '0 violations', ...doubts(result)]) say(line);
+    for (const line of [...scopeLines(result), '0 violations', ...doubts(result).map(doubtLine)]) say(line);
     if (result.inconclusive !== undefined) say(`inconclusive: ${result.inconclusive}`);
     if (replay !== undefined) say(`reproduce: ${replay}`);
     return;

@@ -51,10 +51,6 @@ const goalLabels: ReadonlyMap<string, string> = new Map([
 /** The text to print for a goal. It keeps the prefix that a stack or a group adds, as in `inner.redirect`. */
 export const goalLabel = (name: string): string => name.replace(/[^.]+$/, (goal) => goalLabels.get(goal) ?? goal);
 
-/** The text to print for a line of `check`'s `notCovered`, which may list goals. */
-export const coverageLabel = (line: string): string =>
-  line.startsWith('goals ') ? line.replace(/(?<=[:,] )[^,]+/g, goalLabel) : line;
-
 /** The text to print for a model's name. */
 export const modelLabel = (name: string): string =>
   name.replace(

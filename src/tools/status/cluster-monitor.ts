@@ -146,8 +146,11 @@ export class ClusterMonitor {
 
   readonly #readable = (event: ReportedEvent): ReportedEvent => {
     const { refusal } = event;
-    const difference = refusal?.difference && this.#options.readable?.(refusal.difference);
-    return refusal && difference ? { ...event, refusal: { ...refusal, difference } } : event;
+    const { readable } = this.#options;
+    if (refusal?.difference === undefined || readable === undefined) return event;
+    const { difference, sides } = refusal;
+    const shown = sides && { ...sides, host: readable(sides.host), protocol: readable(sides.protocol) };
+    return { ...event, refusal: { ...refusal, difference: readable(difference), ...(shown && { sides: shown }) } };
   };
 
   #overdueIn(shards: ShardsView | undefined): ReadonlySet<string> {

@@ -1,14 +1,12 @@
 import { expect, it } from 'vitest';
 import { bootstrapModel } from '../../../src/checks/bootstrap/model.js';
-import { coverageLabel, goalLabel, modelLabel } from '../../../src/cli/output/labels.js';
+import { goalLabel, modelLabel } from '../../../src/cli/output/labels.js';
 import { serviceGoals } from '../../../src/replication/checks/simulation/goals.js';
 
 it('labels built-in goals and models, and leaves other names unchanged', () => {
   expect(serviceGoals.map(goalLabel)).toContain('idle session evicted');
   expect(goalLabel('inner.move taken back')).toBe('inner.move cancelled');
   expect(goalLabel('constructor')).toBe('constructor');
-  expect(coverageLabel('goals never reached: redirect, reply gone')).toBe(
-    'goals never reached: redirect, cached reply evicted',
-  );
+  expect(['redirect', 'reply gone'].map(goalLabel)).toEqual(['redirect', 'cached reply evicted']);
   expect(modelLabel(bootstrapModel(3, 2).name)).toBe('the bootstrap of 3 members that lose their state 2 times');
 });

@@ -23,6 +23,7 @@ export interface Phase {
   /** The properties that it checked. */
   readonly checked?: readonly string[];
   readonly notCovered?: readonly string[];
+  readonly unreachedGoals?: readonly string[];
   /** Absent if the phase does not know the protocol's actions. */
   readonly unreachedActions?: readonly string[] | undefined;
   /** What a pass does not show, although a reader would expect it to, and costs that would surprise. */

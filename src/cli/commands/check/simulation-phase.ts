@@ -28,7 +28,6 @@ const reasons: Readonly<Record<string, string>> = {
   liveness: 'no run required progress; see liveUnder',
 };
 
-const goalsShownMax = 5;
 
 /** The extra time for finding a violation again in a shorter run, as a share of the limit. */
 const earlierShare = 0.3;
@@ -65,8 +64,8 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
       ...namesWhere(checked, false).map((check) => `${check}: ${reasons[check] ?? 'it applied to no run'}`),
       ...listed('faults that the system does not claim to tolerate', unclaimed),
       ...listed('faults that never struck', unfired),
-      ...listed('goals never reached', goals, goalsShownMax),
     ],
+    unreachedGoals: goals,
     unreachedActions,
     warnings: monitorWarnings(monitor),
     doubts: doubtsOf(result),

@@ -2,8 +2,10 @@
 
 import { type ExitCode, exitCodes } from '../../../platform/outcome.js';
 import { extraRunNotice } from '../../../protocol/purity/user-code.js';
-import { coverageLabel } from '../../output/labels.js';
+import { goalLabel } from '../../output/labels.js';
 import { type Finding, listed, type Notes, type Phase } from './phase.js';
+
+const goalsShownMax = 5;
 
 /** The report, for people and for programs. */
 export interface Verdict {
@@ -67,14 +69,17 @@ export const verdictOf = (
   const doubts = [...notes.doubts, ...phases.flatMap((phase) => phase.doubts ?? [])];
   if (phases.every(({ checked = [] }) => checked.every((check) => weakChecks.includes(check))))
     doubts.push('no safety property was checked; declare a service, an invariant or a spec');
-  const notCovered = [
+  const gapsWith = (label: (goal: string) => string): readonly string[] => [
     ...skipped,
     ...phases.flatMap((phase) => [
       ...listed(`actions that the ${phase.name} never took`, phase.unreachedActions, itemsShownMax),
       ...(phase.notCovered ?? []),
+      ...listed('goals never reached', phase.unreachedGoals?.map(label), goalsShownMax),
     ]),
   ];
-  const gaps = notCovered.length === 0 ? [] : ['not covered:', ...notCovered.map(coverageLabel).map(indented)];
+  // JSON has the goals' stable names, and the text has their labels.
+  const notCovered = gapsWith((goal) => goal);
+  const gaps = notCovered.length === 0 ? [] : ['not covered:', ...gapsWith(goalLabel).map(indented)];
   const coverage = [...warnings.map((line) => `warning: ${line}`), '', ...phases.flatMap(coverageLines), ...gaps];
   const [doubt, ...others] = doubts;
   if (doubt !== undefined)

@@ -116,9 +116,11 @@ const state = t.type({
   health: optional(health),
 });
 
+const sides = t.intersection([t.type({ host: t.string, protocol: t.string }), t.partial({ place: t.string })]);
+
 const refusal = t.intersection([
   t.type({ step: t.number, code: t.string, rule: t.string }),
-  t.partial({ difference: t.string, traceFile: t.string }),
+  t.partial({ difference: t.string, sides, traceFile: t.string }),
 ]);
 
 const event = t.intersection([

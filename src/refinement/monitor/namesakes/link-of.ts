@@ -118,8 +118,9 @@ class Namesakes {
   }
 
   /**
-   * Forgets the packets that the protocol has forgotten. The rest is what a monitor would adopt, and the checkers test
-   * that this suffices. If the protocol claims other packets than those received, as for a summary, all of them stay.
+   * Frees memory: drops each received packet that the protocol's state no longer holds. A monitor that starts from this
+   * state has only the remaining packets too, and the checkers test that they suffice. Nothing is dropped if the state
+   * holds a packet that was never received, such as a summary of several.
    */
   forgetUnused(state: unknown, linked: Linked<Types>): void {
     for (const channel of this.#read) {
