@@ -1,4 +1,5 @@
 /** Creates and checks the directories that a node writes to. */
+import { osProblem, type Problem } from '../platform/problem.js';
 import {
   chmodSync,
   closeSync,
@@ -32,13 +33,6 @@ export const refusalWords = (error: unknown): string => {
   const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
   return `${known[code] ?? 'the operating system reported an error'} (${code})`;
 };
-
-/**
- * Whether a message that ends in `refusalWords` reports a full or failing disk, or another exhausted resource. Such a
- * fault can pass without any change to the configuration, so a supervisor should try again.
- */
-export const reportsResourceFault = (message: string): boolean =>
-  /\((ENOSPC|EDQUOT|EFBIG|EIO|EMFILE|ENFILE|ENOMEM)\)/.test(message);
 
 /** The mode of a node's WAL, checkpoints, audit journals and traces. */
 export const privateFileMode = 0o600;
@@ -97,13 +91,13 @@ export const makeFolder = (
 };
 
 /** Creates the directory `path` if needed. Returns why it is not writable, or `undefined` if it is. */
-export const directoryProblem = (path: string): string | undefined => {
+export const directoryProblem = (path: string): Problem | undefined => {
   try {
     makeFolder(path);
     // Try a real write, because permission bits do not show whether the file system allows it.
     rmdirSync(mkdtempSync(join(path, '.ironkeel-')));
     return undefined;
   } catch (error) {
-    return refusalWords(error);
+    return osProblem(error, refusalWords(error));
   }
 };

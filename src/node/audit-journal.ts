@@ -1,4 +1,5 @@
 /** The journal that a node of `serve` writes for audits, if it was asked to (docs/audit.md). */
+import { osProblem, type Problem } from '../platform/problem.js';
 import { JournalWriteError, JournalWriter, type Recovery } from '../host/journal/index.js';
 import type { ReleaseGate } from '../host/main-loop.js';
 import type { StepRecord } from '../host/step/step-io.js';
@@ -39,7 +40,7 @@ export class AuditJournal<W> {
   }
 
   /** `Left`: why the node cannot start, as the end of a sentence. */
-  static open<T extends HostTypes>(parts: AuditJournalParts<T>): E.Either<string, AuditJournal<T['action']>> {
+  static open<T extends HostTypes>(parts: AuditJournalParts<T>): E.Either<Problem, AuditJournal<T['action']>> {
     const { config, me, directory, protocolVersion, kept } = parts;
     try {
       const storage = kept && { life: kept.store.life, recovery: { wal: kept.start, from: recoveredBy(kept) } };
@@ -49,7 +50,7 @@ export class AuditJournal<W> {
       if (kept?.cameBack === true) writer.mark('recovered', kept.store.recovered.step);
       return E.right(new AuditJournal(writer, kept !== undefined));
     } catch (error) {
-      if (error instanceof JournalWriteError) return E.left(`its journal ${error.message}`);
+      if (error instanceof JournalWriteError) return E.left(osProblem(error, `its journal ${error.message}`));
       throw error;
     }
   }

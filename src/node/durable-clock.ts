@@ -1,5 +1,6 @@
 /** The clock of a node that has a data directory (docs/clocks.md). */
 
+import { osProblem, type Problem } from '../platform/problem.js';
 import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError } from '../host/disk.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
@@ -36,13 +37,10 @@ export class DurableClock {
   }
 
   /** Call it once, before the first step. Returns `Left` with the reason if the anchor cannot be read or written. */
-  start(): E.Either<string, LoopTime> {
+  start(): E.Either<Problem, LoopTime> {
     const { machine, disk, directory, life, recovered } = this.#parts;
-    const read = E.tryCatch(() => readClockAnchor(disk, directory, life), refusalWords);
-    if (E.isLeft(read))
-      return E.left(
-        `${clockFileName} in ${directory} cannot be read: ${read.left}. If that persists, check the date and delete the file`,
-      );
+    const read = E.tryCatch(() => readClockAnchor(disk, directory, life), (error) => osProblem(error, `${clockFileName} in ${directory} cannot be read: ${refusalWords(error)}. If that persists, check the date and delete the file`));
+    if (E.isLeft(read)) return read;
     const stored = { ...recovered, anchor: read.right };
     const { nowMs, anchor } = resumeClock(stored, machine.read(), machine.random);
     const time = machine.timeAt(nowMs);
@@ -51,7 +49,7 @@ export class DurableClock {
       return E.right(time);
     } catch (error) {
       if (!isSystemError(error)) throw error;
-      return E.left(`its data directory ${directory} cannot be written: ${refusalWords(error)}`);
+      return E.left(osProblem(error, `its data directory ${directory} cannot be written: ${refusalWords(error)}`));
     }
   }
 

@@ -1,5 +1,6 @@
 /** The events that a node reports to the program that runs it. */
 
+import { type Problem } from '../platform/problem.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Refusal } from './bootstrap/host.js';
@@ -97,7 +98,7 @@ export interface NodeEvents {
 /** All events of a node. */
 export interface NodeListener extends NodeEvents {
   /** The node has stopped before its first step, because it cannot use its storage. */
-  readonly onCannotStart: (why: string) => void;
+  readonly onCannotStart: (why: Problem) => void;
   /** The cluster does not accept this node. */
   readonly onExcluded: (refusal: Refusal) => void;
 }

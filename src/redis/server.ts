@@ -1,4 +1,5 @@
 /** The gateway's listening socket and its connections. */
+import { osProblem, type Problem } from '../platform/problem.js';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { GatewayAddress } from '../network/ports/address.js';
 import { ClientMemory } from '../network/ports/memory/client-memory.js';
@@ -80,8 +81,8 @@ const listenAdvice: Readonly<Record<string, string>> = {
   EACCES: 'choose a port above 1023',
 };
 
-const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException): string =>
-  `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`;
+const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException): Problem =>
+  osProblem({ code }, `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`);
 
 /** A TCP port, taken before there is a store: until then, commands that need one are answered with `LOADING`. */
 export class RespPort {
@@ -178,7 +179,7 @@ export class RespPort {
     { host, port }: GatewayAddress,
     limits: ConnectionLimits = connectionLimits,
     options: GatewayOptions = {},
-  ): Promise<E.Either<string, RespPort>> {
+  ): Promise<E.Either<Problem, RespPort>> {
     // A client may half-close after its last command, and still gets its replies.
     const server = createServer({ allowHalfOpen: true });
     const taken = new RespPort(server, limits, options);

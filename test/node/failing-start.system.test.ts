@@ -10,6 +10,7 @@ it('a node stops or goes on, and never throws, whichever call of its restart fai
   const { node, reaches, reboot, votes } = await autoJoiningNodes(1);
   expect(reaches(() => [0, 1, 2].every(votes))).toBe(true);
   const { mount } = SimulatedStore.prototype;
+  const refusals = vi.spyOn(SimulatedStore.prototype, 'mayRefuse');
   const failed = new Set<string>();
   let callsLeft = 0;
   vi.spyOn(SimulatedStore.prototype, 'mount').mockImplementation(function (this: SimulatedStore<never>, process) {
@@ -38,4 +39,6 @@ it('a node stops or goes on, and never throws, whichever call of its restart fai
     expect(votes(0)).toBe(true);
   }
   expect([...failed]).toEqual(expect.arrayContaining(['stat', 'list', 'open', 'read', 'write', 'sync']));
+  // Without that code, the node would exit with 2, and its supervisor would never restart it.
+  expect(new Set(refusals.mock.calls.map(([why]) => why.code ?? why))).toEqual(new Set(['RESOURCE_FAULT']));
 });

@@ -3,6 +3,7 @@
  * leader. Then it moves an IronKV shard under load, and reports the results.
  */
 
+import { problemText } from '../../platform/problem.js';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -162,7 +163,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
 const emptyDirectory = (folder: string): void => {
   const problem = directoryProblem(folder);
   if (problem !== undefined)
-    throw new UsageError(`--journal ${folder} cannot be used: ${problem}. Choose a new directory.`);
+    throw new UsageError(`--journal ${folder} cannot be used: ${problemText(problem)}. Choose a new directory.`);
   if (readdirSync(folder).length > 0) throw new UsageError(`--journal ${folder} is not empty. Choose a new directory.`);
 };
 

@@ -1,10 +1,11 @@
 /** `ironkeel init`: gives the first node consent to found its cluster, once. */
+import { isResourceFault } from '../../platform/problem.js';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { dataDirOf, loadCluster, nodeIn } from '../../cluster/registry/cluster-config.js';
 import { directoryKind, founderOf } from '../../cluster/server/founding.js';
-import { refusalWords, reportsResourceFault } from '../../host/directories.js';
+import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { hasIdentity } from '../../node/storage/identity.js';
 import { hasInitMark, writeInitMark } from '../../node/storage/init-mark.js';
@@ -72,7 +73,7 @@ const init = async (flags: InitFlags): Promise<void> => {
   } catch (error) {
     if (!isSystemError(error)) throw error;
     const message = `The data directory ${dataDir} cannot be written: ${refusalWords(error)}.`;
-    if (!reportsResourceFault(message)) throw new UsageError(message);
+    if (!isResourceFault(error)) throw new UsageError(message);
     process.stderr.write(`ironkeel: ${message}\n`);
     process.exitCode = exitCodes.internal;
   }

@@ -1,4 +1,5 @@
 /** `ironkeel new`: creates a project with a small, complete system, its tests and a cluster configuration. */
+import { problemText } from '../../platform/problem.js';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -90,7 +91,7 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
   const folder = resolve(name);
   const isThere = existsSync(folder);
   const problem = directoryProblem(isThere ? folder : '.');
-  if (problem !== undefined) throw new UsageError(`Cannot create the directory ${name}: ${problem}.`);
+  if (problem !== undefined) throw new UsageError(`Cannot create the directory ${name}: ${problemText(problem)}.`);
   if (isThere && readdirSync(folder).length > 0)
     throw new UsageError(`The directory ${name} is not empty. Choose another name, or empty it first.`);
   const dependency = dependencyFor(folder, from);

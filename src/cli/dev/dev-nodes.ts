@@ -1,4 +1,5 @@
 /** The node processes of `ironkeel dev`. Each starts as a spare, and gets its build later. */
+import { type ProblemCode } from '../../platform/problem.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Runner } from '../../define/define-system.js';
 import type { GatewayAddress } from '../../network/ports/address.js';
@@ -10,6 +11,7 @@ import type { NodeEvent } from '../../tools/status/events.js';
 import type { Build } from './builds.js';
 import type { NodeSet } from './live-cluster.js';
 import { type DevLog, eventText } from './log.js';
+import type { NodeMessage } from '../../tools/processes/parent.js';
 import type { NodeNews, StartOrder } from './node-hook.js';
 import { NodeLog } from './node-log.js';
 import { Partitions } from './partitions.js';
@@ -29,7 +31,14 @@ export interface NodeParts {
 }
 
 /** The nodes did not start, or did not switch to their build. */
-export class Refusal extends UsageError {}
+export class Refusal extends UsageError {
+  readonly code: ProblemCode | undefined;
+
+  constructor(message: string, code?: ProblemCode) {
+    super(message);
+    this.code = code;
+  }
+}
 
 const startMsMax = 90_000;
 const stopMsMax = 8_000;
@@ -55,6 +64,8 @@ export class DevNodes implements NodeSet {
   #portWaitMs: number;
   /** The last error that each process has logged. */
   readonly #errors = new WeakMap<NodeProcess, string>();
+  /** Why each process could not start, if it has reported a code. */
+  readonly #problems = new WeakMap<NodeProcess, ProblemCode>();
   /** The processes that have not switched to their build, and the outcome that they are awaited for. */
   readonly #switches = new WeakMap<NodeProcess, PromiseWithResolvers<void>>();
 
@@ -181,7 +192,7 @@ export class DevNodes implements NodeSet {
       logFile: workspace.logFile(id),
       traceDir: workspace.traceDir,
       execArgv: [...this.partitions.execArgv, '--import', hook.href],
-      onMessage: (news) => this.#receive(node, news as NodeNews),
+      onMessage: (news) => this.#receive(node, news as NodeNews | NodeMessage),
     });
     scratch.adopt(node.pid, node.exited);
     return node;
@@ -230,7 +241,7 @@ export class DevNodes implements NodeSet {
   }
 
   #refusalBy(node: NodeProcess): Refusal {
-    return new Refusal(this.#lastWords(node));
+    return new Refusal(this.#lastWords(node), this.#problems.get(node));
   }
 
   /** Why a process has exited. A mistake in its flags or its data directory is plain text at the end of its log. */
@@ -241,7 +252,8 @@ export class DevNodes implements NodeSet {
     return this.#errors.get(node) ?? (last || `Node ${node.id} ended (${node.exit?.signal ?? node.exit?.code}).`);
   }
 
-  #receive(node: NodeProcess, news: NodeNews): void {
+  #receive(node: NodeProcess, news: NodeNews | NodeMessage): void {
+    if (news.tag === 'cannotStart') this.#problems.set(node, news.code);
     if (news.tag === 'event') this.#noteEvent(node, news.event);
     else if (news.tag !== 'output') return;
     this.#nodeLog.add(node.id, news, {

@@ -1,4 +1,5 @@
 /** What `ironkeel dev` says about an edit that a real deployment could not take as it is. */
+import { type ProblemCode } from '../../platform/problem.js';
 import type { BuildFacts } from './loaded-build.js';
 
 type Kind = BuildFacts['kind'];
@@ -15,9 +16,6 @@ const needs: Readonly<Record<Kind, string>> = {
 
 const override = /\.? To override this check, use --accept-changed-code\.?/;
 
-/** Whether the nodes would accept the edit with `--accept-changed-code`. */
-export const canOverride = (refusal: string): boolean => override.test(refusal);
-
 /** A node's refusal, without its advice about flags of `serve`. */
 export const reasonIn = (refusal: string): string => {
   const reason = refusal
@@ -33,9 +31,8 @@ export const reasonIn = (refusal: string): string => {
 };
 
 /** The explanation of an edit that does not fit the stored data. */
-export const misfitText = (kind: Kind, refusal: string): string => {
-  const isOfConfig = /created with different values|belongs to the/.test(refusal);
-  const need = isOfConfig && kind !== 'spec' ? needs['built in'] : needs[kind];
+export const misfitText = (kind: Kind, refusal: string, code: ProblemCode | undefined): string => {
+  const need = code === 'OTHER_CONFIGURATION' && kind !== 'spec' ? needs['built in'] : needs[kind];
   return `The saved code cannot keep the data. ${reasonIn(refusal)}\nA real deployment would need ${need}.`;
 };
 

@@ -5,7 +5,7 @@ import { type Build, type Builds, ConfigMistake } from './builds.js';
 import { shapeChange } from './data-shape.js';
 import { type DevNodes, Refusal } from './dev-nodes.js';
 import type { DevLog } from './log.js';
-import { canOverride, editNotes, misfitText, reasonIn } from './refusal-words.js';
+import { editNotes, misfitText, reasonIn } from './refusal-words.js';
 import type { Sources } from './sources.js';
 import type { Workspace } from './workspace.js';
 
@@ -167,7 +167,7 @@ export class Session {
     try {
       await nodes.start(build, isForced, signal);
     } catch (error) {
-      if (isForced || !(error instanceof Refusal && canOverride(error.message))) throw error;
+      if (isForced || !(error instanceof Refusal && error.code === 'CHANGED_CODE')) throw error;
       await nodes.start(build, true, signal);
       log.print('dev', log.plain(`A real deployment would refuse this edit. ${reasonIn(error.message)}`), 'warn');
     }
@@ -219,7 +219,7 @@ export class Session {
       );
     if (isMisfit)
       this.#report(
-        misfitText(build.kind, message),
+        misfitText(build.kind, message, error.code),
         'Press r to delete the data and run the saved code, or undo the edit.',
       );
     else this.#report(message, 'Fix it, and save again.');

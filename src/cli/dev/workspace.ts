@@ -1,4 +1,5 @@
 /** The directory `.ironkeel/dev/NAME`: the data, logs and traces of one cluster. */
+import { problemText } from '../../platform/problem.js';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { lastGoodNote } from '../../cluster/registry/last-good-config.js';
@@ -26,7 +27,7 @@ export class Workspace {
   constructor(name: string) {
     this.directory = resolve('.ironkeel', 'dev', name);
     const problem = directoryProblem(this.directory);
-    if (problem !== undefined) throw new UsageError(`Cannot keep the data in ${this.directory}: ${problem}.`);
+    if (problem !== undefined) throw new UsageError(`Cannot keep the data in ${this.directory}: ${problemText(problem)}.`);
     if (this.#lock.take(this.directory) === 'held')
       throw new UsageError(`Another ironkeel dev is already running on ${this.directory}. Stop it first.`);
     const foreign = E.tryCatch(

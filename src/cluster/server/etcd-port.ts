@@ -1,5 +1,6 @@
 /** `serve --etcd`: checks the flags, and opens the port. */
 
+import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import type { EtcdPort } from '../../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
 import { defaultStoreBytes } from '../../operations/config/memory-limit.js';
@@ -126,7 +127,8 @@ export const openEtcdPort = async (
   await port
     .listen(address, ({ message }) => onError(message))
     .catch(({ code }: NodeJS.ErrnoException) => {
-      throw new UsageError(`The gateway cannot listen on ${flags.etcd} (${code}). Choose another address with --etcd.`);
+      const message = `The gateway cannot listen on ${flags.etcd} (${code}). Choose another address with --etcd.`;
+      throw usageErrorOf(osProblem({ code }, message));
     });
   onCutOffChange((isCutOff) => port.setCutOff(isCutOff));
   return port;

@@ -1,5 +1,6 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
 
+import { reworded, usageErrorOf } from '../../platform/problem.js';
 import type { Runner } from '../../define/define-system.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
@@ -195,7 +196,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
     onAnswered,
   };
   const taken = await RespPort.take(listenAt, limits.connections, options);
-  if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
+  if (E.isLeft(taken)) throw usageErrorOf(reworded(taken.left, (why) => `The gateway cannot start: ${why}.`));
   onCutOffChange((isCutOff) => taken.right.quorumChanged(!isCutOff));
   onReloaded((next) => next.users && taken.right.setUsers(next.users));
   return taken.right;

@@ -1,5 +1,6 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
 
+import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
 import { UsageError } from '../../platform/outcome.js';
 import { onSignal } from '../../platform/signals.js';
@@ -51,8 +52,8 @@ export const openMetricsPort = async (
     import('./metrics.js'),
   ]);
   if (typeof taken === 'string')
-    throw new UsageError(
-      `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`,
+    throw usageErrorOf(
+      osProblem({ code: taken }, `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`),
     );
   log('info', 'metrics', { port: taken.port });
   const stopCounting = onSignal((signal) => signals.receive(signal));

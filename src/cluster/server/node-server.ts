@@ -1,10 +1,11 @@
 /** Runs a node with its ports and its log, for `ironkeel serve` and for programs that embed a node. */
 
+import { reworded, isResourceFault, usageErrorOf, type ProblemCode } from '../../platform/problem.js';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Runner } from '../../define/define-system.js';
 import type { EtcdPort } from '../../etcd/server/port.js';
-import { directoryProblem, privateFileMode, reportsResourceFault } from '../../host/directories.js';
+import { directoryProblem, privateFileMode } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
 import { hasIdentity } from '../../node/storage/identity.js';
 import { groupWarnings } from '../../operations/config/groups.js';
@@ -80,6 +81,8 @@ export interface NodeOwner {
   /** The node is a member. Its gateway may still have to wait for the replica to catch up. */
   readonly onJoined?: () => void;
   readonly onReady: (node: ServedNode, place: ClusterNode) => void;
+  /** The node cannot start, for a reason with this code. */
+  readonly onProblem?: (code: ProblemCode) => void;
   readonly onStopped: (stats: NodeStats | undefined) => Promise<void>;
 }
 
@@ -98,6 +101,8 @@ export class NodeServer {
   #metrics: OpenPort | undefined;
   #joinProgress: JoinProgress | undefined;
   #isReady = false;
+  /** Whether the node cannot start because of a fault that may pass, such as a full disk. */
+  #hasResourceFault = false;
   #stopping = false;
   #ending = false;
   #end: (code: ExitCode) => void = () => undefined;
@@ -165,6 +170,7 @@ export class NodeServer {
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
+        onProblem: (code) => this.#noteProblem(code),
         ...this.#removalOptions(config),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(joinProgress),
@@ -174,8 +180,7 @@ export class NodeServer {
         ...this.#storageOptions(),
       };
       const started = await system.serve(config, serving, this.#runner);
-      if (E.isLeft(started))
-        throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
+      if (E.isLeft(started)) throw this.#refusal(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
     } catch (error) {
       joinProgress.end();
@@ -413,9 +418,7 @@ export class NodeServer {
     const { traceDir } = this.#flags;
     const problem = this.#check === 'off' ? undefined : directoryProblem(traceDir);
     if (problem === undefined) return;
-    throw new UsageError(
-      `Cannot write violation traces to ${traceDir}: ${problem}. Choose another directory with --trace-dir.`,
-    );
+    throw usageErrorOf(reworded(problem, (why) => `Cannot write violation traces to ${traceDir}: ${why}. Choose another directory with --trace-dir.`));
   }
 
   #announce(node: ServedNode, { config }: LoadedCluster): void {
@@ -480,8 +483,18 @@ export class NodeServer {
     this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);
   }
 
+  #noteProblem(code: ProblemCode): void {
+    this.#hasResourceFault = code === 'RESOURCE_FAULT';
+    this.#owner.onProblem?.(code);
+  }
+
+  #refusal(message: string): UsageError {
+    return usageErrorOf(this.#hasResourceFault ? { code: 'RESOURCE_FAULT', message } : message);
+  }
+
   /** Stops the node if it cannot become ready, for example because a gateway fails to open. */
   readonly #failed = (error: unknown): void => {
+    this.#hasResourceFault ||= isResourceFault(error);
     this.#excluded(error instanceof Error ? error.message : String(error));
   };
 
@@ -489,7 +502,7 @@ export class NodeServer {
   #excluded(message: string): void {
     this.#log('error', 'excluded', { message });
     this.#node?.halt();
-    this.#finish(reportsResourceFault(message) ? exitCodes.internal : exitCodes.usage);
+    this.#finish(this.#hasResourceFault ? exitCodes.internal : exitCodes.usage);
   }
 
   /** Saves a trace, and returns its path or why there is none. A failed write must not mask the violation. */

@@ -86,7 +86,7 @@ const wholeBytesMax = { toClient: 32, toNode: 512 } as const;
 const initialBufferBytes = 64 * 1024;
 
 const because = (path: string, error: unknown): JournalWriteError =>
-  new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
+  new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`, { cause: error });
 
 /** The next incarnation number of `node`: one more than the highest among its journals in `directory`. */
 export const nextIncarnation = (disk: Disk, directory: string, node: string): number => {

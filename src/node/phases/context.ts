@@ -1,5 +1,6 @@
 /** What all phases of a node share: its setup, and the ways in which it stops. */
 
+import { type Problem } from '../../platform/problem.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { ClusterDescription, SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -61,10 +62,10 @@ export interface NodeContext<T extends HostTypes> extends NodeSetup<T> {
   readonly stop: (reason: string) => void;
   /** Reports a violation. The node stops, unless it `goesOn`. */
   readonly refused: (violation: Violation, goesOn?: boolean, steps?: readonly StepRecord<T['action']>[]) => void;
-  readonly cannotStart: (why: string) => void;
+  readonly cannotStart: (why: Problem) => void;
   readonly diskFailed: (error: Pick<Error, 'message'>) => void;
   /** Whether the start goes on after a stage with this result. */
-  readonly passed: <A>(result: E.Either<string, A>) => result is E.Right<A>;
+  readonly passed: <A>(result: E.Either<Problem, A>) => result is E.Right<A>;
   /** Runs `work`, and stops the node if that cannot write to the data directory. */
   readonly writing: (work: () => void) => void;
 }

@@ -1,5 +1,6 @@
 /** A node's first phase: it recovers its data directory. The result is its storage for the rest of its life. */
 
+import { type Problem } from '../../platform/problem.js';
 import type { LoopTime } from '../../host/main-loop.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -95,7 +96,7 @@ export class Recovering<T extends HostTypes> {
   }
 
   /** `Left`: why the node cannot start. */
-  startClock(): E.Either<string, LoopTime> {
+  startClock(): E.Either<Problem, LoopTime> {
     return this.#clock?.start() ?? E.right(this.#context.environment.machine.timeAt(0));
   }
 
@@ -139,7 +140,7 @@ export class Recovering<T extends HostTypes> {
     next({ ...start, hasLostState: start.hasLostState || wasJoining }, recovered.state);
   }
 
-  #storageProblem(start: NodeStart<T>, storage: NodeStorage<T>, birth: BootstrapRecord | null): string | undefined {
+  #storageProblem(start: NodeStart<T>, storage: NodeStorage<T>, birth: BootstrapRecord | null): Problem | undefined {
     const { cluster, me } = this.#context;
     const joins = start.joins || start.autoJoins === true;
     if (birth !== null || joins || !isNewAmong(cluster.nodes, me)) return storage.writeProblem?.();

@@ -2,6 +2,7 @@
  * A durable node: each step is synced to the WAL before its packets are sent. The exception is a reply that the host
  * marks as `settled`, because it stays true even if this node loses the step in a crash.
  */
+import { problemText, thrownProblem, type Problem } from '../../platform/problem.js';
 import { refusalWords } from '../../host/directories.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../../host/journal/index.js';
 import { nextIncarnation } from '../../host/journal/writer.js';
@@ -113,7 +114,7 @@ export class DurableNode<T extends HostTypes> {
   static seed<T extends HostTypes>(parts: DurableParts<T>, identity: Identity, state: T['state']): void {
     const node = new DurableNode(parts, new NodeStore(parts, identity), undefined);
     const begun = node.begin();
-    if (E.isLeft(begun)) throw new JournalWriteError(begun.left);
+    if (E.isLeft(begun)) throw new JournalWriteError(problemText(begun.left), { cause: begun.left });
     const link = parts.monitor?.link;
     const { life } = identity;
     const isRestored = restoredFrom(identity) !== undefined;
@@ -125,7 +126,7 @@ export class DurableNode<T extends HostTypes> {
    * Opens this process's WAL, after the recovered one or after a new checkpoint. Idempotent. Call it before the
    * node stores a bootstrap record or takes a step. A `Left` is the rest of an error sentence; no data is lost.
    */
-  begin(): E.Either<string, DurableNode<T>> {
+  begin(): E.Either<Problem, DurableNode<T>> {
     if (this.#records !== undefined) return E.right(this);
     const { disk, directory, definition, constants, me, heldBytesMax, preallocatedBytes } = this.#parts;
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // The WAL rotates at each checkpoint, not by size.
@@ -149,7 +150,7 @@ export class DurableNode<T extends HostTypes> {
       this.#first = undefined;
       return E.right(this);
     } catch (error) {
-      if (error instanceof JournalWriteError) return E.left(error.message);
+      if (error instanceof JournalWriteError) return E.left(thrownProblem(error));
       throw error;
     }
   }
@@ -163,7 +164,7 @@ export class DurableNode<T extends HostTypes> {
     try {
       return this.#records?.incarnation ?? nextIncarnation(disk, directory, identity.node);
     } catch (error) {
-      throw new JournalWriteError(`${directory} cannot be read: ${refusalWords(error)}`);
+      throw new JournalWriteError(`${directory} cannot be read: ${refusalWords(error)}`, { cause: error });
     }
   }
 

@@ -1,4 +1,5 @@
 /** `node.json`, which identifies the owner of a data directory. A node reads it before its WAL and checkpoints. */
+import { type Problem } from '../../platform/problem.js';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
@@ -147,7 +148,7 @@ export const writeIdentity = (disk: Disk, directory: string, identity: Identity,
     disk.rename(`${path}.draft`, path);
     disk.syncFolder(directory);
   } catch (error) {
-    throw new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
+    throw new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`, { cause: error });
   }
 };
 
@@ -157,16 +158,16 @@ export const identityMismatch = (
   directory: string,
   owner: StoreOwner,
   terms: readonly Term[],
-): string | undefined => {
+): Problem | undefined => {
   const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
   if (differs !== undefined)
-    return `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir`;
+    return { code: 'OTHER_CONFIGURATION', message: `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir` };
   const changed = differingSettings(
     found.terms.filter(({ name }) => name !== snapshotTerm),
     terms,
   );
   if (changed.length > 0)
-    return `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir`;
+    return { code: 'OTHER_CONFIGURATION', message: `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir` };
   return undefined;
 };
 
@@ -180,7 +181,7 @@ export const openIdentity = (
   owner: StoreOwner,
   terms: readonly Term[],
   first: () => Pick<Identity, 'life' | 'clockSinceMs'>,
-): E.Either<string, Identity> => {
+): E.Either<Problem, Identity> => {
   disk.makeFolder(directory);
   const read = readIdentity(disk, directory);
   if (E.isLeft(read)) return E.left(`${read.left}. Choose another directory with --data-dir`);

@@ -37,6 +37,6 @@ export const clearInitMark = (place: Place, cluster: string): void => {
     place.disk.remove(path);
     place.disk.syncFolder(place.directory);
   } catch (error) {
-    throw new JournalWriteError(`${path} cannot be removed: ${refusalWords(error)}`);
+    throw new JournalWriteError(`${path} cannot be removed: ${refusalWords(error)}`, { cause: error });
   }
 };

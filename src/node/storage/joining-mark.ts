@@ -18,7 +18,7 @@ const withMark = <A>(directory: string, work: (path: string) => A): A => {
   try {
     return work(path);
   } catch (error) {
-    throw new JournalWriteError(`${path} cannot be used: ${refusalWords(error)}`);
+    throw new JournalWriteError(`${path} cannot be used: ${refusalWords(error)}`, { cause: error });
   }
 };
 

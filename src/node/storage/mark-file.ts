@@ -138,6 +138,6 @@ export class MarkFile {
   }
 
   #failure(error: unknown): JournalWriteError {
-    return new JournalWriteError(`${this.#path} cannot be written: ${refusalWords(error)}`);
+    return new JournalWriteError(`${this.#path} cannot be written: ${refusalWords(error)}`, { cause: error });
   }
 }

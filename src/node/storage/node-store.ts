@@ -3,6 +3,7 @@
  * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
 
+import { osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { type Disk, isSystemError, syncFolderLater } from '../../host/disk.js';
@@ -124,7 +125,7 @@ export class NodeStore<T extends HostTypes> {
    * Opens the data directory, or creates it with a new incarnation ID. Never overwrites another owner's files. A `Left`
    * is the rest of an error sentence.
    */
-  static open<T extends HostTypes>(parts: StoreParts<T>): E.Either<string, NodeStore<T>> {
+  static open<T extends HostTypes>(parts: StoreParts<T>): E.Either<Problem, NodeStore<T>> {
     const { disk, directory, owner, terms, draw, wallMs } = parts;
     try {
       const identity = openIdentity(disk, directory, owner, terms, () => ({ life: draw(), clockSinceMs: wallMs() }));
@@ -132,8 +133,8 @@ export class NodeStore<T extends HostTypes> {
       const problem = pinProblem(parts, identity.right);
       return problem === undefined ? E.right(new NodeStore(parts, identity.right)) : E.left(problem);
     } catch (error) {
-      if (error instanceof JournalWriteError) return E.left(error.message);
-      return E.left(`its data directory ${directory} cannot be used: ${refusalWords(error)}`);
+      if (error instanceof JournalWriteError) return E.left(thrownProblem(error));
+      return E.left(osProblem(error, `its data directory ${directory} cannot be used: ${refusalWords(error)}`));
     }
   }
 
@@ -271,7 +272,7 @@ export class NodeStore<T extends HostTypes> {
       this.#writeNow(place, state, monitor);
     } catch (error) {
       const path = join(this.#parts.directory, stateFile(place));
-      throw new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
+      throw new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`, { cause: error });
     }
   }
 

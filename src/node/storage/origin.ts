@@ -3,6 +3,7 @@
  * restore was the log's first entry (`ReplicaSnapshots.afterFirstEntry`). Otherwise it holds the restored data, because
  * a replica that replayed the log on an empty state would silently lack that data.
  */
+import { reworded, type Problem } from '../../platform/problem.js';
 import { join } from 'node:path';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, currentVersion, migrated, versionProblem } from '../../refinement/versions.js';
@@ -36,7 +37,7 @@ export interface Origin<S> {
 export const readOriginFile = <T extends HostTypes>(
   parts: Pick<FollowedParts<T>, 'disk' | 'directory' | 'definition' | 'constants' | 'me'>,
   snapshots: string,
-): E.Either<string, Origin<T['state']>> => {
+): E.Either<Problem, Origin<T['state']>> => {
   const { disk, directory, definition, constants, me } = parts;
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants, me);
@@ -57,11 +58,11 @@ export const readOriginFile = <T extends HostTypes>(
 export const readOrigin = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
-): E.Either<string, T['state']> => {
+): E.Either<Problem, T['state']> => {
   const snapshots = restoredFrom(identity);
   if (snapshots === undefined) return E.right(parts.definition.refinement.protocol.init(parts.constants, parts.me));
   const origin = readOriginFile(parts, snapshots);
   if (E.isRight(origin)) return E.right(origin.right.state);
   const path = join(parts.directory, originFile);
-  return E.left(`the cluster was restored from snapshots, and their copy in ${path} cannot be used (${origin.left})`);
+  return E.left(reworded(origin.left, (why) => `the cluster was restored from snapshots, and their copy in ${path} cannot be used (${why})`));
 };

@@ -2,6 +2,7 @@
  * The WAL holds a digest of each change to a user's state, so that replay can detect that the user's code was edited.
  * Comparing packets is not enough: a follower sends no replies, and a reply such as 'ok' says nothing about the state.
  */
+import { type Problem } from '../../platform/problem.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import { refineStep } from '../../refinement/host/macro-step.js';
@@ -53,17 +54,26 @@ export const editIn = <T extends HostTypes>(
   const unnamed = typeof stateDigest === 'number' ? 'a request, its declaration or a handler' : 'the initial state';
   const cause = names.length === 0 ? unnamed : `the request ${names.join(' or ')}`;
   const found = after === undefined ? 'gives other messages' : 'gives another state';
-  return `${found} than when it was written, because ${cause} ${editVerdict}`;
+  return `${found} than when it was written, because ${cause}`;
 };
 
-const editVerdict = 'has changed under the same version';
+/** Completes a `symptom`, which ends with a result of `editIn`, by its usual cause. */
+export const blamingEdit = (symptom: string): string => `${symptom} has changed under the same version`;
 
-/** What to do about a result of `editIn`. */
-export const editAdvice = `Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`;
+/** The refusal of a WAL for `symptom`. `evidence` is further sentences, each followed by a space. */
+export const replayDiffers = (symptom: string, evidence = ''): Problem => ({
+  code: 'REPLAY_DIFFERS',
+  message: `${blamingEdit(symptom)}. ${evidence}Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`,
+  symptom,
+});
 
-/** The refusal `why` of a WAL, for a node that runs the `build` that has written it. */
-export const withoutBlame = (why: string, build: string): string =>
-  why.replace(
-    `${editVerdict}. ${editAdvice}`,
-    `depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The build ${build} is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
-  );
+/** That refusal, for a node that runs the `build` that has written the WAL. */
+export const withoutBlame = (symptom: string, build: string): Problem => ({
+  code: 'REPLAY_DIFFERS',
+  message: `${symptom} depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The build ${build} is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
+  symptom,
+});
+
+/** The `symptom` of `problem`, if it is such a refusal. */
+export const symptomIn = (problem: Problem): string | undefined =>
+  typeof problem === 'object' && problem.code === 'REPLAY_DIFFERS' ? problem.symptom : undefined;

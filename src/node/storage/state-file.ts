@@ -3,6 +3,7 @@
  * one may be in JSON lines. In both encodings, its last line is a digest of everything before it.
  */
 
+import { osProblem, type Problem, problemText } from '../../platform/problem.js';
 import { createHash } from 'node:crypto';
 import { type Disk, isSystemError, readInto, writeAll } from '../../host/disk.js';
 import { currentDigest } from '../../protocol/maps/content-digest.js';
@@ -220,7 +221,7 @@ const reading = (
   disk: Disk,
   path: string,
   read: (opened: OpenFile) => E.Either<string, Snapshot>,
-): E.Either<string, Snapshot> => {
+): E.Either<Problem, Snapshot> => {
   try {
     const file = disk.open(path, 'r');
     try {
@@ -239,7 +240,7 @@ const reading = (
     }
   } catch (error) {
     if (!isSystemError(error)) throw error;
-    return E.left(`it cannot be read (${error.code})`);
+    return E.left(osProblem(error, `it cannot be read (${error.code})`));
   }
 };
 
@@ -258,7 +259,7 @@ const readFront = (disk: Disk, { file, end, blocksAt }: OpenFile): Front | undef
  * Verifies a whole file without loading its maps. The result's state has only the numbers in the outer fields. The
  * digest comes first, because a damaged or foreign file may be one line that does not fit the memory.
  */
-export const readOutline = (disk: Disk, path: string): E.Either<string, Snapshot> =>
+export const readOutline = (disk: Disk, path: string): E.Either<Problem, Snapshot> =>
   reading(disk, path, (opened) => {
     const front = isIntact(disk, opened) ? readFront(disk, opened) : undefined;
     if (front === undefined) return E.left(damagedSnapshot);
@@ -277,7 +278,7 @@ export const readSnapshot = (
   allocate: Allocate = (length) => new Uint8Array(length),
   model?: unknown,
   omitted: readonly (readonly string[])[] = [],
-): E.Either<string, Snapshot> =>
+): E.Either<Problem, Snapshot> =>
   reading(disk, path, ({ file, end, digest, blocksAt }) => {
     const hash = createHash('sha256');
     const onBytes = (bytes: Uint8Array): void => void hash.update(bytes);
@@ -305,7 +306,7 @@ export const readSnapshot = (
   });
 
 /** Like `readSnapshot`, but drops each entry of a map once it is decoded. */
-export const scanSnapshot = (disk: Disk, path: string): E.Either<string, Snapshot> =>
+export const scanSnapshot = (disk: Disk, path: string): E.Either<Problem, Snapshot> =>
   readSnapshot(disk, path, undefined, undefined, [[]]);
 
 /** The writer still holds the state, so the memory may lack room for a second copy of a larger one. */
@@ -314,5 +315,5 @@ const comparedBytesMax = 16 * 2 ** 20;
 /** Why a file of `bytes` that `writeVerifiable` has just written cannot be read; `undefined` if it can. */
 export const readBackProblem = (disk: Disk, path: string, bytes: number): string | undefined => {
   const read = bytes <= comparedBytesMax ? readSnapshot(disk, path) : scanSnapshot(disk, path);
-  return E.isLeft(read) ? read.left : undefined;
+  return E.isLeft(read) ? problemText(read.left) : undefined;
 };

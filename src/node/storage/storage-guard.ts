@@ -5,6 +5,7 @@
  * finds damage, they call `setAside` and start over.
  */
 
+import { reworded, osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
@@ -34,7 +35,7 @@ import { PeerMarks } from './peer-marks.js';
 import { clearRefusal, markRefused, refusalIn } from './refusal-mark.js';
 import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
-import { type Damage, damaged, messageOf, type StorageProblem } from './storage-problem.js';
+import { type Damage, damaged, messageOf, type StorageProblem, isDamage, problemOf } from './storage-problem.js';
 import { finishTakeBack, takeBack } from './take-back.js';
 import { pinProblem } from './wal-recovery.js';
 
@@ -164,17 +165,17 @@ export class StorageGuard<T extends HostTypes> {
   }
 
   /** Replaces a damaged incarnation with a new one. A `Left` says in one sentence why the node must not start. */
-  setAside(problem: StorageProblem): E.Either<string, void> {
+  setAside(problem: StorageProblem): E.Either<Problem, void> {
     const { disk, directory, draw, wallMs } = this.#parts;
     const old = this.#identity;
-    if (typeof problem === 'string' || old === undefined || !this.#guard.mayRejoin) return E.left(messageOf(problem));
+    if (!isDamage(problem) || old === undefined || !this.#guard.mayRejoin) return E.left(problemOf(problem));
     const birth =
       old.birth ?? (problem.birth === undefined ? null : { id: problem.birth, lives: [], wire: wireVersion });
     // Without a cluster ID the new incarnation could take part in a bootstrap, and so help to found an empty cluster.
-    if (birth === null) return E.left(messageOf(problem));
+    if (birth === null) return E.left(problemOf(problem));
     return this.#attempt(() => {
       const origin = readOrigin(this.#parts, old);
-      if (E.isLeft(origin)) return E.left(messageOf({ ...problem, finding: `${problem.finding}, and ${origin.left}` }));
+      if (E.isLeft(origin)) return E.left(reworded(origin.left, (why) => messageOf({ ...problem, finding: `${problem.finding}, and ${why}` })));
       const renewed: Identity = { ...old, version: initialVersion, life: draw(), clockSinceMs: wallMs(), birth };
       const next = withVersions(renewed, versionsIn(old));
       beginSetAside(disk, directory, next);
@@ -183,12 +184,12 @@ export class StorageGuard<T extends HostTypes> {
   }
 
   /** Call it only if this incarnation has never rejoined. After a subdirectory is returned, start over. */
-  takeBack(): E.Either<string, string | undefined> {
+  takeBack(): E.Either<Problem, string | undefined> {
     return this.#attempt(() => E.right(takeBack(this.#parts.disk, this.#parts.directory)));
   }
 
   /** Opens the WAL and the mark files. Call it once, before the first step, when the store has its cluster ID. */
-  begin(kept: DurableNode<T>): E.Either<string, DurableNode<T>> {
+  begin(kept: DurableNode<T>): E.Either<Problem, DurableNode<T>> {
     const begun = kept.begin();
     if (E.isLeft(begun)) return begun;
     const { disk, directory } = this.#parts;
@@ -248,12 +249,12 @@ export class StorageGuard<T extends HostTypes> {
     return damaged(finding);
   }
 
-  #mismatch(identity: Identity): string | undefined {
+  #mismatch(identity: Identity): Problem | undefined {
     const { directory, owner, terms } = this.#parts;
     return identityMismatch(identity, directory, owner, terms) ?? pinProblem(this.#parts, identity);
   }
 
-  #finish(next: Identity, { cause, finding }: Damage): E.Either<string, void> {
+  #finish(next: Identity, { cause, finding }: Damage): E.Either<Problem, void> {
     const { disk, definition } = this.#parts;
     const mismatch = this.#mismatch(next);
     if (mismatch !== undefined) return E.left(mismatch);
@@ -270,13 +271,13 @@ export class StorageGuard<T extends HostTypes> {
   }
 
   /** Turns a failure of the disk into a message. */
-  #attempt<L, A>(work: () => E.Either<L, A>): E.Either<L | string, A> {
+  #attempt<L, A>(work: () => E.Either<L, A>): E.Either<L | Problem, A> {
     try {
       return work();
     } catch (error) {
-      if (error instanceof JournalWriteError) return E.left(error.message);
+      if (error instanceof JournalWriteError) return E.left(thrownProblem(error));
       if (!isSystemError(error)) throw error;
-      return E.left(`its data directory ${this.#parts.directory} cannot be used: ${refusalWords(error)}`);
+      return E.left(osProblem(error, `its data directory ${this.#parts.directory} cannot be used: ${refusalWords(error)}`));
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Why a node cannot use its data directory as it is. */
+import { type Problem, problemText } from '../../platform/problem.js';
 
 /** Data that was durable is gone: files are corrupt or missing, or the directory is an older copy. */
 export interface Damage {
@@ -11,14 +12,20 @@ export interface Damage {
   readonly isMissing?: boolean;
 }
 
-/** A string means that the files may be intact, but are unreadable or belong to another node or build. */
-export type StorageProblem = Damage | string;
+/** A `Problem` means that the files may be intact, but are unreadable or belong to another node or build. */
+export type StorageProblem = Damage | Problem;
+
+/** Whether durable data is gone. */
+export const isDamage = (problem: StorageProblem): problem is Damage => typeof problem === 'object' && 'finding' in problem;
 
 /** Corrupt or missing files. */
 export const damaged = (finding: string): Damage => ({ cause: 'damaged', finding });
 
 /** The one-sentence error of a node or command that cannot continue. */
-export const messageOf = (problem: StorageProblem): string =>
-  typeof problem === 'string'
+export const problemOf = (problem: StorageProblem): Problem =>
+  !isDamage(problem)
     ? problem
     : `${problem.finding}; put the node's current files back, or treat the data directory as lost (docs/guides/recover-from-disk-damage.md)`;
+
+/** `problemOf`, without a code. */
+export const messageOf = (problem: StorageProblem): string => problemText(problemOf(problem));

@@ -3,6 +3,7 @@
  * inspect the data directory of a running node.
  */
 
+import { problemText, reworded, osProblem } from '../../platform/problem.js';
 import { basename, join } from 'node:path';
 import { type Disk, isSystemError } from '../../host/disk.js';
 import {
@@ -41,7 +42,7 @@ import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, 
 import { placeFile } from './place-file.js';
 import type { Replay } from './replay.js';
 import { ReplayedMonitor } from './replayed-monitor.js';
-import { editAdvice, editIn } from './state-digests.js';
+import { blamingEdit, editIn, replayDiffers } from './state-digests.js';
 import { damagedSnapshot, readSnapshot } from './state-file.js';
 import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
 
@@ -142,7 +143,7 @@ const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>):
     return read();
   } catch (error) {
     if (!isSystemError(error)) throw error;
-    return E.left(`its data directory ${directory} cannot be read (${error.code})`);
+    return E.left(osProblem(error, `its data directory ${directory} cannot be read (${error.code})`));
   }
 };
 
@@ -295,7 +296,7 @@ const runThrough = <T extends HostTypes>(
     if (edit !== undefined) {
       firstEdit ??= `step ${record.step} in ${reader.path} ${edit}`;
       const mayGoOn = onStateChanged !== undefined || typeof record.stateDigest !== 'number';
-      if (after === undefined || !mayGoOn) return E.left(`${firstEdit}. ${editAdvice}`);
+      if (after === undefined || !mayGoOn) return E.left(replayDiffers(firstEdit));
     }
     if (E.isLeft(verdict))
       return E.left(
@@ -305,8 +306,8 @@ const runThrough = <T extends HostTypes>(
     onStep?.(verdict.right, record.step);
     for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
   }
-  if (firstEdit !== undefined && onStateChanged === undefined) return E.left(`${firstEdit}. ${editAdvice}`);
-  if (firstEdit !== undefined) onStateChanged?.(`Acknowledged data may have changed: ${firstEdit}.`);
+  if (firstEdit !== undefined && onStateChanged === undefined) return E.left(replayDiffers(firstEdit));
+  if (firstEdit !== undefined) onStateChanged?.(`Acknowledged data may have changed: ${blamingEdit(firstEdit)}.`);
   return E.right({ state, lastMs });
 };
 
@@ -436,8 +437,8 @@ const readCheckpoint = <T extends HostTypes>(
   const initial = protocol.init(replay.constants, me);
   const read = readSnapshot(disk, path, pool?.take.bind(pool), trace.strip(initial));
   if (E.isLeft(read)) {
-    const finding = `${path}: ${read.left}`;
-    return E.left(read.left === damagedSnapshot ? damaged(finding) : finding);
+    const problem = reworded(read.left, (why) => `${path}: ${why}`);
+    return E.left(read.left === damagedSnapshot ? damaged(problemText(problem)) : problem);
   }
   const head = read.right.head as MonitoredHead;
   const { nowMs, version = 1, protocolVersion = baseVersion } = head;

@@ -2,6 +2,7 @@
  * Prepares an empty node for a restored cluster. It gets the cluster's settings and origin (src/node/storage/origin.ts)
  * from a running member, so the snapshots are not needed.
  */
+import { problemText } from '../../platform/problem.js';
 import { join } from 'node:path';
 import { systemDisk } from '../../host/disk.js';
 import { digestOfSettings } from '../../node/bootstrap/constants.js';
@@ -56,7 +57,7 @@ const originOf = async <T extends HostTypes>(
   const directory = join(node.directory, `${originFile}.download`);
   const peers = group.flatMap(({ address }) => (address === me ? [] : [address]));
   const fetched = await copy.fetch(peers, directory, () =>
-    readOriginFile({ ...node, disk: systemDisk, directory }, digest),
+    E.mapLeft(problemText)(readOriginFile({ ...node, disk: systemDisk, directory }, digest)),
   );
   if (E.isRight(fetched)) return E.right({ ...fetched.right, state: fromPeer(initial, fetched.right.state) });
   const reasons = group.flatMap(({ id, address }) =>

@@ -9,10 +9,10 @@ import { isMarkedDiverged } from '../../node/storage/divergence.js';
 import { type Identity, readIdentity, versionsIn } from '../../node/storage/identity.js';
 import { replayFor } from '../../node/storage/replay.js';
 import type { ClockAtSave, SnapshotParts } from '../../node/storage/snapshot-parts.js';
-import { editAdvice } from '../../node/storage/state-digests.js';
+import { blamingEdit, symptomIn } from '../../node/storage/state-digests.js';
 import { readBackProblem, writeVerifiable } from '../../node/storage/state-file.js';
 import { readSteadily } from '../../node/storage/steady-read.js';
-import { messageOf } from '../../node/storage/storage-problem.js';
+import { messageOf, problemOf } from '../../node/storage/storage-problem.js';
 import { noteWalExtent } from '../../node/storage/wal-extent.js';
 import { headerIn, pinProblem, recoveredFrom } from '../../node/storage/wal-recovery.js';
 import { clusterIn, type SystemDefinition } from '../../refinement/definition.js';
@@ -107,7 +107,10 @@ const found = async <T extends HostTypes>(
   const machine = copied?.machine ?? machineTime();
   const gapAfter = noteWalExtent(parts, owner.life);
   const recovered = recoveredFrom(parts, owner, replay.right);
-  if (E.isLeft(recovered)) return E.left(messageOf(recovered.left).replace(editAdvice, otherCodeAdvice));
+  if (E.isLeft(recovered)) {
+    const symptom = symptomIn(problemOf(recovered.left));
+    return E.left(symptom === undefined ? messageOf(recovered.left) : `${blamingEdit(symptom)}. ${otherCodeAdvice}`);
+  }
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
   const after = readIdentity(disk, directory);
   if (E.isLeft(after)) return after;

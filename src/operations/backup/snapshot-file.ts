@@ -1,4 +1,5 @@
 /** The snapshot file: one node's state, and the metadata needed to restore it (docs/guides/backup-and-restore.md). */
+import { problemText } from '../../platform/problem.js';
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { readOutline, readSnapshot } from '../../node/storage/state-file.js';
@@ -90,7 +91,7 @@ export class StoredSnapshot implements SnapshotFile {
   /** Reads the state. `Left` is an error message. */
   load({ allocate, model, omitted }: LoadOptions): E.Either<string, unknown> {
     const read = readSnapshot(systemDisk, this.path, allocate, model, omitted);
-    if (E.isLeft(read)) return E.left(`${this.path} is not an intact snapshot: ${read.left}`);
+    if (E.isLeft(read)) return E.left(`${this.path} is not an intact snapshot: ${problemText(read.left)}`);
     if (read.right.digest === this.digest) return E.right(read.right.state);
     return E.left(`${this.path} was replaced while it was being read. Try again`);
   }
@@ -108,7 +109,7 @@ export const withState = ({ path, facts: saved, digest }: SnapshotFile, state: u
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
   const read = readOutline(systemDisk, path);
-  if (E.isLeft(read)) return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${read.left}`}`);
+  if (E.isLeft(read)) return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${problemText(read.left)}`}`);
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);

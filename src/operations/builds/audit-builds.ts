@@ -1,4 +1,5 @@
 /** The builds beside a node's audit journal. An audit replays every step, so none of them is ever deleted. */
+import { osProblem, type Problem } from '../../platform/problem.js';
 import { mkdirSync } from 'node:fs';
 import { refusalWords } from '../../host/directories.js';
 import { buildsBeside } from '../../host/journal/builds-beside.js';
@@ -13,10 +14,10 @@ export const keepForAudit = (
   node: string,
   build: Build,
   record: CodeRecord,
-): E.Either<string, void> => {
+): E.Either<Problem, void> => {
   const directory = buildsBeside(journal, node);
-  const made = E.tryCatch(() => mkdirSync(directory, { recursive: true, mode: 0o700 }), refusalWords);
-  if (E.isLeft(made)) return E.left(`${directory} cannot be created: ${made.left}`);
+  const made = E.tryCatch(() => mkdirSync(directory, { recursive: true, mode: 0o700 }), (error) => osProblem(error, `${directory} cannot be created: ${refusalWords(error)}`));
+  if (E.isLeft(made)) return made;
   // Journals are passed around, and a recording can hold secrets. An audit reads its own environment instead.
   const written = writeBuild(directory, { ...build, recording: undefined });
   const earlier = readCodeFile(directory);

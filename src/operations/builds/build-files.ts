@@ -2,6 +2,7 @@
  * The files of builds in a data directory. `build-ID.json` is a stored build, and `open-build-ID.json` describes one
  * that could not be stored. The empty file `pending-build-ID` says that the node has never executed that build.
  */
+import { osProblem, type Problem } from '../../platform/problem.js';
 import { hash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -74,7 +75,7 @@ const write = (
   format: string,
   build: object,
   replaces: string,
-): E.Either<string, void> =>
+): E.Either<Problem, void> =>
   E.tryCatch(
     () => {
       const bytes = Buffer.from(JSON.stringify(build));
@@ -85,17 +86,17 @@ const write = (
       rmSync(replaces, { force: true });
       systemDisk.syncFolder(directory);
     },
-    (error) => `${path} cannot be written: ${refusalWords(error)}`,
+    (error) => osProblem(error, `${path} cannot be written: ${refusalWords(error)}`),
   );
 
 /** Stores a build durably. The recording of an earlier start is replaced. `Left`: one sentence. */
-export const writeBuild = (directory: string, build: Build): E.Either<string, void> => {
+export const writeBuild = (directory: string, build: Build): E.Either<Problem, void> => {
   const id = buildId(build);
   return write(directory, buildPath(directory, id), 'ironkeel-build', build, openPath(directory, id));
 };
 
 /** `Left`: one sentence. */
-export const writeOpenBuild = (directory: string, open: OpenBuild): E.Either<string, void> =>
+export const writeOpenBuild = (directory: string, open: OpenBuild): E.Either<Problem, void> =>
   write(directory, openPath(directory, open.id), 'ironkeel-open-build', open, buildPath(directory, open.id));
 
 export const isPending = (directory: string, id: number): boolean => existsSync(pendingPath(directory, id));
@@ -107,11 +108,11 @@ export const markPending = (directory: string, id: number, isSet: boolean): void
 };
 
 /** Deletes the files of the builds that are not `needed`, and any unfinished ones. `Left`: one sentence. */
-export const removeOtherBuilds = (directory: string, needed: ReadonlySet<number>): E.Either<string, void> =>
+export const removeOtherBuilds = (directory: string, needed: ReadonlySet<number>): E.Either<Problem, void> =>
   E.tryCatch(
     () => {
       for (const [name, id] of filesIn(directory))
         if (!needed.has(id) || name.endsWith('.draft')) rmSync(join(directory, name), { force: true });
     },
-    (error) => `an unused build in ${directory} cannot be deleted: ${refusalWords(error)}`,
+    (error) => osProblem(error, `an unused build in ${directory} cannot be deleted: ${refusalWords(error)}`),
   );

@@ -3,6 +3,7 @@
  * which the cluster was restored, or its initial administrators. The node cannot wait for these before its first start,
  * because the members may answer it only after `member add`, which needs a running node.
  */
+import { osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { JournalWriteError } from '../../host/journal/index.js';
@@ -18,7 +19,7 @@ import { restoreFromPeers } from '../backup/restore-from-peers.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { type RealNode, startRealNode } from './real-node.js';
 import type { WithMembers } from './rejoin-check.js';
-import type { ServeOptions } from './serve-options.js';
+import { type ServeOptions, reportedProblem } from './serve-options.js';
 
 /** The dependencies of a `NodeLauncher`. */
 export interface LauncherParts<T extends HostTypes> {
@@ -76,7 +77,9 @@ export class NodeLauncher<T extends HostTypes> {
   }
 
   async #relaunch(real: RealNode<T>, refuse: () => void): Promise<void> {
-    const { dataDir, autoJoin, onFolderFault: fail = refuse } = this.#parts.options;
+    const { options } = this.#parts;
+    const { dataDir, autoJoin, onFolderFault = refuse } = options;
+    const fail = (problem: Problem): void => onFolderFault(reportedProblem(options, problem));
     try {
       const correction = await this.#correctionOf(real);
       if (real.node.isStopped) return;
@@ -86,9 +89,9 @@ export class NodeLauncher<T extends HostTypes> {
       if (dataDir !== undefined && autoJoin === true) markJoining({ disk: systemDisk, directory: dataDir });
       if (dataDir !== undefined) correction.right(dataDir);
     } catch (error) {
-      if (error instanceof JournalWriteError) return fail(error.message);
+      if (error instanceof JournalWriteError) return fail(thrownProblem(error));
       if (!isSystemError(error)) throw error;
-      return fail(`its data directory ${dataDir} cannot be written: ${refusalWords(error)}`);
+      return fail(osProblem(error, `its data directory ${dataDir} cannot be written: ${refusalWords(error)}`));
     }
     await real.close();
     const started = await this.launch();
@@ -98,7 +101,7 @@ export class NodeLauncher<T extends HostTypes> {
   }
 
   /** The change of the data directory after which the cluster may accept the node; `undefined` if there is none. */
-  async #correctionOf(real: RealNode<T>): Promise<E.Either<string, (directory: string) => void> | undefined> {
+  async #correctionOf(real: RealNode<T>): Promise<E.Either<Problem, (directory: string) => void> | undefined> {
     const { definition, snapshots, options } = this.#parts;
     const { node, access, transport, addServer } = real;
     if (await access.findsOtherInitial()) return E.right((directory) => access.store(directory));

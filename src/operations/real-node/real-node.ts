@@ -1,5 +1,6 @@
 /** Starts a `Node` on this machine: its UDP socket, file system, clocks and random numbers. */
 
+import { reworded, isResourceFault, type Problem } from '../../platform/problem.js';
 import { randomInt } from 'node:crypto';
 import { directoryProblem, restrictToOwner } from '../../host/directories.js';
 import { type Disk, overwriteFile, systemDisk } from '../../host/disk.js';
@@ -62,7 +63,7 @@ import { runtimeParameterTable } from '../config/runtime-parameters.js';
 import type { ProcessLimiter } from '../limiter/process-limiter.js';
 import { diskQuotaOf, retentionDefaults } from './disk-quota.js';
 import { bootstrapProblem, rejoinProblem, type WithMembers } from './rejoin-check.js';
-import { InitViolation, type ServeOptions } from './serve-options.js';
+import { InitViolation, type ServeOptions, reportedProblem } from './serve-options.js';
 
 /**
  * How long a removed member of a group keeps running. A leader's last append may still wait for its disk, or be lost.
@@ -96,7 +97,7 @@ interface Request<T extends HostTypes> {
 
 /** Settles the start of a node. `resolve` takes the reason why it cannot start, if there is one. */
 interface Outcome {
-  readonly resolve: (problem: string | undefined) => void;
+  readonly resolve: (problem: Problem | undefined) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -210,6 +211,9 @@ const openSocket = <T extends HostTypes>(
     targetFor: access.targetFor,
     openerOf: definition.openerOf,
     onOtherBuild: options.onOtherBuild,
+    onBindError: (code) => {
+      if (isResourceFault({ code })) options.onProblem?.('RESOURCE_FAULT');
+    },
     ...(options.dgram && { dgram: options.dgram }),
   });
 };
@@ -275,7 +279,7 @@ const guardFor = async <T extends HostTypes>(
   request: Request<T> & Pick<RealNode<T>, 'constants'>,
   judge: NodeJudge<T>,
   transport: Transport<T['message']>,
-  onLateObjection: (why: string) => void,
+  onLateObjection: (why: Problem) => void,
 ): Promise<CodeGuard<T> | undefined> => {
   const { userCode } = request.definition;
   if (userCode === undefined || (userCode.machineOf && !userCode.machineOf(judge.constants))) return undefined;
@@ -355,7 +359,7 @@ const storageIn = <T extends HostTypes>(
     onOpened: () => restrictToOwner(directory),
     writeProblem: () => {
       const problem = directoryProblem(directory);
-      return problem && `its data directory ${directory} cannot be written: ${problem}`;
+      return problem && reworded(problem, (why) => `its data directory ${directory} cannot be written: ${why}`);
     },
   };
 };
@@ -379,7 +383,7 @@ const listenerFor = <T extends HostTypes>(
       outcome.resolve(undefined);
     },
     onCannotStart: (why) => {
-      if (hasRecovered) setImmediate(options.onFolderFault ?? asRefusal, why);
+      if (hasRecovered) setImmediate(options.onFolderFault ?? asRefusal, reportedProblem(options, why));
       else outcome.resolve(why);
     },
     onRefusing: (refused) => {
@@ -541,7 +545,7 @@ export const startRealNode = async <T extends HostTypes>(
     if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
       const started = () => E.right({ node: made, constants, transport, access, addServer, close });
-      const refused = (why: string) => E.left(guard?.explain(why) ?? why);
+      const refused = (why: Problem) => E.left(reportedProblem(options, guard?.explain(why) ?? why));
       const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : refused(why)), reject };
       const setup = { definition, cluster, terms, judge, allowsUnderstudy: options.understudy === true };
       const environment = { ...environmentOn(transport, control, request, guard), limiter };

@@ -1,5 +1,6 @@
 /** The options and callbacks of a node that `serve` runs. */
 
+import { type ProblemCode, problemText, type Problem } from '../../platform/problem.js';
 import type * as dgram from 'node:dgram';
 import type { NameOptions } from '../../network/names/options.js';
 import type { Refusal } from '../../node/bootstrap/host.js';
@@ -47,6 +48,8 @@ export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
    * By default the error goes to `onRefused`, like a later disk failure.
    */
   readonly onFolderFault?: (why: string) => void;
+  /** Gets the code of the reason why the node cannot start, if it has one, before the reason itself is reported. */
+  readonly onProblem?: (code: ProblemCode) => void;
   /** The node was removed from its group, or with its group. `onLeft` follows a few seconds later. */
   readonly onRemovedFromGroup?: () => void;
   /** Present if the node would found its cluster, and may do so only with this consent. */
@@ -87,3 +90,9 @@ export class InitViolation extends Error {
     this.violation = violation;
   }
 }
+
+/** Passes the code of `problem` to `onProblem`, and returns its sentence. */
+export const reportedProblem = ({ onProblem }: Pick<ServeOptions, 'onProblem'>, problem: Problem): string => {
+  if (typeof problem === 'object') onProblem?.(problem.code);
+  return problemText(problem);
+};

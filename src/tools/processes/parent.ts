@@ -1,5 +1,6 @@
 /** The IPC channel on which a node reports its readiness and counters to its parent process. */
 
+import { type ProblemCode } from '../../platform/problem.js';
 import type { NodeStats } from '../../operations/real-node/serve.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
@@ -7,6 +8,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 export type NodeMessage =
   | { readonly tag: 'ready'; readonly node: string; readonly address: EndPoint }
   | { readonly tag: 'stats'; readonly stats: NodeStats }
+  | { readonly tag: 'cannotStart'; readonly code: ProblemCode }
   /** The last message: the node has closed its socket. */
   | { readonly tag: 'stopped'; readonly stats: NodeStats | undefined };
 
@@ -43,6 +45,11 @@ export class Parent {
   /** Reports that the node is ready. */
   ready(node: string, address: EndPoint): void {
     this.#send({ tag: 'ready', node, address });
+  }
+
+  /** Reports the code of the problem for which the node is about to exit. */
+  cannotStart(code: ProblemCode): void {
+    this.#send({ tag: 'cannotStart', code });
   }
 
   /** Sends the final counters and disconnects, so that the channel no longer keeps the process alive. */

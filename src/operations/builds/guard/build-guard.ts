@@ -1,4 +1,5 @@
 /** A starting node's decisions about its service's builds: whether the configured one can be stored, and may run. */
+import { type Problem } from '../../../platform/problem.js';
 import { Probe } from '../../../protocol/purity/ambient.js';
 import { E } from '../../../spec/prelude.js';
 import { keepForAudit } from '../audit-builds.js';
@@ -141,7 +142,7 @@ export class BuildGuard {
   }
 
   /** Stores the configured build under each ID that the node needs it by. `Left`: one sentence. */
-  store(): E.Either<string, void> {
+  store(): E.Either<Problem, void> {
     const { configured, deployment } = this.#service;
     const directory = this.#directory;
     const wasKnown = storedBuilds(directory).includes(configured.id) && !isPending(directory, configured.id);
@@ -165,7 +166,7 @@ export class BuildGuard {
   }
 
   /** Copies the configured build beside an audit journal. `Left`: one sentence. */
-  storeForAudit(journal: string, node: string, record: CodeRecord): E.Either<string, void> {
+  storeForAudit(journal: string, node: string, record: CodeRecord): E.Either<Problem, void> {
     const builds = E.isLeft(this.#recorded)
       ? []
       : this.#ids.map(([, isFormer]) => this.#as(this.#origin.source, isFormer));

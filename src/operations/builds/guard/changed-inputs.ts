@@ -2,6 +2,7 @@
  * Lets a changed file or variable wait for a switch, like an edit (docs/adr/0060-stored-builds.md). The earlier
  * recording becomes a stored build with an ID of its own, which stands in for the active one on this node only.
  */
+import { problemText } from '../../../platform/problem.js';
 import { hash } from 'node:crypto';
 import { dirname, relative, resolve } from 'node:path';
 import { E } from '../../../spec/prelude.js';
@@ -46,7 +47,7 @@ export const keepEarlier = async (
   const id = buildId(build);
   if (!stored.has(id)) {
     const written = writeBuild(directory, build);
-    if (E.isLeft(written)) return written;
+    if (E.isLeft(written)) return E.left(problemText(written.left));
     deployment.unloaded.add(id);
     await store?.loadPending(id);
   }

@@ -1,5 +1,6 @@
 /** The file `code.json`, which describes the code that wrote a data directory. */
 
+import { osProblem, type Problem } from '../../../platform/problem.js';
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +48,7 @@ export const readCodeFile = (directory: string): E.Either<string, CodeRecord | u
 };
 
 /** Replaces the file durably. `Left`: one sentence. */
-export const writeCodeFile = (directory: string, record: CodeRecord): E.Either<string, void> => {
+export const writeCodeFile = (directory: string, record: CodeRecord): E.Either<Problem, void> => {
   const path = join(directory, fileName);
   const text = JSON.stringify({ format: 'ironkeel-code', version, record, digest: digestOf(record) });
   return E.tryCatch(
@@ -56,6 +57,6 @@ export const writeCodeFile = (directory: string, record: CodeRecord): E.Either<s
       renameSync(`${path}.draft`, path);
       systemDisk.syncFolder(directory);
     },
-    (error) => `${path} cannot be written: ${refusalWords(error)}`,
+    (error) => osProblem(error, `${path} cannot be written: ${refusalWords(error)}`),
   );
 };

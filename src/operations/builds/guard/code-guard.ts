@@ -3,6 +3,7 @@
  * switch. Otherwise it would run at once, and is refused if it behaves differently from the cluster's.
  */
 
+import { type Problem } from '../../../platform/problem.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemDisk } from '../../../host/disk.js';
 import type { JournalHeader } from '../../../host/journal/index.js';
@@ -14,7 +15,7 @@ import { requestStackSlots } from '../../../node/request-screen.js';
 import { consentTo } from '../../../node/service-rollout.js';
 import { divergenceIn } from '../../../node/storage/divergence.js';
 import { hasIdentity } from '../../../node/storage/identity.js';
-import { editAdvice, withoutBlame } from '../../../node/storage/state-digests.js';
+import { replayDiffers, symptomIn, withoutBlame } from '../../../node/storage/state-digests.js';
 import { type ClusterDescription, clusterIn, type SystemDefinition } from '../../../refinement/definition.js';
 import { buildsVersion, type PeerFinding, recordingVersion } from '../../../refinement/service-control.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -48,7 +49,7 @@ interface GuardParts<T extends HostTypes> {
   /** The user's part of the node's current state. */
   readonly userState: () => unknown;
   /** Stops the node, after a peer that was silent at the start has turned out to run other code. */
-  readonly onLateObjection: (why: string) => void;
+  readonly onLateObjection: (why: Problem) => void;
 }
 
 /** A running node's reply to a starting node's query about its code. */
@@ -80,7 +81,10 @@ const switchPollMs = 200;
 /** How often a joining node asks the members before it goes on without their description. */
 const joinQueriesMax = 25;
 
-const override = 'To override this check, use --accept-changed-code';
+const overridable = (why: string): Problem => ({
+  code: 'CHANGED_CODE',
+  message: `${why}. To override this check, use --accept-changed-code`,
+});
 
 /** A peer's record, with the samples of the recording that it runs. */
 const activeRecord = ({ record, inputs }: Description): CodeRecord => {
@@ -188,7 +192,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return header;
   }
 
-  admit(isAlone: boolean, lastStep: number): E.Either<string, void> {
+  admit(isAlone: boolean, lastStep: number): E.Either<Problem, void> {
     const record = this.#stored ?? this.#inherited;
     const [service, active] = [this.#service, this.#active];
     const own = record && { record, activeVersion: this.#activeVersion, active, origin: 'wrote its data directory' };
@@ -209,15 +213,17 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const doubt = active && !mayChange && !isForced && this.#builds?.objection(active);
     // Samples only show that an edit would take effect at once. An open build's reason says why it would.
     const isOpen = active && service?.store?.open.has(service.deployment.executing(active));
-    if (doubt && (isOpen || objection === undefined)) return E.left(`${doubt}. ${override}`);
+    if (doubt && (isOpen || objection === undefined)) return E.left(overridable(doubt));
     if (objection !== undefined) return E.left(objection);
     this.#record = this.#code.record([record, this.#peer?.record].filter((one) => one !== undefined));
     return E.right(undefined);
   }
 
   /** Adds what the samples show to the refusal of a WAL, which cannot name a request that no longer parses. */
-  explain(why: string): string {
-    const change = this.#stored && why.includes(editAdvice) ? this.#code.changeFrom(this.#stored, 0) : undefined;
+  explain(why: Problem): Problem {
+    const symptom = symptomIn(why);
+    if (symptom === undefined) return why;
+    const change = this.#stored && this.#code.changeFrom(this.#stored, 0);
     const input = this.#builds?.changes[0];
     const unloadable = [...(this.#service?.store?.open.values() ?? [])].find(({ text }) => text === '');
     const found =
@@ -227,7 +233,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const evidence = found + (this.#stored ? runtimeAdvice(this.#stored) : '');
     const id = this.#service?.configured.id ?? unstoredBuild;
     const isUnchanged = evidence === '' && id !== unstoredBuild && this.#stored?.deployment?.recent.at(-1) === id;
-    return isUnchanged ? withoutBlame(why, buildName(id)) : why.replace(editAdvice, () => evidence + editAdvice);
+    return isUnchanged ? withoutBlame(symptom, buildName(id)) : replayDiffers(symptom, evidence);
   }
 
   /** The members may have been down or starting during `prepare`, or have ignored this node until `member add`. */
@@ -237,7 +243,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     else void this.#reviewMembers(service).then(join);
   }
 
-  commit(): E.Either<string, void> {
+  commit(): E.Either<Problem, void> {
     const [{ dataDir, journal, me }, service] = [this.#parts.options, this.#service];
     const requests = service?.hasRetired ? this.#record?.requests : this.#code.requests;
     this.#layout = packed(withFirstVersion(requests ?? {}, service?.firstVersion));
@@ -461,7 +467,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return !isOtherMajor(record) && (isUpgrade || this.#code.maySampleDifferently(record));
   }
 
-  #objectionToPeer(peer: PeerReference): string | undefined {
+  #objectionToPeer(peer: PeerReference): Problem | undefined {
     const [service, { active, record }] = [this.#service, peer];
     const unnamed = this.#unnamedBuildOf(peer);
     if (unnamed !== undefined)
@@ -474,7 +480,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     return missingCode(() => service.definitionFor(active)) ?? this.#objectionTo(peer, false);
   }
 
-  #objectionTo(reference: Reference, mayChange: boolean): string | undefined {
+  #objectionTo(reference: Reference, mayChange: boolean): Problem | undefined {
     const { record, activeVersion, origin } = reference;
     const { acceptChangedCode, onCodeChanged, onCodeUnchecked } = this.#parts.options;
     const change = this.#code.changeFrom(record, activeVersion);
@@ -489,7 +495,7 @@ export class CodeGuard<T extends HostTypes> implements CodeCheck {
     const input = this.#builds?.changes[0];
     const advice = (input === undefined ? '' : `Since the last start, ${input} has changed. `) + change.advice;
     if (acceptChangedCode !== true && (change.misleadsClients || !mayChange))
-      return `its ${finding}. ${advice}. ${override}`;
+      return overridable(`its ${finding}. ${advice}`);
     onCodeChanged?.(`The node's ${finding}.`);
     return undefined;
   }
