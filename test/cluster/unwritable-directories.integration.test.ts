@@ -72,6 +72,14 @@ describe('a command that cannot write into its directory', () => {
 
   it('exits at once with one sentence if the path is a file', () => ended(bench.file('file', '')));
 
+  it('does not take a path that names an error code for a full disk', async () => {
+    const [config, path] = [await bench.cluster(1), join(bench.file('old (ENOSPC)', ''), 'data')];
+    for (const command of [['init'], ['serve', '--node', 'a', '--trace-dir', bench.folder]]) {
+      const { code, stderr } = await bench.run(...command, '--config', config, '--data-dir', path);
+      expect([code, stderr]).toEqual([2, expect.stringContaining('old (ENOSPC)')]);
+    }
+  });
+
   it.runIf(hasProc)('exits at once with one sentence if the file system cannot create files', () =>
     ended('/proc/ironkeel'),
   );

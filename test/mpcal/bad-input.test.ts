@@ -1,4 +1,8 @@
 /** Requests of the wrong type, and deployment sections that YAML reads differently from their authors. */
+import { E } from '../../src/spec/prelude.js';
+import { S, service } from '../../src/index.js';
+import { raft } from '../../systems/raft/transformer.js';
+import { operationsOf } from '../../src/cluster/registry/operations.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseYaml } from '../../src/platform/text/yaml.js';
 import { resultIn } from '../../src/tla/mpcal/clients.js';
@@ -11,7 +15,7 @@ const adding = 'r := requests; n := n + r.amount; replies := n;';
 const typed = 'add: { arguments: [amount], types: { amount: Nat } }';
 
 /** The text `more` starts in line 6 of the configuration. */
-const counter = (body: string, requests: string, more = '') =>
+const counter = (body: string, requests: string, more = '', file?: string) =>
   systemWith(
     `---- MODULE spec ----
 EXTENDS Naturals, Sequences
@@ -28,6 +32,7 @@ Limit == 9
   resources: { requests: input, replies: output }
   clients: { sessions: node, requests: { ${requests} } }
 ${more}`,
+    file,
   );
 
 describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner) => {
@@ -148,6 +153,19 @@ describe.each([
   ])('does not hide the failure of %s', async (work, words) => {
     await expect(resultsOf(work, 'use x')).rejects.toThrow(words);
   });
+
+  it("names no cause from another line, even if the file's name resembles a line number", async () => {
+    const loading = counter(adding, typed, `${constant('007')}\n  unknownKey: 1`, 'at-12:30:00.yaml');
+    await expect(loading).rejects.toThrow(/^[^\n]*unknownKey: unknown key[^\n]*$/);
+  });
+});
+
+it("only a deployed spec's BAD_REQUEST is a bad argument, and a service's is a refusal", async () => {
+  const ask = async () => E.right({ error: 'BAD_REQUEST: no amount' });
+  const failureFrom = async (system) => (await (await operationsOf(system)).add.run({ ask, args: ['1'] })).failure;
+  const bank = service({ name: 'bank', init: 0, requests: { add: { args: { n: S.nat }, apply: (n) => [n, 'ok'] } } });
+  expect(await failureFrom(await counter(adding, typed))).toMatchObject({ tag: 'BadArgument', known: 'not executed' });
+  expect(await failureFrom(raft(bank))).toMatchObject({ tag: 'Refused' });
 });
 
 it('the judge refuses a host that rejects a valid request', async () => {
@@ -203,6 +221,19 @@ describe('a deployment section', () => {
   ])('names the cause of the error in %s', async (more, words) => {
     await expect(counter(adding, typed, more).then((system) => constantsOf(system, 1))).rejects.toThrow(words);
   });
+
+  it("names no cause from another line, even if the file's name resembles a line number", async () => {
+    const loading = counter(adding, typed, `${constant('007')}\n  unknownKey: 1`, 'at-12:30:00.yaml');
+    await expect(loading).rejects.toThrow(/^[^\n]*unknownKey: unknown key[^\n]*$/);
+  });
+});
+
+it("only a deployed spec's BAD_REQUEST is a bad argument, and a service's is a refusal", async () => {
+  const ask = async () => E.right({ error: 'BAD_REQUEST: no amount' });
+  const failureFrom = async (system) => (await (await operationsOf(system)).add.run({ ask, args: ['1'] })).failure;
+  const bank = service({ name: 'bank', init: 0, requests: { add: { args: { n: S.nat }, apply: (n) => [n, 'ok'] } } });
+  expect(await failureFrom(await counter(adding, typed))).toMatchObject({ tag: 'BadArgument', known: 'not executed' });
+  expect(await failureFrom(raft(bank))).toMatchObject({ tag: 'Refused' });
 });
 
 it.each([

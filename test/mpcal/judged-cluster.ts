@@ -23,11 +23,11 @@ export const addressesOf = (count: number): EndPoint[] =>
   Array.from({ length: count }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
 
 /** Writes `spec` and a configuration with this deployment section, and loads them. */
-export const systemWith = (spec: string, deployment: string): Promise<TypedSystem<NodeTypes>> => {
+export const systemWith = (spec: string, deployment: string, file = 'cluster.yaml'): Promise<TypedSystem<NodeTypes>> => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-mpcal-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'spec.tla'), spec);
-  return deployedSystem(join(directory, 'cluster.yaml'), `system: ./spec.tla\n${deployment}`);
+  return deployedSystem(join(directory, file), `system: ./spec.tla\n${deployment}`);
 };
 
 const relayFile = (name: string): string => readFileSync(new URL(`relay/${name}`, import.meta.url), 'utf8');

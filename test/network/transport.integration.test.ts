@@ -129,7 +129,9 @@ describe('the transport over loopback UDP', () => {
 
   test('refuses a port in use with one sentence that names it', async () => {
     const a = await opened();
-    const second = await tryOpen({ bind: a.me });
+    const codes: string[] = [];
+    const second = await tryOpen({ bind: a.me, onBindError: (code) => codes.push(code) });
+    expect(codes).toEqual(['EADDRINUSE']);
     expect(second).toEqual(E.left(`${a.me} is in use: stop the program that uses it, or choose another port`));
     await a.close();
     expect((await opened({ bind: a.me })).me).toBe(a.me);
