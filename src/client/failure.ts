@@ -106,6 +106,5 @@ export const timeoutProblem = (timeoutMs: number): string | undefined =>
 export const sessionExpired: SessionExpired = {
   tag: 'SessionExpired',
   known: 'unknown',
-  message:
-    `SESSION_EXPIRED: the session expired before a reply arrived; the request will not be executed from now on, but ${unknownOutcome('it already was')}`,
+  message: `SESSION_EXPIRED: the session expired before a reply arrived; the request will not be executed from now on, but ${unknownOutcome('it already was')}`,
 };

@@ -3,7 +3,6 @@
  * includes host code, which a node does not need in order to run the protocol directly.
  */
 
-import { type BadArgument, type SessionExpired } from '../client/failure.js';
 import type { AuditedSystem, Audits } from '../checks/audit/index.js';
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
@@ -11,6 +10,7 @@ import type { Simulation } from '../checks/simulator/campaign/simulation.js';
 import type { Claims, SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import type { Steering } from '../checks/simulator/steering.js';
 import type { SimulationOptions } from '../checks/simulator/system-options.js';
+import type { BadArgument, SessionExpired } from '../client/failure.js';
 import type { ActionRecord } from '../host/action-record.js';
 import type { Codec } from '../network/codec/codec.js';
 import type { GroupMessage } from '../network/codec/group-schema.js';

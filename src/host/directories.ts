@@ -1,5 +1,5 @@
 /** Creates and checks the directories that a node writes to. */
-import { osProblem, type Problem } from '../platform/problem.js';
+
 import {
   chmodSync,
   closeSync,
@@ -12,6 +12,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { osProblem, type Problem } from '../platform/problem.js';
 
 const known: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full',

@@ -1,8 +1,9 @@
 /** The journal that a node of `serve` writes for audits, if it was asked to (docs/audit.md). */
-import { osProblem, type Problem } from '../platform/problem.js';
+
 import { JournalWriteError, JournalWriter, type Recovery } from '../host/journal/index.js';
 import type { ReleaseGate } from '../host/main-loop.js';
 import type { StepRecord } from '../host/step/step-io.js';
+import { osProblem, type Problem } from '../platform/problem.js';
 import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';

@@ -1,9 +1,9 @@
 /** The clock of a node that has a data directory (docs/clocks.md). */
 
-import { osProblem, type Problem } from '../platform/problem.js';
 import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError } from '../host/disk.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
+import { osProblem, type Problem } from '../platform/problem.js';
 import { E } from '../spec/prelude.js';
 import { readClockAnchor, writeClockAnchor } from './clock-file.js';
 import type { Machine } from './machine.js';
@@ -39,7 +39,14 @@ export class DurableClock {
   /** Call it once, before the first step. Returns `Left` with the reason if the anchor cannot be read or written. */
   start(): E.Either<Problem, LoopTime> {
     const { machine, disk, directory, life, recovered } = this.#parts;
-    const read = E.tryCatch(() => readClockAnchor(disk, directory, life), (error) => osProblem(error, `${clockFileName} in ${directory} cannot be read: ${refusalWords(error)}. If that persists, check the date and delete the file`));
+    const read = E.tryCatch(
+      () => readClockAnchor(disk, directory, life),
+      (error) =>
+        osProblem(
+          error,
+          `${clockFileName} in ${directory} cannot be read: ${refusalWords(error)}. If that persists, check the date and delete the file`,
+        ),
+    );
     if (E.isLeft(read)) return read;
     const stored = { ...recovered, anchor: read.right };
     const { nowMs, anchor } = resumeClock(stored, machine.read(), machine.random);

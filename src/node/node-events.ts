@@ -1,6 +1,6 @@
 /** The events that a node reports to the program that runs it. */
 
-import { type Problem } from '../platform/problem.js';
+import type { Problem } from '../platform/problem.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Refusal } from './bootstrap/host.js';

@@ -25,7 +25,16 @@ export const problemText = (problem: Problem): string => (typeof problem === 'st
 export const reworded = (problem: Problem, words: (message: string) => string): Problem =>
   typeof problem === 'string' ? words(problem) : { ...problem, message: words(problem.message) };
 
-const resourceCodes: readonly unknown[] = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'EMFILE', 'ENFILE', 'ENOMEM', 'RESOURCE_FAULT'];
+const resourceCodes: readonly unknown[] = [
+  'ENOSPC',
+  'EDQUOT',
+  'EFBIG',
+  'EIO',
+  'EMFILE',
+  'ENFILE',
+  'ENOMEM',
+  'RESOURCE_FAULT',
+];
 
 /** Bounds the walk, because a chain of causes may be cyclic. */
 const causesMax = 8;

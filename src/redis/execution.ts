@@ -4,7 +4,18 @@ import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
 import { ShardedSession } from './sharded/session.js';
 import { replyBytes } from './slots.js';
-import { type Condition, metLimit, partlyFailed, type RespStore, type StoreFailure, type StoreSession, type StoreSettlement, type StoreSettlements, storeIsFull, isOutage } from './store.js';
+import {
+  type Condition,
+  isOutage,
+  metLimit,
+  partlyFailed,
+  type RespStore,
+  type StoreFailure,
+  type StoreSession,
+  type StoreSettlement,
+  type StoreSettlements,
+  storeIsFull,
+} from './store.js';
 
 /** The store, session and limits for executing plans. */
 export interface ExecutionIo {

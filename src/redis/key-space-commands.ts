@@ -1,6 +1,5 @@
 /** Commands on the whole key space, and WATCH. They make their own requests to the store. */
 
-import { isOutage } from './store.js';
 import { Budget } from '../key-value/budget.js';
 import { bytesOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
@@ -13,6 +12,7 @@ import { keysAtOnce, listKeys, storeSize } from './key-space.js';
 import { watchKeys } from './observe.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import { partBytes } from './slots.js';
+import { isOutage } from './store.js';
 
 const failed = (why: string): Reply => errorReply(isOutage(why) ? why : `ERR ${why}`);
 

@@ -1,10 +1,11 @@
 /** The gateway's listening socket and its connections. */
-import { osProblem, type Problem } from '../platform/problem.js';
+
 import { createServer, type Server, type Socket } from 'node:net';
 import type { GatewayAddress } from '../network/ports/address.js';
 import { ClientMemory } from '../network/ports/memory/client-memory.js';
 import type { StartupHold } from '../network/ports/startup-hold.js';
 import type { Handshake } from '../network/ports/tls.js';
+import { osProblem, type Problem } from '../platform/problem.js';
 import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { Backing, type Relaxations } from './backing.js';
@@ -82,7 +83,10 @@ const listenAdvice: Readonly<Record<string, string>> = {
 };
 
 const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException): Problem =>
-  osProblem({ code }, `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`);
+  osProblem(
+    { code },
+    `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`,
+  );
 
 /** A TCP port, taken before there is a store: until then, commands that need one are answered with `LOADING`. */
 export class RespPort {

@@ -1,8 +1,9 @@
 /** The interface between a Redis gateway and its store. */
-import { unknownOutcome } from '../platform/unknown-outcome.js';
+
 import { overBudgetError } from '../key-value/budget.js';
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { ExpectedVersion } from '../key-value/versions.js';
+import { unknownOutcome } from '../platform/unknown-outcome.js';
 
 /** A failed request. Unless `known` rules it out, it may have taken effect. */
 export interface StoreFailure {

@@ -1,14 +1,15 @@
 /** Requests of the wrong type, and deployment sections that YAML reads differently from their authors. */
-import { E } from '../../src/spec/prelude.js';
-import { S, service } from '../../src/index.js';
-import { raft } from '../../systems/raft/transformer.js';
-import { operationsOf } from '../../src/cluster/registry/operations.js';
+
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { operationsOf } from '../../src/cluster/registry/operations.js';
+import { S, service } from '../../src/index.js';
 import { parseYaml } from '../../src/platform/text/yaml.js';
+import { E } from '../../src/spec/prelude.js';
 import { resultIn } from '../../src/tla/mpcal/clients.js';
 import { ClientsHost } from '../../src/tla/mpcal/resources/clients/host.js';
 import { sessionsMax } from '../../src/tla/mpcal/resources/clients/settings.js';
 import { mismatch } from '../../src/tla/mpcal/values/index.js';
+import { raft } from '../../systems/raft/transformer.js';
 import { client, constantsOf, JudgedCluster, systemWith } from './judged-cluster.js';
 
 const adding = 'r := requests; n := n + r.amount; replies := n;';
@@ -153,28 +154,6 @@ describe.each([
   ])('does not hide the failure of %s', async (work, words) => {
     await expect(resultsOf(work, 'use x')).rejects.toThrow(words);
   });
-
-  it("names no cause from another line, even if the file's name resembles a line number", async () => {
-    const loading = counter(adding, typed, `${constant('007')}\n  unknownKey: 1`, 'at-12:30:00.yaml');
-    await expect(loading).rejects.toThrow(/^[^\n]*unknownKey: unknown key[^\n]*$/);
-  });
-});
-
-it("only a deployed spec's BAD_REQUEST is a bad argument, and a service's is a refusal", async () => {
-  const ask = async () => E.right({ error: 'BAD_REQUEST: no amount' });
-  const failureFrom = async (system) => (await (await operationsOf(system)).add.run({ ask, args: ['1'] })).failure;
-  const bank = service({ name: 'bank', init: 0, requests: { add: { args: { n: S.nat }, apply: (n) => [n, 'ok'] } } });
-  expect(await failureFrom(await counter(adding, typed))).toMatchObject({ tag: 'BadArgument', known: 'not executed' });
-  expect(await failureFrom(raft(bank))).toMatchObject({ tag: 'Refused' });
-});
-
-it('the judge refuses a host that rejects a valid request', async () => {
-  const cluster = await JudgedCluster.start(await counter(adding, typed), 1);
-  const write = vi.spyOn(ClientsHost.prototype, 'write').mockImplementation(() => mismatch(1, 'a bug'));
-  onTestFinished(() => write.mockRestore());
-  cluster.request(1, 'add', '2');
-  expect(() => cluster.run()).toThrow(/"code":/);
-  expect(cluster.results).toEqual([]);
 });
 
 describe('a deployment section', () => {

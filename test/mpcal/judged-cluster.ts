@@ -23,7 +23,11 @@ export const addressesOf = (count: number): EndPoint[] =>
   Array.from({ length: count }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
 
 /** Writes `spec` and a configuration with this deployment section, and loads them. */
-export const systemWith = (spec: string, deployment: string, file = 'cluster.yaml'): Promise<TypedSystem<NodeTypes>> => {
+export const systemWith = (
+  spec: string,
+  deployment: string,
+  file = 'cluster.yaml',
+): Promise<TypedSystem<NodeTypes>> => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-mpcal-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'spec.tla'), spec);

@@ -1,14 +1,15 @@
 /** The search of a service's own logic finds what the fixed trial misses. */
-import { thrown } from '../../src/host/main-loop.js';
-import { BrokenRule } from '../../src/spec/stop-node.js';
+
 import { expect, it } from 'vitest';
 import jobs from '../../examples/jobs/jobs-v2.js';
+import { thrown } from '../../src/host/main-loop.js';
 import { PersistentMap, S, service } from '../../src/index.js';
 import type { AnyService } from '../../src/services/api.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { searchService, upTo } from '../../src/services/search.js';
 import { trialOf } from '../../src/services/trial.js';
 import { E } from '../../src/spec/prelude.js';
+import { BrokenRule } from '../../src/spec/stop-node.js';
 import { violationHeadline } from '../../src/tools/status/violation-words.js';
 import { serviceCase } from '../../src/vitest/service-case.js';
 import { sized } from '../campaign-size.js';

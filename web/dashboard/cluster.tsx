@@ -1,7 +1,8 @@
 /** One cluster: its health, its figures, its nodes and its events. */
-import { problemsBesideUnderstudies } from '../../src/tools/status/cluster-health.js';
+
 import type { ComponentChildren, VNode } from 'preact';
 import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
+import { problemsBesideUnderstudies } from '../../src/tools/status/cluster-health.js';
 import type { ClusterView } from '../../src/tools/status/cluster-view.js';
 import { capitalized } from '../shared/page.js';
 import { Calls } from './calls.js';

@@ -3,7 +3,6 @@
  * leader. Then it moves an IronKV shard under load, and reports the results.
  */
 
-import { problemText } from '../../platform/problem.js';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +12,7 @@ import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/li
 import { directoryProblem } from '../../host/directories.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../platform/outcome.js';
+import { problemText } from '../../platform/problem.js';
 import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
 import type { NodeProcess } from '../../tools/processes/node-process.js';

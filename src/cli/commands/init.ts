@@ -1,5 +1,5 @@
 /** `ironkeel init`: gives the first node consent to found its cluster, once. */
-import { isResourceFault } from '../../platform/problem.js';
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -13,6 +13,7 @@ import { storedIdentity } from '../../operations/admin/access/initial-administra
 import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { nodeKeyFile } from '../../operations/config/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
+import { isResourceFault } from '../../platform/problem.js';
 
 interface InitFlags {
   readonly config: string;

@@ -1,11 +1,12 @@
 /** `ironkeel new`: creates a project with a small, complete system, its tests and a cluster configuration. */
-import { problemText } from '../../platform/problem.js';
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { directoryProblem } from '../../host/directories.js';
 import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 import { packageRoot } from '../../platform/package-root.js';
+import { problemText } from '../../platform/problem.js';
 import { dependencyFor } from './new/dependency.js';
 
 interface NewFlags {

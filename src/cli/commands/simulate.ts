@@ -128,7 +128,9 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
   ...(complete
     ? []
     : [
-        { why: `out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs` },
+        {
+          why: `out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs`,
+        },
       ]),
   ...(runs > 1 && unreached.length > 0
     ? [{ why: `never reached ${unreached.map(goalLabel).join(', ')}; raise --runs or --steps` }]

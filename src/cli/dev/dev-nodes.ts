@@ -1,17 +1,18 @@
 /** The node processes of `ironkeel dev`. Each starts as a spare, and gets its build later. */
-import { type ProblemCode } from '../../platform/problem.js';
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Runner } from '../../define/define-system.js';
 import type { GatewayAddress } from '../../network/ports/address.js';
 import { UsageError } from '../../platform/outcome.js';
+import type { ProblemCode } from '../../platform/problem.js';
 import { addressOf, joinAddress, portOf } from '../../spec/endpoint.js';
 import { NodeProcess } from '../../tools/processes/node-process.js';
+import type { NodeMessage } from '../../tools/processes/parent.js';
 import type { NodeView } from '../../tools/status/cluster-view.js';
 import type { NodeEvent } from '../../tools/status/events.js';
 import type { Build } from './builds.js';
 import type { NodeSet } from './live-cluster.js';
 import { type DevLog, eventText } from './log.js';
-import type { NodeMessage } from '../../tools/processes/parent.js';
 import type { NodeNews, StartOrder } from './node-hook.js';
 import { NodeLog } from './node-log.js';
 import { Partitions } from './partitions.js';

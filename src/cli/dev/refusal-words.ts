@@ -1,5 +1,5 @@
 /** What `ironkeel dev` says about an edit that a real deployment could not take as it is. */
-import { type ProblemCode } from '../../platform/problem.js';
+import type { ProblemCode } from '../../platform/problem.js';
 import type { BuildFacts } from './loaded-build.js';
 
 type Kind = BuildFacts['kind'];

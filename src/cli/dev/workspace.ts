@@ -1,5 +1,5 @@
 /** The directory `.ironkeel/dev/NAME`: the data, logs and traces of one cluster. */
-import { problemText } from '../../platform/problem.js';
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { lastGoodNote } from '../../cluster/registry/last-good-config.js';
@@ -8,6 +8,7 @@ import { systemDisk } from '../../host/disk.js';
 import { DirectoryLock } from '../../node/storage/directory-lock.js';
 import { hasIdentity } from '../../node/storage/identity.js';
 import { UsageError } from '../../platform/outcome.js';
+import { problemText } from '../../platform/problem.js';
 import { E } from '../../spec/prelude.js';
 import { type DataShape, dataShapeCodec } from './data-shape.js';
 
@@ -27,7 +28,8 @@ export class Workspace {
   constructor(name: string) {
     this.directory = resolve('.ironkeel', 'dev', name);
     const problem = directoryProblem(this.directory);
-    if (problem !== undefined) throw new UsageError(`Cannot keep the data in ${this.directory}: ${problemText(problem)}.`);
+    if (problem !== undefined)
+      throw new UsageError(`Cannot keep the data in ${this.directory}: ${problemText(problem)}.`);
     if (this.#lock.take(this.directory) === 'held')
       throw new UsageError(`Another ironkeel dev is already running on ${this.directory}. Stop it first.`);
     const foreign = E.tryCatch(

@@ -1,10 +1,10 @@
 /** `serve --etcd`: checks the flags, and opens the port. */
 
-import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import type { EtcdPort } from '../../etcd/server/port.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
 import { defaultStoreBytes } from '../../operations/config/memory-limit.js';
 import { UsageError } from '../../platform/outcome.js';
+import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import { measuredVersion } from '../../replication/shared/measured-time.js';
 import { addressOf, type EndPoint } from '../../spec/endpoint.js';
 import type { Log } from '../../tools/status/events.js';

@@ -1,6 +1,5 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
 
-import { reworded, usageErrorOf } from '../../platform/problem.js';
 import type { Runner } from '../../define/define-system.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
@@ -12,6 +11,7 @@ import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { memoryBudget, spareMeter } from '../../operations/config/memory-limit.js';
 import { UsageError } from '../../platform/outcome.js';
 import { packageVersion } from '../../platform/package-root.js';
+import { reworded, usageErrorOf } from '../../platform/problem.js';
 import type { RespPort } from '../../redis/server.js';
 import type { RespOrder } from '../../redis/sharded/shards.js';
 import { E } from '../../spec/prelude.js';

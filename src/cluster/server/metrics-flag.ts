@@ -1,8 +1,8 @@
 /** `serve --metrics`: opens the port for health checks and metrics. */
 
-import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
 import { UsageError } from '../../platform/outcome.js';
+import { osProblem, usageErrorOf } from '../../platform/problem.js';
 import { onSignal } from '../../platform/signals.js';
 import { joinAddress } from '../../spec/endpoint.js';
 import type { Log } from '../../tools/status/events.js';
@@ -53,7 +53,10 @@ export const openMetricsPort = async (
   ]);
   if (typeof taken === 'string')
     throw usageErrorOf(
-      osProblem({ code: taken }, `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`),
+      osProblem(
+        { code: taken },
+        `The metrics server cannot start: cannot listen on ${joinAddress(address.host, address.port)} (${taken}).`,
+      ),
     );
   log('info', 'metrics', { port: taken.port });
   const stopCounting = onSignal((signal) => signals.receive(signal));

@@ -1,6 +1,5 @@
 /** Runs a node with its ports and its log, for `ironkeel serve` and for programs that embed a node. */
 
-import { reworded, isResourceFault, usageErrorOf, type ProblemCode } from '../../platform/problem.js';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Runner } from '../../define/define-system.js';
@@ -20,6 +19,7 @@ import {
 } from '../../operations/real-node/serve.js';
 import { type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
 import { packageVersion } from '../../platform/package-root.js';
+import { isResourceFault, type ProblemCode, reworded, usageErrorOf } from '../../platform/problem.js';
 import { extraRunNotice } from '../../protocol/purity/user-code.js';
 import type { RespGateway, RespPort } from '../../redis/server.js';
 import { monitorRefused } from '../../refinement/monitor/monitor.js';
@@ -180,7 +180,8 @@ export class NodeServer {
         ...this.#storageOptions(),
       };
       const started = await system.serve(config, serving, this.#runner);
-      if (E.isLeft(started)) throw this.#refusal(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
+      if (E.isLeft(started))
+        throw this.#refusal(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
     } catch (error) {
       joinProgress.end();
@@ -418,7 +419,12 @@ export class NodeServer {
     const { traceDir } = this.#flags;
     const problem = this.#check === 'off' ? undefined : directoryProblem(traceDir);
     if (problem === undefined) return;
-    throw usageErrorOf(reworded(problem, (why) => `Cannot write violation traces to ${traceDir}: ${why}. Choose another directory with --trace-dir.`));
+    throw usageErrorOf(
+      reworded(
+        problem,
+        (why) => `Cannot write violation traces to ${traceDir}: ${why}. Choose another directory with --trace-dir.`,
+      ),
+    );
   }
 
   #announce(node: ServedNode, { config }: LoadedCluster): void {

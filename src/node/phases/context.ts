@@ -1,7 +1,7 @@
 /** What all phases of a node share: its setup, and the ways in which it stops. */
 
-import { type Problem } from '../../platform/problem.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import type { Problem } from '../../platform/problem.js';
 import type { ClusterDescription, SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { Violation } from '../../spec/check.js';

@@ -1,7 +1,7 @@
 /** A node's first phase: it recovers its data directory. The result is its storage for the rest of its life. */
 
-import { type Problem } from '../../platform/problem.js';
 import type { LoopTime } from '../../host/main-loop.js';
+import type { Problem } from '../../platform/problem.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';

@@ -2,11 +2,12 @@
  * A durable node: each step is synced to the WAL before its packets are sent. The exception is a reply that the host
  * marks as `settled`, because it stays true even if this node loses the step in a crash.
  */
-import { problemText, thrownProblem, type Problem } from '../../platform/problem.js';
+
 import { refusalWords } from '../../host/directories.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../../host/journal/index.js';
 import { nextIncarnation } from '../../host/journal/writer.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import { type Problem, problemText, thrownProblem } from '../../platform/problem.js';
 import { storesExactForms } from '../../protocol/values/exact-forms.js';
 import { actionText } from '../../refinement/host/action-text.js';
 import { type StoredMonitor, toAdopt, unstarted } from '../../refinement/monitor/history.js';

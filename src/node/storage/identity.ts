@@ -1,10 +1,11 @@
 /** `node.json`, which identifies the owner of a data directory. A node reads it before its WAL and checkpoints. */
-import { type Problem } from '../../platform/problem.js';
+
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { type Disk, readUpTo, writeAll } from '../../host/disk.js';
 import { JournalWriteError } from '../../host/journal/index.js';
+import type { Problem } from '../../platform/problem.js';
 import { baseVersion } from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
 import { differingSettings } from '../bootstrap/constants.js';
@@ -161,13 +162,19 @@ export const identityMismatch = (
 ): Problem | undefined => {
   const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
   if (differs !== undefined)
-    return { code: 'OTHER_CONFIGURATION', message: `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir` };
+    return {
+      code: 'OTHER_CONFIGURATION',
+      message: `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir`,
+    };
   const changed = differingSettings(
     found.terms.filter(({ name }) => name !== snapshotTerm),
     terms,
   );
   if (changed.length > 0)
-    return { code: 'OTHER_CONFIGURATION', message: `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir` };
+    return {
+      code: 'OTHER_CONFIGURATION',
+      message: `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir`,
+    };
   return undefined;
 };
 

@@ -3,7 +3,6 @@
  * (docs/adr/0014-wal-recovery.md). On restart, the node replays those steps through its protocol.
  */
 
-import { osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { type Disk, isSystemError, syncFolderLater } from '../../host/disk.js';
@@ -14,6 +13,7 @@ import {
   type JournalWriter,
 } from '../../host/journal/index.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import { osProblem, type Problem, thrownProblem } from '../../platform/problem.js';
 import type { ReplayRefusal, StoredMonitor } from '../../refinement/monitor/history.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';

@@ -3,8 +3,9 @@
  * restore was the log's first entry (`ReplicaSnapshots.afterFirstEntry`). Otherwise it holds the restored data, because
  * a replica that replayed the log on an empty state would silently lack that data.
  */
-import { reworded, type Problem } from '../../platform/problem.js';
+
 import { join } from 'node:path';
+import { type Problem, reworded } from '../../platform/problem.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, currentVersion, migrated, versionProblem } from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
@@ -64,5 +65,10 @@ export const readOrigin = <T extends HostTypes>(
   const origin = readOriginFile(parts, snapshots);
   if (E.isRight(origin)) return E.right(origin.right.state);
   const path = join(parts.directory, originFile);
-  return E.left(reworded(origin.left, (why) => `the cluster was restored from snapshots, and their copy in ${path} cannot be used (${why})`));
+  return E.left(
+    reworded(
+      origin.left,
+      (why) => `the cluster was restored from snapshots, and their copy in ${path} cannot be used (${why})`,
+    ),
+  );
 };

@@ -2,8 +2,9 @@
  * The WAL holds a digest of each change to a user's state, so that replay can detect that the user's code was edited.
  * Comparing packets is not enough: a follower sends no replies, and a reply such as 'ok' says nothing about the state.
  */
-import { type Problem } from '../../platform/problem.js';
+
 import type { StepRecord } from '../../host/step/step-io.js';
+import type { Problem } from '../../platform/problem.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import { refineStep } from '../../refinement/host/macro-step.js';
 import type { HostTypes } from '../../refinement/system-types.js';

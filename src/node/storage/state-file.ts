@@ -3,9 +3,9 @@
  * one may be in JSON lines. In both encodings, its last line is a digest of everything before it.
  */
 
-import { osProblem, type Problem, problemText } from '../../platform/problem.js';
 import { createHash } from 'node:crypto';
 import { type Disk, isSystemError, readInto, writeAll } from '../../host/disk.js';
+import { osProblem, type Problem, problemText } from '../../platform/problem.js';
 import { currentDigest } from '../../protocol/maps/content-digest.js';
 import { E } from '../../spec/prelude.js';
 import { BlockReader, blockEncoding, blockPieces, namedEncoding } from './state-blocks.js';

@@ -5,12 +5,12 @@
  * finds damage, they call `setAside` and start over.
  */
 
-import { reworded, osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
 import { JournalWriteError } from '../../host/journal/index.js';
 import { wireVersion } from '../../network/frame.js';
+import { osProblem, type Problem, reworded, thrownProblem } from '../../platform/problem.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { isAhead, type OwnProgress, type ProgressMark, type WalPosition } from '../bootstrap/rollback-witness.js';
@@ -35,7 +35,7 @@ import { PeerMarks } from './peer-marks.js';
 import { clearRefusal, markRefused, refusalIn } from './refusal-mark.js';
 import type { Replay } from './replay.js';
 import { beginSetAside, finishSetAside, highWaterFile, pendingIdentity, rolledBackFile } from './set-aside.js';
-import { type Damage, damaged, messageOf, type StorageProblem, isDamage, problemOf } from './storage-problem.js';
+import { type Damage, damaged, isDamage, messageOf, problemOf, type StorageProblem } from './storage-problem.js';
 import { finishTakeBack, takeBack } from './take-back.js';
 import { pinProblem } from './wal-recovery.js';
 
@@ -175,7 +175,10 @@ export class StorageGuard<T extends HostTypes> {
     if (birth === null) return E.left(problemOf(problem));
     return this.#attempt(() => {
       const origin = readOrigin(this.#parts, old);
-      if (E.isLeft(origin)) return E.left(reworded(origin.left, (why) => messageOf({ ...problem, finding: `${problem.finding}, and ${why}` })));
+      if (E.isLeft(origin))
+        return E.left(
+          reworded(origin.left, (why) => messageOf({ ...problem, finding: `${problem.finding}, and ${why}` })),
+        );
       const renewed: Identity = { ...old, version: initialVersion, life: draw(), clockSinceMs: wallMs(), birth };
       const next = withVersions(renewed, versionsIn(old));
       beginSetAside(disk, directory, next);
@@ -277,7 +280,9 @@ export class StorageGuard<T extends HostTypes> {
     } catch (error) {
       if (error instanceof JournalWriteError) return E.left(thrownProblem(error));
       if (!isSystemError(error)) throw error;
-      return E.left(osProblem(error, `its data directory ${this.#parts.directory} cannot be used: ${refusalWords(error)}`));
+      return E.left(
+        osProblem(error, `its data directory ${this.#parts.directory} cannot be used: ${refusalWords(error)}`),
+      );
     }
   }
 }

@@ -16,7 +16,8 @@ export interface Damage {
 export type StorageProblem = Damage | Problem;
 
 /** Whether durable data is gone. */
-export const isDamage = (problem: StorageProblem): problem is Damage => typeof problem === 'object' && 'finding' in problem;
+export const isDamage = (problem: StorageProblem): problem is Damage =>
+  typeof problem === 'object' && 'finding' in problem;
 
 /** Corrupt or missing files. */
 export const damaged = (finding: string): Damage => ({ cause: 'damaged', finding });

@@ -3,7 +3,6 @@
  * inspect the data directory of a running node.
  */
 
-import { problemText, reworded, osProblem } from '../../platform/problem.js';
 import { basename, join } from 'node:path';
 import { type Disk, isSystemError } from '../../host/disk.js';
 import {
@@ -16,6 +15,7 @@ import {
   readJournalHeader,
 } from '../../host/journal/index.js';
 import { BytePool } from '../../network/codec/byte-pool.js';
+import { osProblem, problemText, reworded } from '../../platform/problem.js';
 import { replayAsWritten, replayAsWrittenEarlier } from '../../protocol/purity/caught-writes.js';
 import { inMode } from '../../protocol/purity/mode.js';
 import { noteLoaded } from '../../protocol/values/loaded.js';

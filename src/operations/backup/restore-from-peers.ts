@@ -2,7 +2,7 @@
  * Prepares an empty node for a restored cluster. It gets the cluster's settings and origin (src/node/storage/origin.ts)
  * from a running member, so the snapshots are not needed.
  */
-import { problemText } from '../../platform/problem.js';
+
 import { join } from 'node:path';
 import { systemDisk } from '../../host/disk.js';
 import { digestOfSettings } from '../../node/bootstrap/constants.js';
@@ -11,6 +11,7 @@ import { snapshotTerm } from '../../node/storage/identity.js';
 import type { FirstFiles } from '../../node/storage/new-directory.js';
 import { type Origin, originFile, readOriginFile, restoredFrom } from '../../node/storage/origin.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
+import { problemText } from '../../platform/problem.js';
 import { letsForgottenIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, reverted, writtenVersion } from '../../refinement/versions.js';

@@ -1,9 +1,10 @@
 /** The snapshot file: one node's state, and the metadata needed to restore it (docs/guides/backup-and-restore.md). */
-import { problemText } from '../../platform/problem.js';
+
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { readOutline, readSnapshot } from '../../node/storage/state-file.js';
 import type { Allocate } from '../../node/storage/state-shape.js';
+import { problemText } from '../../platform/problem.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
 import { foreignFormatOf } from './foreign-files.js';
@@ -109,7 +110,8 @@ export const withState = ({ path, facts: saved, digest }: SnapshotFile, state: u
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
   const read = readOutline(systemDisk, path);
-  if (E.isLeft(read)) return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${problemText(read.left)}`}`);
+  if (E.isLeft(read))
+    return E.left(`${path} ${foreignFormatOf(path) ?? `is not an intact snapshot: ${problemText(read.left)}`}`);
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);

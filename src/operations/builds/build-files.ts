@@ -2,13 +2,14 @@
  * The files of builds in a data directory. `build-ID.json` is a stored build, and `open-build-ID.json` describes one
  * that could not be stored. The empty file `pending-build-ID` says that the node has never executed that build.
  */
-import { osProblem, type Problem } from '../../platform/problem.js';
+
 import { hash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { refusalWords } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
 import { otherVersion } from '../../node/storage/identity.js';
+import { osProblem, type Problem } from '../../platform/problem.js';
 import { E } from '../../spec/prelude.js';
 import { type Build, buildId } from './build.js';
 import { buildName } from './deployment.js';

@@ -3,7 +3,7 @@
  * which the cluster was restored, or its initial administrators. The node cannot wait for these before its first start,
  * because the members may answer it only after `member add`, which needs a running node.
  */
-import { osProblem, thrownProblem, type Problem } from '../../platform/problem.js';
+
 import { refusalWords } from '../../host/directories.js';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { JournalWriteError } from '../../host/journal/index.js';
@@ -11,6 +11,7 @@ import { isNewAmong } from '../../node/rejoin-rules.js';
 import { markJoining } from '../../node/storage/joining-mark.js';
 import { replaceFirstFiles } from '../../node/storage/new-directory.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
+import { osProblem, type Problem, thrownProblem } from '../../platform/problem.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
@@ -19,7 +20,7 @@ import { restoreFromPeers } from '../backup/restore-from-peers.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { type RealNode, startRealNode } from './real-node.js';
 import type { WithMembers } from './rejoin-check.js';
-import { type ServeOptions, reportedProblem } from './serve-options.js';
+import { reportedProblem, type ServeOptions } from './serve-options.js';
 
 /** The dependencies of a `NodeLauncher`. */
 export interface LauncherParts<T extends HostTypes> {

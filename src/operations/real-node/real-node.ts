@@ -1,6 +1,5 @@
 /** Starts a `Node` on this machine: its UDP socket, file system, clocks and random numbers. */
 
-import { reworded, isResourceFault, type Problem } from '../../platform/problem.js';
 import { randomInt } from 'node:crypto';
 import { directoryProblem, restrictToOwner } from '../../host/directories.js';
 import { type Disk, overwriteFile, systemDisk } from '../../host/disk.js';
@@ -32,6 +31,7 @@ import { isMarkedJoining } from '../../node/storage/joining-mark.js';
 import { replayFor } from '../../node/storage/replay.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
 import { processCpuMs } from '../../platform/cpu-time.js';
+import { isResourceFault, type Problem, reworded } from '../../platform/problem.js';
 import { letsForgottenIn, type Side, type SystemDefinition } from '../../refinement/definition.js';
 import { traceBytesMax, traceStepsMax } from '../../refinement/host/host-judge.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -63,7 +63,7 @@ import { runtimeParameterTable } from '../config/runtime-parameters.js';
 import type { ProcessLimiter } from '../limiter/process-limiter.js';
 import { diskQuotaOf, retentionDefaults } from './disk-quota.js';
 import { bootstrapProblem, rejoinProblem, type WithMembers } from './rejoin-check.js';
-import { InitViolation, type ServeOptions, reportedProblem } from './serve-options.js';
+import { InitViolation, reportedProblem, type ServeOptions } from './serve-options.js';
 
 /**
  * How long a removed member of a group keeps running. A leader's last append may still wait for its disk, or be lost.

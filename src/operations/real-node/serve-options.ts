@@ -1,6 +1,5 @@
 /** The options and callbacks of a node that `serve` runs. */
 
-import { type ProblemCode, problemText, type Problem } from '../../platform/problem.js';
 import type * as dgram from 'node:dgram';
 import type { NameOptions } from '../../network/names/options.js';
 import type { Refusal } from '../../node/bootstrap/host.js';
@@ -8,6 +7,7 @@ import type { NodeEvents } from '../../node/node-events.js';
 import type { CheckLevel } from '../../node/node-judge.js';
 import type { MonitorMode } from '../../node/node-monitor.js';
 import type { NodeTimes } from '../../node/node-times.js';
+import { type Problem, type ProblemCode, problemText } from '../../platform/problem.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ReportSource } from '../admin/reports/report-server.js';

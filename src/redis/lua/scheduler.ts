@@ -13,7 +13,7 @@ import type { KeyQueue } from '../key-queues.js';
 import { observeKeys } from '../observe.js';
 import { errorReply, type Reply } from '../resp-reply.js';
 import { replyBytes } from '../slots.js';
-import { type Condition, type StoreFailure, type StoreSettlements, isOutage } from '../store.js';
+import { type Condition, isOutage, type StoreFailure, type StoreSettlements } from '../store.js';
 import { Changes, type Entries, type Entry, entryOf, writesOf } from './changes.js';
 import { mebibytes, type NeedsKeys, overBudget, type Refusal, type Stopped, stopped } from './jobs.js';
 import type { Step } from './steps.js';

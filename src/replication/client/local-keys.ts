@@ -6,7 +6,7 @@ import { isOver } from '../../key-value/applied.js';
 import { bytesOfKey, textOfKey } from '../../key-value/commands.js';
 import { eventLoop } from '../../network/event-loop.js';
 import { keysAtOnce, scanKeys } from '../../redis/key-space.js';
-import { type StoreSession, type StoreVersions, outageMessage } from '../../redis/store.js';
+import { outageMessage, type StoreSession, type StoreVersions } from '../../redis/store.js';
 import type { KvState } from '../shared/applications/kv.js';
 import { scanOf } from '../shared/applications/kv-scan.js';
 
@@ -34,8 +34,10 @@ const pagedKeysMax = keysAtOnce / 2;
 /** The node shares this thread, and takes its steps between two turns. */
 const turnMsMax = 4;
 
-const lagging =
-  outageMessage('TRYAGAIN', 'this node has not caught up with the leader within --resp-timeout; nothing was executed. Use another gateway');
+const lagging = outageMessage(
+  'TRYAGAIN',
+  'this node has not caught up with the leader within --resp-timeout; nothing was executed. Use another gateway',
+);
 
 /** The first committed state that has issued `version`, or `undefined` after the timeout. */
 const stateWith = async (replica: LocalReplica, version: number): Promise<ExecutedState | undefined> => {

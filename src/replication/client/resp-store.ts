@@ -1,6 +1,5 @@
 /** The key-value application behind a gateway of the Redis protocol. */
 
-import { unknownOutcome } from '../../platform/unknown-outcome.js';
 import type { Known } from '../../client/failure.js';
 import type { GatewaySessions } from '../../client/gateway-sessions.js';
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
@@ -10,6 +9,7 @@ import { versionWeight } from '../../key-value/versions.js';
 import { eventLoop } from '../../network/event-loop.js';
 import { clientSocketFor } from '../../operations/config/cluster-file.js';
 import type { RespStoreParts } from '../../operations/real-node/serve.js';
+import { unknownOutcome } from '../../platform/unknown-outcome.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { asOutcomeOf, asPart, narrowed, rangedGetOf } from '../../redis/partial-reads.js';

@@ -9,7 +9,7 @@ import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
 import { type AnyService, isService } from '../../services/api.js';
 import { type Definition, definitionOf, isTimed } from '../../services/definition.js';
-import { failure, jsonOf, failureJsonStart } from '../../services/language.js';
+import { failureJsonStart } from '../../services/language.js';
 import { bytesOf } from '../../services/machine.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';

@@ -1,6 +1,5 @@
 /** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
 
-import { failureIn } from './shared/rejection.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../../define/define-system.js';
 import { networks } from '../../protocol/network.js';
 import { clientPartsOf, modelIn } from './clients.js';
@@ -15,6 +14,7 @@ import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
 import { clusterModelOf, hostedBy, type NodeTypes } from './refinement.js';
 import { nodeSchema } from './shared/messages.js';
+import { failureIn } from './shared/rejection.js';
 import { storedForm } from './stored.js';
 import { agreedDigestsOf, specPartsOf } from './versions.js';
 

@@ -1,7 +1,7 @@
 /** The IPC channel on which a node reports its readiness and counters to its parent process. */
 
-import { type ProblemCode } from '../../platform/problem.js';
 import type { NodeStats } from '../../operations/real-node/serve.js';
+import type { ProblemCode } from '../../platform/problem.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
 /** A message from a node to its parent. */

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import type { RefusalView } from './cluster-view.js';
-import { type EventFields, type NodeEvent, isNoFile } from './events.js';
+import { type EventFields, isNoFile, type NodeEvent } from './events.js';
 import { evidenceWords, sidesIn } from './evidence-words.js';
 
 /** An event in words. */

@@ -15,7 +15,9 @@ const ruleWords = ({ code, rule }: Violation): string => `the rule "${rule}" is 
 /** Shows a `BrokenRule` exception as the service's rule. Its code stays, because saved counterexamples have it. */
 const withUsersRule = (violation: Violation): Violation => {
   const broken = violation.evidence.brokenRule as BrokenRule['broken'] | undefined;
-  return broken === undefined ? violation : { ...violation, rule: broken.rule, evidence: { evidence: broken.evidence } };
+  return broken === undefined
+    ? violation
+    : { ...violation, rule: broken.rule, evidence: { evidence: broken.evidence } };
 };
 
 /** The broken rule; or, for an exception in a system's code, its place and message. */

@@ -1,6 +1,7 @@
 /** Counts, lists and clears the keys of all owners as of one moment (README.md, "Key snapshots"). */
-import { outageMessage } from '../../../src/redis/store.js';
+
 import { loopNowMs } from '../../../src/network/event-loop.js';
+import { outageMessage } from '../../../src/redis/store.js';
 import { E } from '../../../src/spec/prelude.js';
 import { textOfKey } from '../shared/commands.js';
 import { type OwnedRange, snapshotLimits } from '../shared/key-snapshots.js';

@@ -1,6 +1,7 @@
 /** The results and errors of client requests (README.md, "What clients add"). */
-import { unknownOutcome } from '../../../src/platform/unknown-outcome.js';
+
 import type { KeyTooLong, SessionFailure, ValueTooLarge } from '../../../src/client/failure.js';
+import { unknownOutcome } from '../../../src/platform/unknown-outcome.js';
 import type { CommandError, Outcome } from '../shared/commands.js';
 
 /** Why a request has no outcome. `known` says whether it may have executed, and `message` explains that in words. */
@@ -62,16 +63,14 @@ export const tagIsMoving: CommandFailure = {
 export const outOfWindow: ClientError = {
   tag: 'OutOfWindow',
   known: 'unknown',
-  message:
-    `OUT_OF_WINDOW: the client's window is larger than the cluster's; ${unknownOutcome('the request was executed')}`,
+  message: `OUT_OF_WINDOW: the client's window is larger than the cluster's; ${unknownOutcome('the request was executed')}`,
 };
 
 /** The ordered session ended because another of its requests timed out. */
 export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',
-  message:
-    `another request of this ordered session was abandoned, which ended the session; ${unknownOutcome('this request was executed')}`,
+  message: `another request of this ordered session was abandoned, which ended the session; ${unknownOutcome('this request was executed')}`,
 };
 
 /**
@@ -81,6 +80,5 @@ export const orderLost: ClientError = {
 export const sessionGone: ClientError = {
   tag: 'SessionExpired',
   known: 'unknown',
-  message:
-    `SESSION_EXPIRED: the session expired before a reply arrived; ${unknownOutcome('the request was executed, or still will be,')}`,
+  message: `SESSION_EXPIRED: the session expired before a reply arrived; ${unknownOutcome('the request was executed, or still will be,')}`,
 };

@@ -28,7 +28,6 @@ const reasons: Readonly<Record<string, string>> = {
   liveness: 'no run required progress; see liveUnder',
 };
 
-
 /** The extra time for finding a violation again in a shorter run, as a share of the limit. */
 const earlierShare = 0.3;
 

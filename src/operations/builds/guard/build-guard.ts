@@ -1,5 +1,5 @@
 /** A starting node's decisions about its service's builds: whether the configured one can be stored, and may run. */
-import { type Problem } from '../../../platform/problem.js';
+import type { Problem } from '../../../platform/problem.js';
 import { Probe } from '../../../protocol/purity/ambient.js';
 import { E } from '../../../spec/prelude.js';
 import { keepForAudit } from '../audit-builds.js';

@@ -2,9 +2,10 @@
  * Lets a changed file or variable wait for a switch, like an edit (docs/adr/0060-stored-builds.md). The earlier
  * recording becomes a stored build with an ID of its own, which stands in for the active one on this node only.
  */
-import { problemText } from '../../../platform/problem.js';
+
 import { hash } from 'node:crypto';
 import { dirname, relative, resolve } from 'node:path';
+import { problemText } from '../../../platform/problem.js';
 import { E } from '../../../spec/prelude.js';
 import { type Build, buildId } from '../build.js';
 import { writeBuild } from '../build-files.js';

@@ -1,12 +1,12 @@
 /** The file `code.json`, which describes the code that wrote a data directory. */
 
-import { osProblem, type Problem } from '../../../platform/problem.js';
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { refusalWords } from '../../../host/directories.js';
 import { systemDisk } from '../../../host/disk.js';
 import { otherVersion } from '../../../node/storage/identity.js';
+import { osProblem, type Problem } from '../../../platform/problem.js';
 import { E } from '../../../spec/prelude.js';
 import type { DeploymentRecord } from '../deployment.js';
 import type { Fingerprint } from '../fingerprint.js';

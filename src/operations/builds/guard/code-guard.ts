@@ -3,7 +3,6 @@
  * switch. Otherwise it would run at once, and is refused if it behaves differently from the cluster's.
  */
 
-import { type Problem } from '../../../platform/problem.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemDisk } from '../../../host/disk.js';
 import type { JournalHeader } from '../../../host/journal/index.js';
@@ -16,6 +15,7 @@ import { consentTo } from '../../../node/service-rollout.js';
 import { divergenceIn } from '../../../node/storage/divergence.js';
 import { hasIdentity } from '../../../node/storage/identity.js';
 import { replayDiffers, symptomIn, withoutBlame } from '../../../node/storage/state-digests.js';
+import type { Problem } from '../../../platform/problem.js';
 import { type ClusterDescription, clusterIn, type SystemDefinition } from '../../../refinement/definition.js';
 import { buildsVersion, type PeerFinding, recordingVersion } from '../../../refinement/service-control.js';
 import type { HostTypes } from '../../../refinement/system-types.js';

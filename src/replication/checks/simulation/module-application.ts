@@ -3,7 +3,6 @@
  * that it is deterministic.
  */
 
-import { BrokenRule } from '../../../spec/stop-node.js';
 import {
   type Call,
   type CallModel,
@@ -24,6 +23,7 @@ import { loggedLine } from '../../../services/logged-request.js';
 import { assertExercised, trialOf, violationUnder } from '../../../services/trial.js';
 import { RequestSource } from '../../../services/workload.js';
 import { E, O } from '../../../spec/prelude.js';
+import { BrokenRule } from '../../../spec/stop-node.js';
 import { applicationApart } from '../../applications.js';
 import { serviceOf } from '../../service/application.js';
 import { isManaged, ownStateOf } from '../../service/state.js';

@@ -2,7 +2,7 @@
  * Finds text that means one thing to YAML and another to a reader of TLA+. YAML's reading holds, because running
  * clusters depend on it, so these stop only a node without state.
  */
-import { TlaError, positionOf } from '../../syntax/source.js';
+import { positionOf, TlaError } from '../../syntax/source.js';
 import { type Entry, EntryError } from './entry.js';
 
 /** Whether the spec defines a name. */

@@ -3,7 +3,7 @@
  * Those are tried out without effects: a write to a resource succeeds, and a read blocks. The process stays where it
  * was, so to the spec the request was never sent.
  */
-import { sessionExpired, type BadArgument, type SessionExpired } from '../../../client/failure.js';
+import { type BadArgument, type SessionExpired, sessionExpired } from '../../../client/failure.js';
 import { type Data, DataError, isModelValue, modelValue } from '../values/data.js';
 import { LocatedError } from './failure.js';
 
