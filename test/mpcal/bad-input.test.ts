@@ -1,5 +1,4 @@
 /** Requests of the wrong type, and deployment sections that YAML reads differently from their authors. */
-
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { operationsOf } from '../../src/cluster/registry/operations.js';
 import { S, service } from '../../src/index.js';
@@ -154,6 +153,15 @@ describe.each([
   ])('does not hide the failure of %s', async (work, words) => {
     await expect(resultsOf(work, 'use x')).rejects.toThrow(words);
   });
+});
+
+it('the judge refuses a host that rejects a valid request', async () => {
+  const cluster = await JudgedCluster.start(await counter(adding, typed), 1);
+  const write = vi.spyOn(ClientsHost.prototype, 'write').mockImplementation(() => mismatch(1, 'a bug'));
+  onTestFinished(() => write.mockRestore());
+  cluster.request(1, 'add', '2');
+  expect(() => cluster.run()).toThrow(/"code":/);
+  expect(cluster.results).toEqual([]);
 });
 
 describe('a deployment section', () => {

@@ -2,8 +2,8 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
-import { problemsBesideUnderstudies } from '../../src/tools/status/cluster-health.js';
 import type { ClusterView } from '../../src/tools/status/cluster-view.js';
+import { problemsBesideUnderstudies } from '../../src/tools/status/understudy-problem.js';
 import { capitalized } from '../shared/page.js';
 import { Calls } from './calls.js';
 import { Chart } from './chart.js';

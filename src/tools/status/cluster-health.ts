@@ -1,15 +1,10 @@
 /** Derives the health of a set of replicas from the views of its nodes. Pure. */
 
-import type { ClusterView, NodeView } from './cluster-view.js';
+import type { NodeView } from './cluster-view.js';
 import type { Roster } from './node-views.js';
+import { understudyProblem } from './understudy-problem.js';
 
 export const isMember = ({ state }: NodeView): boolean => state !== 'removed' && state !== 'not a member';
-
-const understudyProblem = (id: string): string => `on node ${id}, the protocol has taken over from faulty host code`;
-
-/** The cluster's problems, without those that its nodes' `understudy` fields state too. */
-export const problemsBesideUnderstudies = ({ nodes, problems }: ClusterView): readonly string[] =>
-  problems.filter((problem) => !nodes.some(({ id }) => problem.endsWith(understudyProblem(id))));
 
 const problemsOf = ({ id, state, understudy, unreachable = [] }: NodeView, down: readonly string[]): string[] => {
   const cutOff = unreachable.filter((peer) => !down.includes(peer));
