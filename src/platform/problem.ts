@@ -4,13 +4,13 @@ import { UsageError } from './outcome.js';
 /** A problem that a program reacts to. */
 export type CodedProblem =
   /** A full or failing disk, or another exhausted resource. It can pass, so a supervisor should try again. */
-  | { readonly code: 'RESOURCE_FAULT'; readonly message: string }
+  | { readonly code: 'resourceFault'; readonly message: string }
   /** The data directory was created with another cluster configuration. */
-  | { readonly code: 'OTHER_CONFIGURATION'; readonly message: string }
+  | { readonly code: 'otherConfiguration'; readonly message: string }
   /** The user's code has changed, and `--accept-changed-code` would override the refusal. */
-  | { readonly code: 'CHANGED_CODE'; readonly message: string }
+  | { readonly code: 'changedCode'; readonly message: string }
   /** A replayed step has another result. `symptom` is the start of `message`, before its cause and its advice. */
-  | { readonly code: 'REPLAY_DIFFERS'; readonly message: string; readonly symptom: string };
+  | { readonly code: 'replayDiffers'; readonly message: string; readonly symptom: string };
 
 /** The code of a `CodedProblem`. */
 export type ProblemCode = CodedProblem['code'];
@@ -33,7 +33,7 @@ const resourceCodes: readonly unknown[] = [
   'EMFILE',
   'ENFILE',
   'ENOMEM',
-  'RESOURCE_FAULT',
+  'resourceFault',
 ];
 
 /** Bounds the walk, because a chain of causes may be cyclic. */
@@ -51,7 +51,7 @@ export const isResourceFault = (error: unknown): boolean => {
 
 /** The problem `message`, which the operating system's `error` has caused. */
 export const osProblem = (error: unknown, message: string): Problem =>
-  isResourceFault(error) ? { code: 'RESOURCE_FAULT', message } : message;
+  isResourceFault(error) ? { code: 'resourceFault', message } : message;
 
 /** The problem that a failed file operation has thrown. */
 export const thrownProblem = (error: Pick<Error, 'message'>): Problem => osProblem(error, error.message);

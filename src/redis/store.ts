@@ -33,7 +33,7 @@ export const storeIsFull: StoreFailure = {
 };
 
 /** A message with Redis's code for an unavailable or moving shard. `why` must say that nothing was executed. */
-export const outageMessage = (code: 'CLUSTERDOWN' | 'TRYAGAIN', why: string): string => `${code} ${why}`;
+export const outageMessage = (prefix: 'CLUSTERDOWN' | 'TRYAGAIN', why: string): string => `${prefix} ${why}`;
 
 /** Whether a store's message is an `outageMessage`. No such message starts with a client's text. */
 export const isOutage = (message: string): boolean => /^(CLUSTERDOWN|TRYAGAIN) /.test(message);

@@ -40,5 +40,5 @@ it('a node stops or goes on, and never throws, whichever call of its restart fai
   }
   expect([...failed]).toEqual(expect.arrayContaining(['stat', 'list', 'open', 'read', 'write', 'sync']));
   // Without that code, the node would exit with 2, and its supervisor would never restart it.
-  expect(new Set(refusals.mock.calls.map(([why]) => why.code ?? why))).toEqual(new Set(['RESOURCE_FAULT']));
+  expect(new Set(refusals.mock.calls.map(([why]) => why.code ?? why))).toEqual(new Set(['resourceFault']));
 });

@@ -32,7 +32,7 @@ export const reasonIn = (refusal: string): string => {
 
 /** The explanation of an edit that does not fit the stored data. */
 export const misfitText = (kind: Kind, refusal: string, code: ProblemCode | undefined): string => {
-  const need = code === 'OTHER_CONFIGURATION' && kind !== 'spec' ? needs['built in'] : needs[kind];
+  const need = code === 'otherConfiguration' && kind !== 'spec' ? needs['built in'] : needs[kind];
   return `The saved code cannot keep the data. ${reasonIn(refusal)}\nA real deployment would need ${need}.`;
 };
 

@@ -167,7 +167,7 @@ export class Session {
     try {
       await nodes.start(build, isForced, signal);
     } catch (error) {
-      if (isForced || !(error instanceof Refusal && error.code === 'CHANGED_CODE')) throw error;
+      if (isForced || !(error instanceof Refusal && error.code === 'changedCode')) throw error;
       await nodes.start(build, true, signal);
       log.print('dev', log.plain(`A real deployment would refuse this edit. ${reasonIn(error.message)}`), 'warn');
     }

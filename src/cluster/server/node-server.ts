@@ -490,12 +490,12 @@ export class NodeServer {
   }
 
   #noteProblem(code: ProblemCode): void {
-    this.#hasResourceFault = code === 'RESOURCE_FAULT';
+    this.#hasResourceFault = code === 'resourceFault';
     this.#owner.onProblem?.(code);
   }
 
   #refusal(message: string): UsageError {
-    return usageErrorOf(this.#hasResourceFault ? { code: 'RESOURCE_FAULT', message } : message);
+    return usageErrorOf(this.#hasResourceFault ? { code: 'resourceFault', message } : message);
   }
 
   /** Stops the node if it cannot become ready, for example because a gateway fails to open. */

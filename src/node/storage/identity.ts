@@ -163,7 +163,7 @@ export const identityMismatch = (
   const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
   if (differs !== undefined)
     return {
-      code: 'OTHER_CONFIGURATION',
+      code: 'otherConfiguration',
       message: `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir`,
     };
   const changed = differingSettings(
@@ -172,7 +172,7 @@ export const identityMismatch = (
   );
   if (changed.length > 0)
     return {
-      code: 'OTHER_CONFIGURATION',
+      code: 'otherConfiguration',
       message: `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir`,
     };
   return undefined;

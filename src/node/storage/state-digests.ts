@@ -63,18 +63,18 @@ export const blamingEdit = (symptom: string): string => `${symptom} has changed 
 
 /** The refusal of a WAL for `symptom`. `evidence` is further sentences, each followed by a space. */
 export const replayDiffers = (symptom: string, evidence = ''): Problem => ({
-  code: 'REPLAY_DIFFERS',
+  code: 'replayDiffers',
   message: `${blamingEdit(symptom)}. ${evidence}Start the code that wrote the WAL, and stop it with SIGTERM. ${declareVersionAdvice}`,
   symptom,
 });
 
 /** That refusal, for a node that runs the `build` that has written the WAL. */
 export const withoutBlame = (symptom: string, build: string): Problem => ({
-  code: 'REPLAY_DIFFERS',
+  code: 'replayDiffers',
   message: `${symptom} depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The build ${build} is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
   symptom,
 });
 
 /** The `symptom` of `problem`, if it is such a refusal. */
 export const symptomIn = (problem: Problem): string | undefined =>
-  typeof problem === 'object' && problem.code === 'REPLAY_DIFFERS' ? problem.symptom : undefined;
+  typeof problem === 'object' && problem.code === 'replayDiffers' ? problem.symptom : undefined;

@@ -212,7 +212,7 @@ const openSocket = <T extends HostTypes>(
     openerOf: definition.openerOf,
     onOtherBuild: options.onOtherBuild,
     onBindError: (code) => {
-      if (isResourceFault({ code })) options.onProblem?.('RESOURCE_FAULT');
+      if (isResourceFault({ code })) options.onProblem?.('resourceFault');
     },
     ...(options.dgram && { dgram: options.dgram }),
   });

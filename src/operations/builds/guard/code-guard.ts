@@ -82,7 +82,7 @@ const switchPollMs = 200;
 const joinQueriesMax = 25;
 
 const overridable = (why: string): Problem => ({
-  code: 'CHANGED_CODE',
+  code: 'changedCode',
   message: `${why}. To override this check, use --accept-changed-code`,
 });
 
