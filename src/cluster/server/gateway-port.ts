@@ -143,7 +143,7 @@ export const handshakeOf = async (
   const onFailure = (reason: string): void =>
     log('warn', 'tls', { message: `a TLS handshake on the ${port.name} port failed: ${reason}` });
   const tls = gatewayTls(files, port, throttled(onFailure));
-  if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
+  if (E.isLeft(tls)) throw usageErrorOf(reworded(tls.left, (why) => `The gateway cannot start: ${why}.`));
   if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
   tls.right.setRules(config.certificates ?? {});
   onReloaded(({ certificates = {} }) => tls.right.setRules(certificates));

@@ -40,7 +40,9 @@ const named = ({ flag, path }: PemFile): string => `${path} (${flag})`;
 export const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);
 
 const unreadable = (file: PemFile, error: unknown): FileProblem =>
-  new FileProblem(`${named(file)} cannot be read (${codeOf(error)}); check the path and its permissions`);
+  new FileProblem(`${named(file)} cannot be read (${codeOf(error)}); check the path and its permissions`, {
+    cause: error,
+  });
 
 /** Reads the files when the node starts. */
 export const readTexts = ({ certificate, key, clientAuthorities }: TlsFiles): PemTexts => {

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
+import { osProblem, type Problem } from '../../platform/problem.js';
 import { sendSignal } from '../../platform/signals.js';
 import { E } from '../../spec/prelude.js';
 import { ClientCertificates, type ClientRules } from './client-certificates.js';
@@ -106,8 +107,8 @@ export const gatewayTls = (
   files: TlsFiles,
   protocol: TlsProtocol,
   onFailure: (reason: string) => void,
-): E.Either<string, GatewayTls> =>
+): E.Either<Problem, GatewayTls> =>
   E.tryCatch(
     () => setUp(files, protocol, onFailure),
-    (error) => problemOf(files, error),
+    (error) => osProblem(error, problemOf(files, error)),
   );

@@ -11,7 +11,7 @@ import { snapshotTerm } from '../../node/storage/identity.js';
 import type { FirstFiles } from '../../node/storage/new-directory.js';
 import { type Origin, originFile, readOriginFile, restoredFrom } from '../../node/storage/origin.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
-import { problemText } from '../../platform/problem.js';
+import { isResourceFault, type Problem, problemText } from '../../platform/problem.js';
 import { letsForgottenIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, reverted, writtenVersion } from '../../refinement/versions.js';
@@ -41,7 +41,7 @@ const restoreAdvice =
 const originOf = async <T extends HostTypes>(
   node: RefusedNode<T>,
   digest: string,
-): Promise<E.Either<string, Origin<T['state']>>> => {
+): Promise<E.Either<Problem, Origin<T['state']>>> => {
   const { definition, constants, nodes, me, copy } = node;
   const initial = definition.refinement.protocol.init(constants, me);
   const own = nodes.find(({ address }) => address === me);
@@ -57,10 +57,14 @@ const originOf = async <T extends HostTypes>(
   node.onCopying();
   const directory = join(node.directory, `${originFile}.download`);
   const peers = group.flatMap(({ address }) => (address === me ? [] : [address]));
-  const fetched = await copy.fetch(peers, directory, () =>
-    E.mapLeft(problemText)(readOriginFile({ ...node, disk: systemDisk, directory }, digest)),
-  );
+  let ownFault: Problem | undefined;
+  const fetched = await copy.fetch(peers, directory, () => {
+    const read = readOriginFile({ ...node, disk: systemDisk, directory }, digest);
+    if (E.isLeft(read) && isResourceFault(read.left)) ownFault = read.left;
+    return E.mapLeft(problemText)(read);
+  });
   if (E.isRight(fetched)) return E.right({ ...fetched.right, state: fromPeer(initial, fetched.right.state) });
+  if (ownFault !== undefined) return E.left(ownFault);
   const reasons = group.flatMap(({ id, address }) =>
     fetched.left.has(address) ? [`${id}: ${fetched.left.get(address)}`] : [],
   );
@@ -75,7 +79,7 @@ const originOf = async <T extends HostTypes>(
  */
 export const restoreFromPeers = async <T extends HostTypes>(
   node: RefusedNode<T>,
-): Promise<E.Either<string, FirstFiles> | undefined> => {
+): Promise<E.Either<Problem, FirstFiles> | undefined> => {
   const { definition, constants, nodes, me, directory, copy } = node;
   const identity = storedIdentity(directory);
   if (identity === undefined || identity.birth !== null || restoredFrom(identity) !== undefined) return undefined;

@@ -12,10 +12,16 @@ const reasons: Readonly<Record<string, string>> = {
   EISDIR: 'it is a directory; expected a file',
 };
 
+let failure: unknown;
+
+/** The error of the last failed read in this thread. Readers pass on only the sentence of its `TextError`. */
+export const lastReadFailure = (): unknown => failure;
+
 const attempt = <A>(call: () => A): A => {
   try {
     return call();
   } catch (error) {
+    failure = error;
     const { code = String(error) } = error as NodeJS.ErrnoException;
     throw new TextError(undefined, reasons[code] ?? `it cannot be read (${code})`);
   }
