@@ -121,7 +121,7 @@ describe('ironkeel member', () => {
     const lock = await bench.cluster(2, 'system: lock\n');
     expect((await member(lock, 'list')).stderr).toContain('The system lock does not support membership changes');
     const config = await bench.cluster(2);
-    expect((await member(config, 'list')).stderr).toContain('no reachable replica');
+    expect((await member(config, 'list', '--timeout', '1s')).stderr).toContain('no reachable replica');
     await bench.serveAll(config, ['a', 'b']);
     expect((await member(config, 'remove', 'a')).stderr).toContain('has no "administrators"');
   });
