@@ -91,6 +91,18 @@ it.runIf(isCampaign)('runs a module without a configuration, and holds back a br
   expect(await dev.call('add')).toBe('2');
 });
 
+it.runIf(isCampaign)("acts on the code of a node's refusal: it overrides an edit, but not other nodes", async () => {
+  await counterProject(bench, 1);
+  const dev = Developer.start(bench);
+  await dev.read('Ready in');
+  expect(await dev.call('add')).toBe('1');
+  dev.edit('counter.ts', 'text: S.text(99), times', 'first: S.text(9), text: S.text(99), times');
+  expect(await dev.read('Reloaded in')).toContain('A real deployment would refuse this edit');
+  expect(await dev.call('add')).toBe('2');
+  await bench.cluster(2, 'system: ironrsm\napplication: ./counter.ts\n');
+  expect(await dev.read('Press r')).toContain('"ironkeel member" to change its nodes');
+});
+
 it.runIf(isCampaign)('lets a killed replica catch up before all nodes change their code', async () => {
   await counterProject(bench, 1);
   await bench.cluster(3, 'system: ./system.ts\n');
