@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../../src/platform/package-root.js';
 
-/** The commits of the releases from which rolling upgrades must work. */
+/** The commits of the releases whose data directories must open. */
 export const releases = {
   '4e1366ef': '4e1366efe7ca9f9e20ba4fb657dac6a05fdd458c',
   '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
@@ -25,6 +25,7 @@ export const releases = {
   '0.6.0': '85131eded2d83118fb7d4f0cf9c4c9daa8afe559',
   '0.7.0': '401c2da0b3a14b047d3bc06170c60b8dc0e20e6e',
   '0.8.0': '4e47c7d1b8f570c9a0a51bcb663fa7d580c58a64',
+  '0.9.0': '1b3fcd39b53de28896d93eaefe7d3de2929f4c0a',
 } as const;
 
 /** The commit of the latest release before this package's version. */

@@ -1,0 +1,6 @@
+cluster: fixture
+system: raft
+application: kv
+nodes:
+  - id: a
+    address: 127.0.0.1:15989

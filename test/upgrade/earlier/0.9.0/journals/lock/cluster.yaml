@@ -1,0 +1,9 @@
+cluster: fixture
+system: lock
+parameters:
+  holdMs: 300
+nodes:
+  - id: a
+    address: 127.0.0.1:30026
+  - id: b
+    address: 127.0.0.1:15303

@@ -1,0 +1,5 @@
+cluster: program
+system: raft
+application: ./program.mjs
+nodes:
+  - { id: a, address: 127.0.0.1:9403 }
