@@ -27,18 +27,12 @@ test.each(['10.0.0.1:1', 'A:1', '[0::1]:1', 'a', ''])('the text %j does not deco
   expect(E.isLeft(codec.decode(Uint8Array.of(0x91, 0xc4, text.length, ...Buffer.from(text))))).toBe(true);
 });
 
-test('a journal is written in the format of the last release only if that release can read its endpoints', () => {
-  const versionWith = (address: string, administrators: readonly string[]): unknown => {
-    const identity = { system: 's', cluster: 'c', configuration: 1, application: null, parameters: {}, node: 'a' };
-    const place = { incarnation: 1, common: '', file: 1, firstStep: 1, firstBlock: 1 };
-    const header = decodeHeader(
-      encodeHeader({ ...identity, ...place, nodes: [{ id: 'a', address }], administrators }, noDigest),
-    );
-    return E.isRight(header) && header.right.version;
-  };
-  expect(versionWith('10.0.0.1:1', ['10.0.0.2:1'])).toBe(5);
-  expect(versionWith('a:1', [])).toBeGreaterThan(5);
-  expect(versionWith('10.0.0.1:1', ['[::1]:1'])).toBeGreaterThan(5);
+test.each(['10.0.0.1:1', 'a:1', '[::1]:1'])("a journal's header keeps the endpoint %s", (address) => {
+  const identity = { system: 's', cluster: 'c', configuration: 1, application: null, parameters: {}, node: 'a' };
+  const place = { incarnation: 1, common: '', file: 1, firstStep: 1, firstBlock: 1 };
+  const endPoints = { nodes: [{ id: 'a', address }], administrators: [address] };
+  const header = decodeHeader(encodeHeader({ ...identity, ...place, ...endPoints }, noDigest));
+  expect(header).toMatchObject({ right: { version: 6, ...endPoints } });
 });
 
 test('settings with long names fit into a message and still differ; those of IPv4 clusters are unchanged', () => {
