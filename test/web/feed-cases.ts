@@ -61,8 +61,9 @@ export const feedCases = (fixture: Fixture): void => {
   it("shows a leader's wrong reply as a value, and not as bytes", async () => {
     const cluster = new FakeCluster().add();
     const reply = (hex: string): string => `{message: {tag: "reply", seqno: 1, session: 0, time: 1259, value: ${hex}}}`;
-    const difference = `protocolOnly: ${reply('0x00000003920301')}; hostOnly: ${reply('0x00000003920302')}`;
-    const refusal = { step: 8, code: 'SENDS_MISMATCH', rule: 'the same packets', difference };
+    const sides = { protocol: reply('0x00000003920301'), host: reply('0x00000003920302') };
+    const difference = `protocolOnly: ${sides.protocol}; hostOnly: ${sides.host}`;
+    const refusal = { step: 8, code: 'SENDS_MISMATCH', rule: 'the same packets', difference, sides };
     cluster.nodes[0].state = { understudy: { sinceMs: 0, ...refusal } };
     cluster.nodes[0].events.push({ timeMs: Date.now(), level: 'error', event: 'violation', text: 'Refused.', refusal });
     const view = await cluster.monitor({ readable: readableFor('kv') }).poll(patiently.timeout);

@@ -32,7 +32,7 @@ test.each(['10.0.0.1:1', 'a:1', '[::1]:1'])("a journal's header keeps the endpoi
   const place = { incarnation: 1, common: '', file: 1, firstStep: 1, firstBlock: 1 };
   const endPoints = { nodes: [{ id: 'a', address }], administrators: [address] };
   const header = decodeHeader(encodeHeader({ ...identity, ...place, ...endPoints }, noDigest));
-  expect(header).toMatchObject({ right: { version: 6, ...endPoints } });
+  expect(header).toMatchObject({ right: { version: 6, header: endPoints } });
 });
 
 test('settings with long names fit into a message and still differ; those of IPv4 clusters are unchanged', () => {
