@@ -1,6 +1,6 @@
 /**
  * Measures Ironkeel beside its peers, and writes the tables of docs/performance.md: `npm run bench -- report`.
- * It needs Linux, Redis and etcd, and about 40 minutes (docs/guides/benchmark.md).
+ * It needs Linux, Redis and etcd, and about 35 minutes (docs/guides/benchmark.md).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -140,7 +140,7 @@ const etcdGateway: Comparison = (report) => {
 };
 
 /** These run only if `--only` names them. */
-export const furtherComparisons: readonly string[] = ['unjudged', 'raftkvs'];
+export const furtherComparisons: readonly string[] = ['unjudged', 'groups', 'raftkvs', 'ironkv'];
 
 /** By the name that `--only` takes. */
 export const comparisons: Readonly<Record<string, Comparison>> = {
