@@ -145,6 +145,18 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
   ],
 ];
 
+/** Blocks the main thread while a worker runs, so that its last message and its exit arrive in the same tick. */
+const busyUntilWorkerExits = `data:text/javascript,${encodeURIComponent(`
+  import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
+  if (isMainThread) setEnvironmentData('exited', new Int32Array(new SharedArrayBuffer(8)));
+  const exited = getEnvironmentData('exited');
+  if (isMainThread)
+    process.once('worker', () => {
+      Atomics.wait(exited, 0, 0, 20_000);
+      Atomics.wait(exited, 1, 0, 300);
+    });
+  else process.on('exit', () => Atomics.notify(exited.fill(1, 0, 1), 0));`)}`;
+
 describe('a module that cannot be used', () => {
   it.each(mistakes)('(it %s) is reported in one sentence', async (_, [command = '', ...flags], text, sentence) => {
     const module = bench.file('m.ts', text);
@@ -159,7 +171,8 @@ describe('a module that cannot be used', () => {
       "import { isMainThread } from 'node:worker_threads';\nif (!isMainThread) throw new Error('not here');\n";
     writeFileSync(join(bench.folder, 'tickets/alone.ts'), `${onlyMain}export { tickets } from './system.js';\n`);
     const module = join(bench.folder, 'tickets/alone.ts');
-    const simulated = await bench.run('simulate', module, '--runs', '2', '--jobs', '2');
+    const args = ['simulate', module, '--runs', '2', '--jobs', '2'];
+    const simulated = await bench.startWith({ execArgv: ['--import', busyUntilWorkerExits] }, args).ended;
     expect(simulated.stderr).toMatch(
       /^ironkeel: a worker thread could not start: .*alone\.ts cannot be loaded: not here/,
     );

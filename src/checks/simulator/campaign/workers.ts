@@ -133,7 +133,8 @@ class Crew {
         await this.#begin(answer);
         break;
       case 'failed':
-        throw new CampaignFailure(answer.message);
+        // A rejection would come too late: Node can emit a worker's last message and its exit in one tick.
+        return this.#fail(new CampaignFailure(answer.message));
       case 'late':
         if (answer.where !== undefined) this.#sums.giveUp(answer.where);
         break;
