@@ -13,11 +13,14 @@ const youngGenerationGrows = async (flags: readonly string[]): Promise<boolean> 
     import { limitYoungGeneration } from '${garbage}';
     limitYoungGeneration();
     const size = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
-    // The first collection commits the second of its two halves, and any collection may add a few
-    // pages for a while. Only growth doubles both halves.
+    // The first collection commits the second of its two halves. On a busy machine, any collection may
+    // add several MiB of pages until the next one. Only growth lasts, and it doubles both halves.
     const [grownBytes, kept] = [4 * Math.max(size(), 2 ** 20), []];
-    for (let i = 0; i < 100 && size() < grownBytes; i++) kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
-    console.log(size() >= grownBytes);`;
+    const sizes = Array.from({ length: 100 }, () => {
+      kept.push(Array.from({ length: 10_000 }, (_, n) => ({ n })));
+      return size();
+    });
+    console.log(Math.min(...sizes.slice(50)) >= grownBytes);`;
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', program]);
   return stdout.includes('true');
 };
