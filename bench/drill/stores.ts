@@ -33,13 +33,23 @@ const keyOf = (batch: number, i: number): string => `${batch % 2}/${batch}/${Str
 
 const timeoutMs = 30_000;
 
+/** Like etcd's clients, it calls only a node that has completed its handshake, which a starting node delays. */
 const etcdClient = async ({ nodes }: LinkedCluster): Promise<BatchClient> => {
   const clients = nodes.map((node) => new EtcdClient(node));
+  const firstReady = (from: number): Promise<number> =>
+    Promise.any(
+      clients.map(async (_, i) => {
+        const index = (from + i) % clients.length;
+        await (clients[index] as EtcdClient).ready();
+        return index;
+      }),
+    );
   let current = 0;
-  const call = (name: string, request: Uint8Array): Promise<Uint8Array> => {
-    const asked = current;
+  const call = async (name: string, request: Uint8Array): Promise<Uint8Array> => {
+    const asked = await firstReady(current);
+    current = asked;
     return (clients[asked] as EtcdClient).call(name, request).catch((error: unknown) => {
-      current = (asked + 1) % clients.length;
+      current = asked + 1;
       throw error;
     });
   };

@@ -23,6 +23,7 @@ const prefixBytes = 5;
 export class EtcdClient implements StoreClient {
   readonly #url: string;
   #session: ClientHttp2Session | undefined;
+  #handshake: Promise<boolean> | undefined;
 
   constructor({ ip }: LinkedNode) {
     this.#url = `http://${ip}:${ports.gateway}`;
@@ -57,6 +58,12 @@ export class EtcdClient implements StoreClient {
     });
   }
 
+  /** Resolves once the node has completed the HTTP/2 handshake, and rejects if the connection closes first. */
+  async ready(): Promise<void> {
+    this.#connected();
+    if (!(await this.#handshake)) throw new Error(`${this.#url} closed the connection`);
+  }
+
   close(): void {
     this.#session?.destroy();
   }
@@ -67,6 +74,9 @@ export class EtcdClient implements StoreClient {
     // Each stream reports the connection's error.
     session.on('error', () => undefined).on('connect', () => session.setLocalWindowSize(windowBytes));
     this.#session = session;
+    this.#handshake = new Promise((resolve) => {
+      session.once('remoteSettings', () => resolve(true)).once('close', () => resolve(false));
+    });
     return session;
   }
 }
