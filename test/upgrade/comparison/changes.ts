@@ -32,7 +32,7 @@ export const changes: readonly Change[] = [
     after: '0.8.0',
     changelog: 'names the limit',
     expected:
-      /^'-ERR (the transaction would copy|the script created|the commands and the values|the reply would be larger)/,
+      /^'-ERR (the script was not run [^(]*\()?(the transaction would copy|the script created|the commands and the values|the reply would be larger)/,
     actual: /^'-ERR (OVER_BUDGET|.* \([^)]*(MiB|bytes)[^)]*\); nothing was executed)/,
   },
 ];
