@@ -47,9 +47,11 @@ class Reader implements Manual {
 
   constructor(root: string) {
     this.#root = root;
-    // Ignored files stay out, because a linked folder may hold a user's keys or data directory.
+    // Ignored files stay out, because a linked folder may hold a user's data directory. Keys need their own pattern,
+    // because `keys new` does not add them to a .gitignore.
+    const ignore = ['.git', '**/node_modules', '**/.ironkeel', '**/*.key'];
     const options = { cwd: root, dot: true, gitignore: true, followSymbolicLinks: false };
-    this.#files = new Set(globbySync('**', { ...options, ignore: ['.git', '**/node_modules', '**/.ironkeel'] }).sort());
+    this.#files = new Set(globbySync('**', { ...options, ignore }).sort());
   }
 
   read(): this {

@@ -28,15 +28,15 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
   it('is not built while a link is broken, and names each one', async () => {
     const { code, stderr } = await build({
       'README.md': '# Home\n\n[a](docs/gone.md) and\n[b](docs/README.md#gone), [fine](docs#index)\n\n![c](gone.svg)',
-      'docs/README.md': `# Index\n\n| A |\n|---|\n| [d](../a.key) |\n\n![e](http://127.0.0.1/e.png) [f](#code)\n${fence}\n# code\n${fence}`,
-      '.gitignore': '*.key',
-      'a.key': 'secret',
+      'docs/README.md': `# Index\n\n| A |\n|---|\n| [d](../a.log) |\n\n![e](http://127.0.0.1/e.png) [f](#code)\n${fence}\n# code\n${fence}`,
+      '.gitignore': '*.log',
+      'a.log': 'secret',
     });
     expect(stderr.trimEnd().split('\n')).toEqual([
       'README.md:3: docs/gone.md: no such file or folder in the repository',
       'README.md:4: docs/README.md#gone: no such heading in docs/README.md',
       'README.md:6: gone.svg: no such file or folder in the repository',
-      'docs/README.md:5: ../a.key: no such file or folder in the repository',
+      'docs/README.md:5: ../a.log: no such file or folder in the repository',
       'docs/README.md:7: http://127.0.0.1/e.png: the site works offline, so add this image to the repository',
       'docs/README.md:7: #code: no such heading in docs/README.md',
       'The site was not built.',
@@ -61,7 +61,8 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
       'docs/a.md': '# First\n\n## Part',
       'examples/Spec.tla': '{{ a }} <b>',
       'examples/a.key': 'secret',
-      '.gitignore': '*.key',
+      'examples/data/wal': 'secret',
+      '.gitignore': 'data/',
       LICENSE: 'MIT',
     });
     expect(ended).toMatchObject({ code: 0, stderr: '' });
