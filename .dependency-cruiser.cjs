@@ -108,6 +108,7 @@ const layerEntryPointsOf = (system) =>
 module.exports = {
   forbidden: [
     ...folderRules,
+    importsOnly('index-imports-only-the-library', 'index', folders.cli),
     ...partRules,
     {
       name: 'every-folder-has-a-place',

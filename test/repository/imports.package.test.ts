@@ -169,6 +169,7 @@ const breaches = [
     importsType('../network/b.js'),
     'protocol-imports-only-earlier-folders',
   ],
+  ['the main entry point imports a command', 'src/index.ts', imports('./cli/b.js'), 'index-imports-only-the-library'],
   ['a new folder has no place', 'src/new/a.ts', imports('../spec/b.js'), 'every-folder-has-a-place'],
   ...partBreaches.map(([part, other]) => [
     `${part} imports ${other}`,
