@@ -1,8 +1,11 @@
 /** A failing disk can recover, so `serve` exits with the code on which a supervisor restarts it. */
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Bench } from '../cli/command-line.js';
+import { end } from '../cluster/durable-clusters.js';
+import { OperatedCluster } from '../cluster/operated-cluster.js';
 
 const bench = new Bench();
 afterAll(() => bench.clean());
@@ -28,4 +31,27 @@ describe.runIf(existsSync(failing)).each(Object.entries(flagsOf))('serve with %s
   it('exits with 2 if the file is missing, whatever its name', async () => {
     expect(await serve(join(bench.folder, '(EIO)'))).toMatchObject({ code: 2 });
   });
+});
+
+const hasStrace = spawnSync('strace', ['-e', 'trace=none', 'true']).status === 0;
+
+it.runIf(hasStrace)('a joining node exits with 3 if its disk fails to give the origin that it copied', async () => {
+  const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('a');
+  await end([(await old.ready('a')).process], 'SIGTERM');
+  const backup = join(bench.folder, 'backup');
+  expect(await bench.run('snapshot', 'save', '--data-dir', old.pathOf('a'), backup)).toMatchObject({ code: 0 });
+  const cluster = await new OperatedCluster(bench, 'new', 'ironrsm').list('a');
+  await cluster.restore('a', backup);
+  await cluster.ready('a');
+  await cluster.list('b', { joined: true });
+
+  const copy = cluster.pathOf('b', 'origin.download/origin');
+  const failingReads = ['-P', copy, '-e', 'trace=pread64', '-e', 'inject=pread64:error=EIO'];
+  const under = ['strace', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null', ...failingReads];
+  const { code, stderr } = await cluster.start('b', ['--join'], { under }).process.ended;
+  expect(code, stderr).toBe(3);
+  expect(stderr).toContain(`their copy in ${copy} cannot be used (it cannot be read (EIO))`);
+
+  await cluster.start('b', ['--join']).process.printed('"event":"returning"');
+  await expect.poll(() => existsSync(cluster.pathOf('b', 'origin'))).toBe(true);
 });

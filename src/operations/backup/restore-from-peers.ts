@@ -11,7 +11,7 @@ import { snapshotTerm } from '../../node/storage/identity.js';
 import type { FirstFiles } from '../../node/storage/new-directory.js';
 import { type Origin, originFile, readOriginFile, restoredFrom } from '../../node/storage/origin.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
-import { isResourceFault, type Problem, problemText } from '../../platform/problem.js';
+import { isResourceFault, type Problem, problemText, reworded } from '../../platform/problem.js';
 import { letsForgottenIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { baseVersion, reverted, writtenVersion } from '../../refinement/versions.js';
@@ -64,7 +64,14 @@ const originOf = async <T extends HostTypes>(
     return E.mapLeft(problemText)(read);
   });
   if (E.isRight(fetched)) return E.right({ ...fetched.right, state: fromPeer(initial, fetched.right.state) });
-  if (ownFault !== undefined) return E.left(ownFault);
+  if (ownFault !== undefined)
+    return E.left(
+      reworded(
+        ownFault,
+        (why) =>
+          `its cluster was restored from snapshots, and their copy in ${join(directory, originFile)} cannot be used (${why})`,
+      ),
+    );
   const reasons = group.flatMap(({ id, address }) =>
     fetched.left.has(address) ? [`${id}: ${fetched.left.get(address)}`] : [],
   );
