@@ -35,6 +35,28 @@ describe.runIf(existsSync(failing)).each(Object.entries(flagsOf))('serve with %s
 
 const hasStrace = spawnSync('strace', ['-e', 'trace=none', 'true']).status === 0;
 
+const failingReadsOf = (file) => [
+  ...['strace', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null', '-P', file],
+  ...['-e', 'trace=read,pread64', '-e', 'inject=read,pread64:error=EIO'],
+];
+
+it.runIf(hasStrace).each([
+  ['app.mjs', 'app.mjs'],
+  ['app.ts', 'app.ts'],
+  ['app.mjs', 'part.mjs'],
+])('serve with the application %s exits with 3 if the disk fails to give %s', async (name, unreadable) => {
+  bench.file('part.mjs', 'export const initial = 0;');
+  const application = bench.file(name, "export * from './part.mjs';");
+  const config = await bench.cluster(1, `system: ironrsm\napplication: ${application}\n`);
+  const args = ['serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder];
+  const under = failingReadsOf(join(bench.folder, unreadable));
+  expect(await bench.startWith({ under }, args).ended).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('EIO'),
+  });
+  expect(await bench.start(...args).ended).toMatchObject({ code: 2 });
+});
+
 it.runIf(hasStrace)('a joining node exits with 3 if its disk fails to give the origin that it copied', async () => {
   const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('a');
   await end([(await old.ready('a')).process], 'SIGTERM');
@@ -46,8 +68,7 @@ it.runIf(hasStrace)('a joining node exits with 3 if its disk fails to give the o
   await cluster.list('b', { joined: true });
 
   const copy = cluster.pathOf('b', 'origin.download/origin');
-  const failingReads = ['-P', copy, '-e', 'trace=pread64', '-e', 'inject=pread64:error=EIO'];
-  const under = ['strace', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null', ...failingReads];
+  const under = failingReadsOf(copy);
   const { code, stderr } = await cluster.start('b', ['--join'], { under }).process.ended;
   expect(code, stderr).toBe(3);
   expect(stderr).toContain(`their copy in ${copy} cannot be used (it cannot be read (EIO))`);

@@ -17,11 +17,16 @@ let failure: unknown;
 /** The error of the last failed read in this thread. Readers pass on only the sentence of its `TextError`. */
 export const lastReadFailure = (): unknown => failure;
 
+/** For a reader of a user's file that does not use this module, such as Node's module loader. */
+export const noteReadFailure = (error: unknown): void => {
+  failure = error;
+};
+
 const attempt = <A>(call: () => A): A => {
   try {
     return call();
   } catch (error) {
-    failure = error;
+    noteReadFailure(error);
     const { code = String(error) } = error as NodeJS.ErrnoException;
     throw new TextError(undefined, reasons[code] ?? `it cannot be read (${code})`);
   }

@@ -8,6 +8,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { noteReadFailure } from '../../platform/text/file.js';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
 import { startHooks, urlOfCopy } from './graph.js';
@@ -79,6 +80,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
     if (copy === '') imported.set(file, exports);
     return E.right(exports);
   } catch (error) {
+    noteReadFailure(error);
     return E.left(`${file} cannot be loaded: ${whyOf(error, realpathSync(file))}`);
   }
 };
