@@ -1,12 +1,13 @@
 /** Nodes and clients of the releases before 0.8.0, beside those of this one. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, onTestFailed } from 'vitest';
 import { earlierBuild, lastRelease, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench, type RunOptions } from '../cli/command-line.js';
 import { end } from '../cluster/durable-clusters.js';
-import { StoreNode } from '../cluster/store-node.js';
+import { patiently, StoreNode } from '../cluster/store-node.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -25,10 +26,14 @@ const outdatedReleases = [
 ];
 
 const clusterOf = async (system: string, members = 'abc') => {
-  const ports = await bench.ports(members.length);
+  const [administrator, ...ports] = await bench.ports(members.length + 1);
   const nodes = [...members].map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}` }));
   const application = system === 'ironkv' ? undefined : 'kv';
-  const config = bench.file('store.yaml', JSON.stringify({ cluster: 'store', system, application, nodes }));
+  const administrators = [`127.0.0.1:${administrator}`];
+  const config = bench.file(
+    'store.yaml',
+    JSON.stringify({ cluster: 'store', system, application, nodes, administrators }),
+  );
   const start = (id: string, options: RunOptions = {}, ...flags: string[]): StoreNode => {
     const node = new StoreNode(bench, 'store', id, flags, options);
     onTestFailed(() => console.error(node.process.stderr.slice(-2000)));
@@ -70,7 +75,7 @@ withHistory.each(outdatedReleases)(
   },
 );
 
-withHistory.each(outdatedReleases)(
+withHistory.each(outdatedReleases.filter(([system]) => system !== 'ironkv'))(
   'a new node of %s exchanges no protocol message with %s',
   async (system, release) => {
     const { start, serve } = await clusterOf(system);
@@ -86,6 +91,29 @@ withHistory.each(outdatedReleases)(
     for (const node of [a, b]) await node.kill();
   },
 );
+
+// IronKV's gateways are clients, whose messages count too. Its hosts exchange messages when a range moves.
+withHistory.runIf(isCampaign)('a new host of ironkv takes no keys from 0.7.0 until that host is upgraded', async () => {
+  const { start, serve, client } = await clusterOf('ironkv');
+  const old = built(releases['0.7.0']);
+  const [a, b, c] = await serve('abc', old);
+  await c.switched();
+  expect(await c.ask('SET', 'n', '1')).toBe('+OK');
+  await end([c.process], 'SIGTERM');
+  const upgraded = start('c');
+  for (const id of 'ab') await upgraded.process.printed(ignored(id));
+  void client(old, 'shard', 'm', 'o', 'c');
+  await expect.poll(() => a.metric('moves'), patiently).toBe(1);
+  // The old host has given up the key, and sends it again and again.
+  await sleep(3000);
+  expect([await a.metric('moves'), await a.metric('keys'), await upgraded.metric('keys')]).toEqual([1, 0, 0]);
+
+  for (const node of [a, b]) await node.kill();
+  const others = await serve('ab');
+  await expect.poll(() => upgraded.metric('keys'), patiently).toBe(1);
+  expect(await others[1].ask('INCR', 'n')).toBe(':2');
+  for (const node of [...others, upgraded]) await node.kill();
+});
 
 withHistory.each(systems)('a new cluster of %s takes no node of 0.8.0 for outdated, even if held', async (system) => {
   const { start } = await clusterOf(system);
