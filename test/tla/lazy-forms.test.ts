@@ -110,6 +110,11 @@ const callsIn = (module: string): string[] =>
     return [`${name}(${args.join(', ')})`];
   });
 
+/** These go through all functions or orderings of their arguments, which takes minutes for sets of eight or nine. */
+const listsTooMuch = (call: string, args: readonly Value[]): boolean =>
+  /(jection|Permutations|SetToSeqs)\(/.test(call) &&
+  args.some((value) => value instanceof SetValue && value !== naturals && itemsOf(value).length > 5);
+
 /** A result may be infinite, so it is compared through these. */
 const observers = [
   '<<r>> = <<r>> /\\ {r} # {}',
@@ -170,7 +175,8 @@ it.each(['the language', ...standardModules.keys(), ...optionalModules.keys()])(
       const random = new Choices(firstSeed + i);
       for (let round = 0; round < sized(100, 1_000); round++) {
         const lazy = [drawValue(random), drawValue(random), drawValue(random)];
-        if (evaluate(lazy.map((build) => listed(build()))) instanceof EvaluationError) continue;
+        const plain = lazy.map((build) => listed(build()));
+        if (listsTooMuch(calls[i], plain) || evaluate(plain) instanceof EvaluationError) continue;
         for (const [k, observe] of observing.entries()) {
           const difference = differenceOf(evaluate, observe, lazy);
           if (difference !== undefined) differences.set(`${observers[k]} for r = ${calls[i]}`, difference);
