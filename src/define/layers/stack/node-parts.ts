@@ -92,6 +92,7 @@ const versionsOf = ({ systems }: Stack): Parts => {
   const results = ofUpper && {
     ...ofUpper,
     settings: (constants: unknown) => ofUpper.settings((constants as Both).upper),
+    administrators: (constants: unknown) => ofUpper.administrators?.((constants as Both).upper) ?? [],
     inState: ({ upper }: Both) => ofUpper.inState(upper as never),
     inHost: (host: unknown) => ofUpper.inHost((host as { readonly upper?: unknown }).upper ?? host),
   };
