@@ -31,6 +31,7 @@ import {
   measuredVersion,
   measurementBytes,
   type Request,
+  rollbackIn,
   type SeenBatch,
   stampOf,
   tickPeriodMs,
@@ -495,6 +496,13 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     return true;
   }
 
+  /** The unused position that a rollback at the head of the queue names. It is written there even out of turn. */
+  get #claimedPosition(): number | undefined {
+    const first = this.queue.at(this.queue.first);
+    const opn = first && rollbackIn(first)?.opn;
+    return opn !== undefined && opn >= this.control.next ? opn : undefined;
+  }
+
   #writeNext(): boolean {
     const p = this.#parameters;
     const { next, peers, tokens } = this.control;
@@ -502,11 +510,17 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     for (const { status } of this.slots.values()) if (status === 'writing' || status === 'waiting') open++;
     if (!this.#serves || open >= (this.#writesInOrder ? 1 : p.pipelineMax)) return false;
     const takesTurns = this.#takesTurns;
+    const claimed = this.#claimedPosition;
     let opn = this.frontier;
-    while (this.slots.has(opn) || (takesTurns && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
+    while (
+      this.slots.has(opn) ||
+      (takesTurns && opn !== claimed && this.#firstUnsuspected(opn) % peers.length !== this.#me)
+    )
+      opn++;
     const isMyTurn = takesTurns && opn % peers.length === this.#me;
     const reservedBytes = this.#measuresTime ? measurementBytes : 0;
-    const fitting = isMyTurn || (!takesTurns && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
+    const fitting =
+      isMyTurn || opn === claimed || (!takesTurns && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
     const cleared = this.#cleared(opn);
     const count = Math.min(fitting, cleared);
     if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && cleared === 0)) return false;

@@ -73,10 +73,11 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
   },
 );
 
-it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos')])(
+it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos', 'wormpaxos with rotating leadership')])(
   'on %s, a member that is far behind ends a dispute, and an operator does if it is lost',
-  async (engine) => {
-    const cluster = await tills(engine, 'retainOpsMax: 2');
+  async (name) => {
+    const [engine, rotates] = name.split(' with ');
+    const cluster = await tills(engine, `retainOpsMax: 2${rotates ? ', leadership: rotating' : ''}`);
     const call = await cluster.client();
     expect(await call('sell')).toBe(1);
     await cluster.stop('c');

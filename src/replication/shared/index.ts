@@ -42,4 +42,5 @@ export {
   wireMax,
 } from './requests.js';
 export { sliceOfParts } from './session-parts.js';
+export { rollbackIn } from './verdicts.js';
 export { type View, viewOf } from './view.js';
