@@ -14,8 +14,11 @@ import { eventually } from './releases.js';
 const kinds = ['loop', 'heap', 'exit', 'crash'] as const;
 const timeoutMs = 600_000;
 
+// A stored build repeats the timer during a deployment, and would stop its node at the private function of `crash`.
+const deployedKinds = ['loop', 'heap', 'exit', 'abort'] as const;
+
 it.each([
-  ...['ironrsm', 'raft'].flatMap((engine) => kinds.map((bug) => [engine, bug] as const)),
+  ...['ironrsm', 'raft'].flatMap((engine) => deployedKinds.map((bug) => [engine, bug] as const)),
   ['wormpaxos', 'heap'] as const,
 ])(
   'three replicas of %s survive a %s in a write, a read, a timer and a migration',
