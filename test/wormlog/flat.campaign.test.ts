@@ -9,7 +9,8 @@ import { must, startWithRoles } from '../layers/processes.js';
 const bench = new Bench();
 afterEach(() => bench.clean());
 
-const [rounds, appendsPerRound, entryBytes] = [100, 10_000, 200];
+/** V8's heap reaches its working size only in the first million appends. */
+const [rounds, appendsPerRound, entryBytes] = [200, 10_000, 200];
 
 const residentMb = (pid: number | undefined): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
@@ -20,7 +21,7 @@ const diskMb = (directory: string): number =>
     0,
   );
 
-it('keeps memory and disk flat over 1,000,000 appends with trimming', async () => {
+it('keeps memory and disk flat over 2,000,000 appends with trimming', async () => {
   const roles = { a: ['server'], b: ['server', 'sequencer'], c: ['server', 'sequencer'] };
   const { cluster, config } = await startWithRoles(bench, wormlog, roles, {
     segmentLength: 64,
@@ -48,12 +49,12 @@ it('keeps memory and disk flat over 1,000,000 appends with trimming', async () =
   }
   const peaks = (of: 'memory' | 'disk'): readonly number[] =>
     [0, 1, 2, 3].map((quarter) =>
-      Math.round(Math.max(...samples.slice(quarter * 25, quarter * 25 + 25).map((one) => one[of]))),
+      Math.round(Math.max(...samples.slice(quarter * 50, quarter * 50 + 50).map((one) => one[of]))),
     );
   console.log('peak MB of a node in each quarter:', { memory: peaks('memory'), disk: peaks('disk') });
-  // A node that kept its entries would grow by 100 MB from the first half to the second.
+  // A node that kept its entries would grow by 200 MB from the first half to the second.
   for (const of of ['memory', 'disk'] as const) {
     const [first = 0, second = 0, ...later] = peaks(of);
     expect(Math.max(...later), of).toBeLessThan(Math.max(first, second) + 30);
   }
-});
+}, 600_000);
