@@ -335,11 +335,11 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       ...(clients && { clients: (constants) => groupClients(clients(constants), constants) }),
       ...(claims && { claims: claimsFrom(system.name, claims) }),
       simulation: async (application) => {
-        const { groupSimulation } = await import('./checks/groups/simulation.js');
+        const { groupSimulation, withoutGroupParameters } = await import('./checks/groups/simulation.js');
         const simulated = await wrapped.simulated(application);
         const ofGroups = groupSimulation(
           inner,
-          simulated,
+          withoutGroupParameters(simulated, parts.parameters),
           claimsFrom(system.name, simulated.claims),
           options.simulation,
         );

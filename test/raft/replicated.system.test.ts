@@ -3,6 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { store } from '../../examples/handlers-store.js';
 import { type FaultName, faultNames, type RunResult, simulate } from '../../src/checks/index.js';
 import { type ActionTypes, everyHost, type SystemTypes, systemOf, type TypedSystem } from '../../src/index.js';
+import { Random } from '../../src/platform/random.js';
+import { ironkvReplicated } from '../../systems/ironkv-replicated/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { replicated } from '../../systems/raft/index.js';
 import { sized } from '../campaign-size.js';
@@ -23,6 +25,13 @@ describe('replicated(system)', () => {
     expect(found).toBeUndefined();
     expect(reached['packet relayed']).toBeGreaterThan(0);
     expect(reached.admit).toBeGreaterThan(0);
+  });
+
+  it("can restore the cluster of a run that sets the groups' parameters", async () => {
+    const options = { nodes: 2, parameters: { electionTimeoutMs: 60, heartbeatPeriodMs: 25 } };
+    const { constants } = (await ironkvReplicated.simulated()).draw(new Random(1), options);
+    const { describe: described, restore } = ironkvReplicated.parts.plain;
+    expect(restore(described(constants))).toMatchObject({ right: { parameters: options.parameters } });
   });
 
   it("reports an invariant of the inner system under that invariant's name", async () => {
