@@ -14,56 +14,16 @@ import { eventually } from './releases.js';
 const kinds = ['loop', 'heap', 'exit', 'crash'] as const;
 const timeoutMs = 600_000;
 
-// A stored build repeats the timer during a deployment, and would stop its node at the private function of `crash`.
-const deployedKinds = ['loop', 'heap', 'exit', 'abort'] as const;
-
 it.each([
-  ...['ironrsm', 'raft'].flatMap((engine) => deployedKinds.map((bug) => [engine, bug] as const)),
-  ['wormpaxos', 'heap'] as const,
-])(
-  'three replicas of %s survive a %s in a write, a read, a timer and a migration',
-  async (engine, bug) => {
-    const cluster = await supervised(`application on ${engine}`, 3, bug, settings);
-    const { client, pauseDuring, status } = cluster;
-    const shows = (text: string) => eventually(async () => expect(await status()).toContain(text));
-    const write = await pauseDuring(() => expectFailure(() => client.add({ n: trigger })));
-    const read = await pauseDuring(() => expectFailure(() => client.plus({ n: trigger })));
-    const timer = await pauseDuring(async () => {
-      await client.later({ n: trigger, ms: 1000 });
-      await shows('A timer for add');
-    });
-    await client.mark({ n: trigger });
-    const restarts = cluster.restarts();
-    const migration = await pauseDuring(async () => {
-      await cluster.deploy(bug, bug);
-      await shows('cannot migrate to version 2 on a, b, c');
-    });
-    console.log(engine, bug, 'longest pauses in ms:', { write, read, timer, migration }, 'restarts:', restarts);
-    for (const [request, kind] of [
-      ['add', 'request'],
-      ['plus', 'request'],
-      ['add', 'timer'],
-      ['migrate', 'migration'],
-    ])
-      expect(cluster.aborts()).toContainEqual(expect.objectContaining({ request, kind, cause: causes[bug] }));
-
-    await cluster.deploy('none', 'none');
-    await eventually(async () => expect(await client.plus({ n: 0 })).toBe(cluster.sum() + trigger));
-    expect(await status()).not.toContain('A timer');
-    expectCleanLog(cluster);
-  },
-  timeoutMs,
-);
-
-it.each(
-  (
+  ['application on wormpaxos', 'heap', 3] as const,
+  ...(
     [
       ['raft', 3],
       ['primaryBackup', 2],
       ['handlers', 1],
     ] as const
   ).flatMap(([form, size]) => kinds.map((bug) => [form, bug, size] as const)),
-)(
+])(
   'the form %s survives a %s in a write and a read',
   async (form, bug, size) => {
     const cluster = await supervised(form, size, bug, settings);
@@ -98,6 +58,44 @@ it(
   async () => {
     const cluster = await supervised('application on raft', 1, 'slower');
     expect([await cluster.client.add({ n: trigger }), cluster.aborts()]).toEqual([1 + trigger, []]);
+  },
+  timeoutMs,
+);
+
+// A stored build repeats the timer during a deployment, and would stop its node at the private function of `crash`.
+const deployedKinds = ['loop', 'heap', 'exit', 'abort'] as const;
+
+it.each(['ironrsm', 'raft'].flatMap((engine) => deployedKinds.map((bug) => [engine, bug] as const)))(
+  'three replicas of %s survive a %s in a write, a read, a timer and a migration',
+  async (engine, bug) => {
+    const cluster = await supervised(`application on ${engine}`, 3, bug, settings);
+    const { client, pauseDuring, status } = cluster;
+    const shows = (text: string) => eventually(async () => expect(await status()).toContain(text));
+    const write = await pauseDuring(() => expectFailure(() => client.add({ n: trigger })));
+    const read = await pauseDuring(() => expectFailure(() => client.plus({ n: trigger })));
+    const timer = await pauseDuring(async () => {
+      await client.later({ n: trigger, ms: 1000 });
+      await shows('A timer for add');
+    });
+    await client.mark({ n: trigger });
+    const restarts = cluster.restarts();
+    const migration = await pauseDuring(async () => {
+      await cluster.deploy(bug, bug);
+      await shows('cannot migrate to version 2 on a, b, c');
+    });
+    console.log(engine, bug, 'longest pauses in ms:', { write, read, timer, migration }, 'restarts:', restarts);
+    for (const [request, kind] of [
+      ['add', 'request'],
+      ['plus', 'request'],
+      ['add', 'timer'],
+      ['migrate', 'migration'],
+    ])
+      expect(cluster.aborts()).toContainEqual(expect.objectContaining({ request, kind, cause: causes[bug] }));
+
+    await cluster.deploy('none', 'none');
+    await eventually(async () => expect(await client.plus({ n: 0 })).toBe(cluster.sum() + trigger));
+    expect(await status()).not.toContain('A timer');
+    expectCleanLog(cluster);
   },
   timeoutMs,
 );

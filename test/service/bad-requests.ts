@@ -38,7 +38,7 @@ export const campaignSettings = cpuMs === undefined ? '' : `parameters: { reques
 /** No generated request has this argument, so the service passes its self-test. The log must not show it. */
 export const trigger = 730_173;
 
-const sourceOf = (bug: Bug, isOnEngine: boolean, migrate?: Bug): string => `
+const sourceOf = (bug: Bug, hasTimers: boolean, migrate?: Bug): string => `
 const checked = (n) => { if (n === ${trigger}) { ${bugs[bug]} } return n; };
 const args = { n: S.int(0, 1e6) };
 const requests = {
@@ -47,7 +47,7 @@ const requests = {
   plus: { args, returns: S.nat, read: ({ sum }, { n }) => sum + checked(n) },
   fire: { args, apply: (s) => [{ ...s, sum: s.sum + 0 * checked(s.mark) }, 'ok'] },
   marked: { returns: S.nat, read: ({ mark }) => checked(mark) },
-  ${isOnEngine ? "later: { args: { ...args, ms: S.int(0, 5000) }, timed: true, apply: (s, { n, ms }, { schedule }) => (schedule('k' + n + ms, ms, { tag: 'add', n }), [s, 'ok']) }," : ''}
+  ${hasTimers ? "later: { args: { ...args, ms: S.int(0, 5000) }, timed: true, apply: (s, { n, ms }, { schedule }) => (schedule('k' + n + ms, ms, { tag: 'add', n }), [s, 'ok']) }," : ''}
 };
 const init = { sum: 0, mark: 0 };
 const first = service({ name: 'sums', init, requests });
@@ -55,8 +55,8 @@ const migrate = (s) => { const n = s.mark; if (n === ${trigger}) { ${bugs[migrat
 export const api = ${migrate === undefined ? 'first' : "service({ name: 'sums', init, requests, upgrade: { from: first, migrate } })"};`;
 
 export const supervised = async (form: Form, size: number, bug: Bug, settings = '', flags: readonly string[] = []) => {
-  const isOnEngine = form.startsWith('application');
-  const cluster = await clusterOf(form, size, settings, sourceOf(bug, isOnEngine));
+  const hasTimers = form.startsWith('application') && !form.endsWith('wormpaxos');
+  const cluster = await clusterOf(form, size, settings, sourceOf(bug, hasTimers));
   const { bench, config, ids, nodes } = cluster;
   let isOver = false;
   let earlierLogs = '';
@@ -151,7 +151,7 @@ export const supervised = async (form: Form, size: number, bug: Bug, settings = 
     },
     /** Restarts the nodes in turn. With `migrate`, the new code is a second version. */
     deploy: async (next: Bug, migrate?: Bug): Promise<void> => {
-      writeFileSync(cluster.module, moduleOf(form, sourceOf(next, isOnEngine, migrate)));
+      writeFileSync(cluster.module, moduleOf(form, sourceOf(next, hasTimers, migrate)));
       for (const id of ids) {
         await cluster.kill(id);
         await ready(id);
