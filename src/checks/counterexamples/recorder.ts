@@ -40,6 +40,7 @@ export class Recorder<T extends SystemTypes> {
   /** The new incarnation IDs of rejoined hosts that have not stepped yet. */
   readonly #lives = new Map<EndPoint, number>();
   #cluster: DrawnCluster<T['constants']> | undefined;
+  #constantsOf: ((host: EndPoint) => T['constants']) | undefined;
   #clients = 0;
   readonly #made = new Set<EndPoint>();
   #isFromDisk = false;
@@ -89,6 +90,11 @@ export class Recorder<T extends SystemTypes> {
   get cluster(): DrawnCluster<T['constants']> {
     if (this.#cluster === undefined) throw new Error('no run was recorded');
     return this.#cluster;
+  }
+
+  /** Each host's own constants, if the run gave the hosts code of their own. */
+  get constantsOf(): ((host: EndPoint) => T['constants']) | undefined {
+    return this.#constantsOf;
   }
 
   /** The number of clients in the run. */
@@ -159,6 +165,8 @@ export class Recorder<T extends SystemTypes> {
       draw: (random, options) => {
         const drawn = system.draw(random, options);
         this.#cluster = { constants: drawn.constants, hosts: drawn.hosts };
+        const { codeOf } = drawn;
+        this.#constantsOf = codeOf && ((host) => codeOf(host).constants);
         this.#libraries = drawn.libraries ?? [];
         this.#clients = drawn.clients.length;
         return { ...drawn, clients: drawn.clients.map((client) => this.#watchedClient(client, codec)) };

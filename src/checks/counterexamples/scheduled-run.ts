@@ -95,6 +95,8 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * with `changes of hosts`.
    */
   readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
+  /** Each host's own constants. Such hosts need not refine the spec together, so pass it only with `changes of hosts`. */
+  readonly constantsOf?: (host: EndPoint) => T['constants'];
   /** The hints of the transport and the disk in the recorded run, by step ID. */
   readonly hints?: ReadonlyMap<number, Hints>;
   /** The send to which a receive is attributed if equal packets were sent. Default `first`. */
@@ -183,7 +185,6 @@ class Run<T extends SystemTypes> {
     this.#decisions = decisions && checksDecisions ? new DecisionJudge(decisions, probed) : undefined;
     const parts = {
       definition,
-      constants,
       lacksLinks: this.#system.lacksLinks,
       isMonitored: this.#system.isMonitored,
       triesAdoptions: this.#system.triesAdoptions,
@@ -198,7 +199,15 @@ class Run<T extends SystemTypes> {
       onRelease: (target: EndPoint, bytes: Uint8Array) => this.#onRelease(target, bytes),
     };
     this.#nodeOf = (me, state, byProtocol) =>
-      new ScheduledNode({ ...parts, me, ...(byProtocol && { definition: continuedAlone(definition, state) }) }, state);
+      new ScheduledNode(
+        {
+          ...parts,
+          me,
+          constants: options.constantsOf?.(me) ?? constants,
+          ...(byProtocol && { definition: continuedAlone(definition, state) }),
+        },
+        state,
+      );
     this.#nodes = new Map(hosts.map((me) => [me, this.#nodeOf(me)]));
   }
 

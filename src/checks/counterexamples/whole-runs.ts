@@ -136,9 +136,12 @@ export class WholeRuns<T extends SystemTypes> {
     };
     // The simulation above has judged every step in full, so cheaper checks suffice. Try the cluster-wide checks first,
     // because only they compute the spec's states. If the steps differ from the run's, replay with the recorded
-    // restarts instead, which the cluster's judge cannot follow.
+    // restarts instead, which the cluster's judge cannot follow, and then also with each host's own code.
+    const { restarts, constantsOf } = recorder;
     const shown =
-      replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
+      replayed({ judged: 'changes' }) ??
+      replayed({ judged: 'changes of hosts', restarts }) ??
+      (constantsOf && replayed({ judged: 'changes of hosts', restarts, constantsOf }));
     if (shown === undefined)
       return E.left('the run cannot be exported, because replaying its schedule gives different steps');
     const { window, causes, execution } = shown;
