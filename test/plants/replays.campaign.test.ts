@@ -9,20 +9,22 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-it.each([...new Set(seeded.map(({ system }) => system))])(
-  'each plant of %s is caught by its seed, with a trace',
-  async (name) => {
-    const ids = seeded.filter(({ system }) => system === name).map(({ plant }) => plant.id);
-    const { code, stdout, stderr } = await bench.run(
-      'plants',
-      name,
-      '--only',
-      ids.join(),
-      '--replay-only',
-      '--traces',
-      '--json',
-    );
-    expect(code, `${stderr}${stdout}`).toBe(0);
-    expect(lastJson(stdout).rows).toHaveLength(ids.length);
-  },
-);
+/** The smallest come first, so that a failure shows early. */
+const systems = [...Map.groupBy(seeded, ({ system }) => system)]
+  .sort(([, a], [, b]) => a.length - b.length)
+  .map(([name]) => name);
+
+it.each(systems)('each plant of %s is caught by its seed, with a trace', async (name) => {
+  const ids = seeded.filter(({ system }) => system === name).map(({ plant }) => plant.id);
+  const { code, stdout, stderr } = await bench.run(
+    'plants',
+    name,
+    '--only',
+    ids.join(),
+    '--replay-only',
+    '--traces',
+    '--json',
+  );
+  expect(code, `${stderr}${stdout}`).toBe(0);
+  expect(lastJson(stdout).rows).toHaveLength(ids.length);
+});
