@@ -190,3 +190,9 @@ it('a replica abstains only from a position that it has not reached', () => {
   const { s } = disputed();
   expect(told(told(s, 'abstain', 5), 'abstain', 6).executor.trail.abstentions).toEqual([6]);
 });
+
+it('refuses every patch that ends early', () => {
+  const source = { list: [1, 2, 3], map: PersistentMap.of([['a', 1]]), same: 'x' };
+  const patch = patchOf(source, { list: [1, 4, 3], map: PersistentMap.of([['b', 2]]), same: 'x' });
+  for (const length of patch.keys()) expect(() => patched(source, patch.slice(0, length))).toThrow('ends early');
+});

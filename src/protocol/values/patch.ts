@@ -126,7 +126,10 @@ export const patchOf = (source: unknown, wanted: unknown): Patch => {
 /** The inverse of `patchOf`. With another source, as when a backup leaves out the data, it returns some value. */
 export const patched = (root: unknown, patch: Patch): unknown => {
   let at = 0;
-  const next = <T>(): T => patch[at++] as T;
+  const next = <T>(): T => {
+    if (at >= patch.length) throw new RangeError('the patch ends early');
+    return patch[at++] as T;
+  };
   const readRuns = <T>(items: readonly T[], changed: (item: T | undefined) => T): T[] => {
     const result: T[] = [];
     for (let length = next<number>(); length !== endMark; length = next<number>()) {
