@@ -39,7 +39,9 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
     );
   const outvoted = async (id: string) =>
     expect(await cluster.nodes[id].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
-  return { ...cluster, module, usual, ask, isOn, outvoted };
+  const switched = () =>
+    eventually(async () => expect((await cluster.rows()).map((row) => row.truncationPoint > 0)).not.toContain(false));
+  return { ...cluster, module, usual, ask, isOn, outvoted, switched };
 };
 
 it.each([
@@ -81,9 +83,7 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
     await Promise.all([cluster.serve('a', cluster.usual, '--metrics', '0'), cluster.serve('bc', cluster.usual)]);
     expect(await cluster.ask('sell bread')).toBe('100');
     // The switch to the first build ends the retained log, and disputed replicas would supply no state instead.
-    await eventually(async () =>
-      expect((await cluster.rows()).map((row) => row.truncationPoint > 0)).not.toContain(false),
-    );
+    await cluster.switched();
     await cluster.stop('c');
     expect(await cluster.ask('sell bread')).toBe('200');
     expect(await cluster.ask('book rare-b', 3000)).toBe('');
@@ -110,6 +110,8 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     const cluster = await tills(engine);
     await cluster.serve('abc', cluster.usual);
     expect(await cluster.ask('sell bread')).toBe('100');
+    // Otherwise node a would copy the state, instead of computing its own result from the log.
+    await cluster.switched();
     await cluster.stop('a');
     expect(await cluster.ask('book rare-a')).toBe('ok');
     await cluster.stop('bc');
