@@ -39,9 +39,13 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
     );
   const outvoted = async (id: string) =>
     expect(await cluster.nodes[id].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
-  const switched = () =>
-    eventually(async () => expect((await cluster.rows()).map((row) => row.truncationPoint > 0)).not.toContain(false));
-  return { ...cluster, module, usual, ask, isOn, outvoted, switched };
+  /** The switch to the first build ends the retained log. A node that missed it, or lost it in a crash, needs a state. */
+  const stopAfterSwitch = async (id: string) => {
+    await cluster.nodes[id].printed('"event":"serviceVersion"');
+    await isOn(true);
+    await cluster.stop(id, 'SIGTERM');
+  };
+  return { ...cluster, module, usual, ask, isOn, outvoted, stopAfterSwitch };
 };
 
 it.each([
@@ -82,9 +86,7 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
     const cluster = await tills(engine);
     await Promise.all([cluster.serve('a', cluster.usual, '--metrics', '0'), cluster.serve('bc', cluster.usual)]);
     expect(await cluster.ask('sell bread')).toBe('100');
-    // The switch to the first build ends the retained log, and disputed replicas would supply no state instead.
-    await cluster.switched();
-    await cluster.stop('c');
+    await cluster.stopAfterSwitch('c');
     expect(await cluster.ask('sell bread')).toBe('200');
     expect(await cluster.ask('book rare-b', 3000)).toBe('');
     await cluster.nodes.a.printed('"event":"resultsDiffer"');
@@ -110,9 +112,7 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     const cluster = await tills(engine);
     await cluster.serve('abc', cluster.usual);
     expect(await cluster.ask('sell bread')).toBe('100');
-    // Otherwise node a would copy the state, instead of computing its own result from the log.
-    await cluster.switched();
-    await cluster.stop('a');
+    await cluster.stopAfterSwitch('a');
     expect(await cluster.ask('book rare-a')).toBe('ok');
     await cluster.stop('bc');
     await cluster.serve('ab', cluster.usual);
