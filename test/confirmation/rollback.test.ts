@@ -196,3 +196,7 @@ it('refuses every patch that ends early', () => {
   const patch = patchOf(source, { list: [1, 4, 3], map: PersistentMap.of([['b', 2]]), same: 'x' });
   for (const length of patch.keys()) expect(() => patched(source, patch.slice(0, length))).toThrow('ends early');
 });
+
+it('refuses a state in the place of a patch', () => {
+  expect(() => patched({ count: 1 }, { count: 2 } as never)).toThrow('is not a list');
+});

@@ -125,6 +125,7 @@ export const patchOf = (source: unknown, wanted: unknown): Patch => {
 
 /** The inverse of `patchOf`. With another source, as when a backup leaves out the data, it returns some value. */
 export const patched = (root: unknown, patch: Patch): unknown => {
+  if (!Array.isArray(patch)) throw new TypeError('the patch is not a list');
   let at = 0;
   const next = <T>(): T => {
     if (at >= patch.length) throw new RangeError('the patch ends early');
