@@ -39,7 +39,7 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
     );
   const outvoted = async (id: string) =>
     expect(await cluster.nodes[id].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
-  /** The switch to the first build ends the retained log. A node that missed it, or lost it in a crash, needs a state. */
+  /** The switch to the first build ends the retained log. A node that has not stored it needs a state. */
   const stopAfterSwitch = async (id: string) => {
     await cluster.nodes[id].printed('"event":"serviceVersion"');
     await isOn(true);

@@ -95,7 +95,7 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * with `changes of hosts`.
    */
   readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
-  /** Each host's own constants. Such hosts need not refine the spec together, so pass it only with `changes of hosts`. */
+  /** Each host's own constants. Such a cluster need not refine the spec, so pass it only with `changes of hosts`. */
   readonly constantsOf?: (host: EndPoint) => T['constants'];
   /** The hints of the transport and the disk in the recorded run, by step ID. */
   readonly hints?: ReadonlyMap<number, Hints>;
