@@ -29,6 +29,7 @@ export const rollbackRequest = ({ opn, position, digest }: Rollback): UpgradeReq
   values: [opn, digest],
 });
 
+/** The rollback that `r` orders, if any. It takes effect only in the batch at its `opn`. */
 export const rollbackIn = (r: Request): Rollback | undefined => {
   if (r.tag !== 'upgrade' || r.verdict !== 'rollBack') return undefined;
   const [opn = 0, digest = 0] = r.values ?? [];
