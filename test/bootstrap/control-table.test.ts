@@ -1,9 +1,10 @@
+import { randomBytes } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { type ControlReceiver, ControlTable } from '../../src/node/bootstrap/control-table.js';
 import { encodeIncarnations } from '../../src/node/bootstrap/incarnations-message.js';
 import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
 import { encodeDigest } from '../../src/node/digest-message.js';
-import { CodeQuery } from '../../src/operations/builds/guard/exchange.js';
+import { answerQuery, CodeQuery, packed } from '../../src/operations/builds/guard/exchange.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 
 const peer = endPoint('10.0.0.1:7000');
@@ -30,8 +31,43 @@ it('a topic may follow a tag', () => {
   expect(sent.flatMap((bytes) => askedFor(bytes, 'codeGuard'))).toContain('codeGuard');
 });
 
+it.each([
+  ['one page', 'short'],
+  ['several pages', randomBytes(5000).toString('hex')],
+  ['no code', null],
+])('a query between two nodes gets the description of %s', (_, description) => {
+  const [asker, asked] = [new ControlTable(), new ControlTable()];
+  const inFlight: (() => void)[] = [];
+  const wireTo = (table: ControlTable) => ({
+    sendAside: (_, bytes: Uint8Array) => void inFlight.push(() => table.receive(peer, bytes)),
+  });
+  const condition = {
+    tag: 'condition',
+    question: 0,
+    birth: 1,
+    terms: new Uint8Array(16),
+    missing: [],
+    understudy: null,
+  };
+  asked.set('participation', { receive: () => wireTo(asker).sendAside(peer, bootstrapCodec.encode(condition)) });
+  if (description !== null)
+    asked.set('codeGuard', {
+      receive: (from, bytes) => answerQuery(wireTo(asker), from, bytes, () => packed(description)),
+    });
+  const answers: unknown[] = [];
+  const query = new CodeQuery(wireTo(asked), [peer], 'record', (answer) => answers.push(answer));
+  asker.set('codeGuard', query);
+  for (const deliver of inFlight) deliver();
+  query.stop();
+  expect(answers).toEqual([description]);
+});
+
 it.each([5, 0xc4, 2 ** 40])('the bootstrap gets its inquiry %i if no other receiver takes it', (question) => {
-  expect(askedFor(bootstrapCodec.encode({ tag: 'inquire', question }))).toEqual(['peers', 'participation']);
+  expect(askedFor(bootstrapCodec.encode({ tag: 'inquire', question }))).toEqual([
+    'codeGuard',
+    'peers',
+    'participation',
+  ]);
 });
 
 it.each([[[]], [[0x94, 0xc4]], [[0x94, 0xc4, 200, 1]], [[0x94, 0xc4, 11, ...Buffer.from('constructor')]]])(

@@ -12,7 +12,8 @@ export interface ControlProtocol {
  * of the bootstrap.
  */
 const receiversOf = {
-  bootstrap: ['search', 'outdated', 'peers', 'outsiders'],
+  // A query for code travels with an inquiry, whose answer would say that the node has no code to describe.
+  bootstrap: ['search', 'outdated', 'codeGuard', 'peers', 'outsiders'],
   voters: ['peers', 'outsiders'],
   witness: ['witness'],
   versions: ['versions'],
