@@ -76,6 +76,7 @@ const founded = async (engine: string) => {
   const cluster = await deploying(engine, '\nparameters: { confirmResults: false }');
   await cluster.serve('abc', cluster.old);
   await Promise.all([...'abc'].map((id) => cluster.nodes[id].printed('"event":"quota"')));
+  await cluster.passesFirstSwitch('abc');
   expect(await cluster.ask('put 5')).toBe('ok');
   return cluster;
 };

@@ -37,11 +37,14 @@ const tills = async (engine: string, name = 'test', ids = 'abc') => {
     eventually(async () =>
       expect((await cluster.rows()).map(({ results }) => results?.isOn)).toEqual([...ids].map(() => wanted)),
     );
-  const outvoted = async (id: string) =>
-    expect(await cluster.nodes[id].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
-  /** The switch to the first build ends the retained log. A node that has not stored it needs a state. */
+  const outvoted = async (id: string) => {
+    const node = cluster.nodes[id];
+    await eventually(() => expect(node.child.exitCode, node.stderr).toBe(1));
+    expect((await node.ended).stderr).toContain('STATE_DIFFERS');
+  };
+  /** A node that needs a copy of the state abstains, and so decides no dispute. */
   const stopAfterSwitch = async (id: string) => {
-    await cluster.nodes[id].printed('"event":"serviceVersion"');
+    await cluster.passesFirstSwitch(id);
     await isOn(true);
     await cluster.stop(id, 'SIGTERM');
   };
@@ -88,7 +91,14 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
     expect(await cluster.ask('sell bread')).toBe('100');
     await cluster.stopAfterSwitch('c');
     expect(await cluster.ask('sell bread')).toBe('200');
-    expect(await cluster.ask('book rare-b', 3000)).toBe('');
+    const booking = bench.start(
+      'client',
+      '--config',
+      cluster.config(cluster.usual),
+      '--timeout=600000',
+      'book',
+      'rare-b',
+    );
     await cluster.nodes.a.printed('"event":"resultsDiffer"');
     expect(cluster.nodes.a.stderr).toMatch(/resultsDiffer.*differs from b since batch \d+ \(book\)/);
     expect(await bench.run('status', '--config', cluster.config(cluster.usual), '--timeout=5000')).toMatchObject({
@@ -98,8 +108,10 @@ it.each(['raft', ...campaignOnly('ironrsm')])(
     const port = /"event":"metrics".*?"port":(\d+)/.exec(cluster.nodes.a.stderr)?.[1];
     const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
     expect(metrics).toMatch(/^ironkeel_results_differ_batch\{peer="b",request="book"\} \d+$/m);
+    expect(booking.stdout).toBe('');
     await cluster.serve('c', cluster.usual);
     await cluster.outvoted('b');
+    expect(await booking.ended).toMatchObject({ code: 0, stdout: 'ok\n' });
     expect(await cluster.ask('total')).toBe('300');
     await cluster.nodes.a.printed('"event":"resultsAgree"');
   },

@@ -1,5 +1,9 @@
 /** A durable cluster whose nodes run different releases of one service. */
 import { expect, onTestFailed, vi } from 'vitest';
+import { openClientSocket } from '../../src/client/session-port.js';
+import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
+import { CodeQuery } from '../../src/operations/builds/guard/exchange.js';
+import { serviceWireName } from '../../src/replication/shared/messages.js';
 import { type Bench, lastJson, type Running, type RunOptions } from '../cli/command-line.js';
 
 export const eventually = <A>(check: () => A | Promise<A>) => vi.waitFor(check, { timeout: 240_000, interval: 100 });
@@ -52,5 +56,22 @@ export const serviceCluster = async (
     eventually(async () =>
       expect((await rows()).map(({ service }) => service?.active)).toEqual([...ids].map(() => version)),
     );
-  return { nodes, config, data, place, start, serve, stop, restart, status, rows, leader, reaches };
+  /** The number of switches that the node has executed. */
+  const switches = async (id: string) => {
+    const { right: socket } = await openClientSocket(serviceWireName, bootstrapCodec, { cluster: name });
+    const answer = Promise.withResolvers();
+    const query = new CodeQuery(socket, [`127.0.0.1:${ports[ids.indexOf(id)]}`], 'record', answer.resolve);
+    socket.onAside((source, bytes) => query.receive(source, bytes));
+    const description = await Promise.race([answer.promise, nodes[id].ended]);
+    query.stop();
+    await socket.close();
+    return description?.active?.switches;
+  };
+  /**
+   * Replicas drop their log at a switch, so one that stops before the first needs a copy of the state. The event
+   * `serviceVersion` does not show that switch, because a new cluster runs its first build before it.
+   */
+  const passesFirstSwitch = (some: string) =>
+    Promise.all([...some].map((id) => eventually(async () => expect(await switches(id)).toBeGreaterThan(0))));
+  return { nodes, config, data, place, start, serve, stop, restart, status, rows, leader, reaches, passesFirstSwitch };
 };
