@@ -1,6 +1,7 @@
 /** What real nodes do with builds that cannot be recorded, with inputs that change, and with withdrawn builds. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
@@ -117,6 +118,34 @@ it.runIf(isCampaign).each(['leader', 'follower'])(
     expect(await cluster.add(0)).toBe(5);
     await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
     expect(await cluster.add()).toBe(15);
+  },
+);
+
+const alarm = (factor: number): string =>
+  moduleOf(
+    '',
+    `service({ name: 'tally', init: 0, requests: {
+  add: { args: { n: S.nat }, returns: S.nat, apply: (sum, { n }) => [sum + n, sum + n] },
+  arm: { args: { n: S.nat }, timed: true, apply: (sum, { n }, { schedule }) => [sum, schedule('t', 1000, { tag: 'ring', n }) ?? 'ok'] },
+  ring: { args: { n: S.nat }, apply: (sum, { n }) => [n === ${rare} && !fs.existsSync('/absent/' + n) ? ${factor} : sum, 'ok'] } } })`,
+  );
+
+it.each(['raft', ...campaignOnly('ironrsm')])(
+  'on %s, a timer that reads outside the recording waits for the switch',
+  async (engine) => {
+    const [old, next] = [alarm(1), alarm(10)];
+    const cluster = await running(engine, 'abc', old);
+    await cluster.passesFirstSwitch('abc');
+    await cluster.restart('c', next, 'SIGTERM');
+    cluster.nodes.c.child.kill('SIGSTOP');
+    await cluster.restart('ab', next, 'SIGTERM');
+    const armed = await bench.run('client', '--config', cluster.config(old), '--timeout=60000', 'arm', `${rare}`);
+    expect(armed.code).toBe(0);
+    await sleep(3000);
+    cluster.nodes.c.child.kill('SIGCONT');
+    await Promise.all([...'abc'].map((id) => cluster.nodes[id].printed('"event":"serviceVersion"')));
+    await eventually(async () => expect(await cluster.add(0)).toBe(10));
+    await cluster.stop('abc');
   },
 );
 

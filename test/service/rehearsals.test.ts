@@ -1,5 +1,5 @@
 /** The decisions about calls that do not return, with a limiter that aborts on an exception. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
 import { firstVerdictMs, Rehearsals } from '../../src/node/rehearsals.js';
 import { requestScreen, requestStackSlots } from '../../src/node/request-screen.js';
@@ -12,13 +12,16 @@ import { historyCommand } from '../../src/replication/service/history.js';
 import { joined, protocolVersion } from '../../src/replication/shared/requests.js';
 import { service } from '../../src/services/service.js';
 import { E } from '../../src/spec/prelude.js';
+import { OutsideRecording } from '../../src/spec/stop-node.js';
 
 let runs = 0;
 let isHung = false;
+let isOutside = false;
 
 /** Dividing by a divisor of 0 stands for a loop. */
 const divided = (n: number, divisor: number): number => {
   runs++;
+  if (isOutside && n === 4242) throw new OutsideRecording('asks for a file');
   isHung ||= divisor === 0 && n === 7301;
   return divisor === 0 ? 0 : Math.floor(n / divisor);
 };
@@ -58,7 +61,11 @@ const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) =>
       if (isHung) throw { call, cause };
       return result;
     },
-    attempt: (work) => E.tryCatch(work, (aborted) => aborted),
+    attempt: (work) =>
+      E.tryCatch(work, (aborted) => {
+        if (aborted instanceof Error) throw aborted;
+        return aborted;
+      }),
   };
   const self = {
     nowMs: 0,
@@ -205,6 +212,17 @@ describe('a timer that is aborted', () => {
     node.apply('later 7301 1000');
     expect([node.tick(1001), node.tick(1002), node.value.overflows]).toEqual([false, false, []]);
   });
+});
+
+it('a timer that reads outside the recording stays out of the log, and stops the node after 30 s', () => {
+  const node = nodeOf();
+  node.apply('later 4242 1000');
+  isOutside = true;
+  onTestFinished(() => {
+    isOutside = false;
+  });
+  expect([node.tick(1001), node.tick(31_001)]).toEqual([false, false]);
+  expect(() => node.tick(31_002)).toThrow(OutsideRecording);
 });
 
 it('a migration that is aborted blocks the switch, and is not repeated at each check', () => {

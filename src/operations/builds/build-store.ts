@@ -184,7 +184,7 @@ export class BuildStore implements OtherBuilds {
       // Release 0.5.0 went on after a failed `require`, and its WAL must replay with those results.
       if (inputs.fault !== undefined && !(isFirstFormat && this.#isRecovering))
         throw new OutsideRecording(
-          `the stored build ${buildName(id)} ${inputs.fault}, which is not part of its recording. Start this node with that build's code again. Then deploy while no client sends this request, and stop each node with SIGTERM (docs/code-changes.md)`,
+          `the stored build ${buildName(id)} ${inputs.fault}, which is not part of its recording. Start this node with that build's code again. Then deploy as "If a stored copy differs" in docs/code-changes.md says`,
         );
       if (E.isLeft(outcome)) throw outcome.left;
       return outcome.right;

@@ -77,7 +77,12 @@ export class Deployment {
   abortedInTool: Set<string> | undefined;
   /** Set once a real node has recovered. `offer` submits a command for the log. */
   screening:
-    | { readonly rehearser: Rehearser; offer(command: Readonly<{ command: string; values: readonly number[] }>): void }
+    | {
+        readonly rehearser: Rehearser;
+        offer(command: Readonly<{ command: string; values: readonly number[] }>): void;
+        /** The application's time until which a timer that the stored build cannot run waits for a switch. */
+        switchDeadlineMs?: number;
+      }
     | undefined;
   /** Called before a build executes for the first time after a start or a switch. */
   onExecuting: ((id: number) => void) | undefined;

@@ -3,11 +3,12 @@
  * loops or exhausts the heap there would do so on every replica, and again in every replay.
  */
 
-import { missingCode, type ServiceCode } from '../../operations/builds/service-code.js';
+import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { abortClause, type Rehearser, rehearse, type UserCall } from '../../refinement/call-limiter.js';
 import { misfitWords } from '../../refinement/service-control.js';
 import { type Executed, execute } from '../../services/definition.js';
 import { E } from '../../spec/prelude.js';
+import { OutsideRecording, StopNode } from '../../spec/stop-node.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax } from '../shared/requests.js';
 import { abortValue, callKey, loggedAbort, timerDigest } from './aborts.js';
@@ -116,15 +117,25 @@ const tickPrecondition = (
     return undefined;
   });
 
+/** How long the ticks wait for a switch if a stored build cannot run a timer. */
+const switchWaitMs = 30_000;
+
 /** `Expiry.admitsTick`, for a state with due timers. */
 export const admitsTick = (code: ServiceCode, app: ManagedState, nowMs: number): boolean => {
   const { screening } = code.deployment;
   if (screening === undefined) return true;
   let found: Precondition | undefined;
-  // If this replica lacks the code, the tick itself reports that.
-  missingCode(() => {
+  try {
     found = tickPrecondition(code, app, nowMs, screening.rehearser);
-  });
+  } catch (error) {
+    if (!(error instanceof StopNode)) throw error;
+    // If this replica lacks the code, the tick itself reports that.
+    if (!(error instanceof OutsideRecording)) return true;
+    // In the log, this tick would stop every node that has the new code, which can run the timer after the switch.
+    screening.switchDeadlineMs ??= nowMs + switchWaitMs;
+    if (nowMs > screening.switchDeadlineMs) throw error;
+    return false;
+  }
   if (found !== undefined && recordsAborts(app)) screening.offer(found.command);
   return found?.isAbort !== true;
 };
