@@ -31,14 +31,17 @@ it('a topic may follow a tag', () => {
   expect(sent.flatMap((bytes) => askedFor(bytes, 'codeGuard'))).toContain('codeGuard');
 });
 
-it.each([
-  ['one page', 'short'],
-  ['several pages', randomBytes(5000).toString('hex')],
-  ['no code', null],
-])('a query between two nodes gets the description of %s', (_, description) => {
-  const [asker, asked] = [new ControlTable(), new ControlTable()];
+it.each(
+  ['client', 'node'].flatMap((kind) => [
+    [kind, 'one page', 'short'],
+    [kind, 'several pages', randomBytes(5000).toString('hex')],
+    [kind, 'no code', null],
+  ]),
+)('a %s gets a description of %s from a node', (kind, _, description) => {
+  const [own, asked] = [new ControlTable(), new ControlTable()];
+  const asker = { receive: (from, bytes) => (kind === 'node' ? own : query).receive(from, bytes) };
   const inFlight: (() => void)[] = [];
-  const wireTo = (table: ControlTable) => ({
+  const wireTo = (table) => ({
     sendAside: (_, bytes: Uint8Array) => void inFlight.push(() => table.receive(peer, bytes)),
   });
   const condition = {
@@ -56,7 +59,7 @@ it.each([
     });
   const answers: unknown[] = [];
   const query = new CodeQuery(wireTo(asked), [peer], 'record', (answer) => answers.push(answer));
-  asker.set('codeGuard', query);
+  own.set('codeGuard', query);
   for (const deliver of inFlight) deliver();
   query.stop();
   expect(answers).toEqual([description]);
