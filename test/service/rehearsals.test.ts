@@ -222,7 +222,9 @@ it('a timer that reads outside the recording stays out of the log, and stops the
     isOutside = false;
   });
   expect([node.tick(1001), node.tick(31_001)]).toEqual([false, false]);
-  expect(() => node.tick(31_002)).toThrow(OutsideRecording);
+  expect(() => node.tick(31_002)).toThrow(
+    new OutsideRecording('a timer has waited 30 s for the switch, because asks for a file'),
+  );
 });
 
 it('a migration that is aborted blocks the switch, and is not repeated at each check', () => {

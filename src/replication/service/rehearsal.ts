@@ -133,8 +133,8 @@ export const admitsTick = (code: ServiceCode, app: ManagedState, nowMs: number):
     if (!(error instanceof OutsideRecording)) return true;
     // In the log, this tick would stop every node that has the new code, which can run the timer after the switch.
     screening.switchDeadlineMs ??= nowMs + switchWaitMs;
-    if (nowMs > screening.switchDeadlineMs) throw error;
-    return false;
+    if (nowMs <= screening.switchDeadlineMs) return false;
+    throw new OutsideRecording(`a timer has waited ${switchWaitMs / 1000} s for the switch, because ${error.message}`);
   }
   if (found !== undefined && recordsAborts(app)) screening.offer(found.command);
   return found?.isAbort !== true;

@@ -102,7 +102,8 @@ export class CodeQuery<A> {
     if (message?.tag !== 'page') {
       const other = bootstrapCodec.decode(bytes);
       const hasNone = E.isRight(other) && other.right.tag === 'condition' && other.right.question === question;
-      if (hasNone) this.#answered(source, null);
+      // A node of release 0.8.0 answers the inquiry although it has a description, after its first page.
+      if (hasNone && this.#pages.get(source)?.length === 0) this.#answered(source, null);
       return hasNone;
     }
     const pages = this.#pages.get(source);
