@@ -25,7 +25,7 @@ export const releases = {
   '0.6.0': '85131eded2d83118fb7d4f0cf9c4c9daa8afe559',
   '0.7.0': '401c2da0b3a14b047d3bc06170c60b8dc0e20e6e',
   '0.8.0': '4e47c7d1b8f570c9a0a51bcb663fa7d580c58a64',
-  '0.9.0': 'b9fa87f5fdcfd7fadcec8ac30462fb41d4a9486d',
+  '0.9.0': 'e48dde1d7f3bdbacfc9e592e78dbaced2b18cebc',
 } as const;
 
 /** The commit of the latest release before this package's version. */
