@@ -4,7 +4,7 @@ import type { Application } from 'ironkeel/systems/ironrsm';
 
 type Accounts = PersistentMap<string, number>;
 
-/** Executes one request. A bad request gets an error reply, because an application must never throw. */
+/** Executes one request. A bad request gets an error reply. */
 const execute = (accounts: Accounts, request: string): readonly [Accounts, string] => {
   const [operation, name = '', ...rest] = request.split(' ');
   const of = (account: string): number => accounts.get(account) ?? 0;

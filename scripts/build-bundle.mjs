@@ -1,9 +1,10 @@
 /** Bundles the commands that operate a cluster, from dist into dist/bundle (docs/adr/0056-startup-bundle.md). */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { bundledCommands } from '../dist/src/cli/bundle/commands.js';
-import { contentDigest } from '../dist/src/cli/bundle/manifest.js';
+import { chunkName, contentDigest } from '../dist/src/cli/bundle/manifest.js';
 import { librariesIn, noticeOf } from './build-licenses.mjs';
 
 const dist = resolve('dist');
@@ -11,16 +12,31 @@ const directory = join(dist, 'bundle');
 const inDist = (path) => relative(dist, path).replaceAll(sep, '/');
 
 /**
- * Every command needs these, or in the case of leven, `require` would not find its default export. All other packages
- * are loaded from node_modules when they are used.
+ * Every command, or every import of `ironkeel`, needs these. In the case of leven, `require` would not find its default
+ * export. All other packages are loaded from node_modules when they are used.
  */
-const bundledPackage = /^(commander|dgram-as-promised|fp-ts|io-ts|leven|msgpackr|yaml)(\/|$)/;
+const bundledPackage = /^(commander|dgram-as-promised|fast-check|fp-ts|io-ts|leven|msgpackr|pure-rand|yaml)(\/|$)/;
 
-/** The host, the judge and the spec each load their own instance of a built-in application. */
-const applications = 'src/replication/shared/applications';
-const copied = readdirSync(join(dist, applications))
-  .filter((name) => name.endsWith('.js'))
-  .map((name) => `${applications}/${name}`);
+/** The modules in `directory` that match `pattern`, relative to dist. */
+const modulesIn = (directory, pattern) =>
+  readdirSync(join(dist, directory), { recursive: true })
+    .map((name) => inDist(join(dist, directory, name)))
+    .filter((file) => pattern.test(file));
+
+/** A node has no use for these entry points. They still work in one, like any module outside the bundle. */
+const toolEntries = ['./cli', './vitest', './tla'];
+
+const entryPoints = Object.entries(JSON.parse(readFileSync('package.json', 'utf8')).exports)
+  .filter(([name, target]) => target.default !== undefined && !name.includes('*') && !toolEntries.includes(name))
+  .map(([, target]) => inDist(resolve(target.default)));
+
+const roots = [
+  'src/cli/bundle/entry.js',
+  ...entryPoints,
+  ...modulesIn('systems', /^systems\/[^/]+\/index\.js$/),
+  // These are imported by a computed name.
+  ...modulesIn('src/replication/shared/applications', /\.js$/),
+];
 
 const checkingCode = /\/(checks|proof)\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/;
 
@@ -28,17 +44,39 @@ const checkingCode = /\/(checks|proof)\/|\b(simulation|exploration|induction|cra
 const isLeftOut = (file) => {
   const command = /^src\/cli\/commands\/([\w-]+)\.js$/.exec(file)?.[1];
   if (command !== undefined) return !bundledCommands.includes(command);
-  return ['src/index.js', 'src/cli/system-commands.js'].includes(file) || checkingCode.test(file);
+  return file === 'src/cli/system-commands.js' || checkingCode.test(file);
 };
 
-const inputs = new Set();
+const staticImport = /^(?:import|export\b.*\bfrom|import\b.*\bfrom) '([^']+)';/gm;
+const dynamicImport = /(?<![.\w])import\((?:'([^']+)'\))?/g;
+
+/** The module of dist that `specifier` means in `file`, if any. */
+const targetOf = (file, specifier) => {
+  if (specifier.startsWith('.')) return inDist(resolve(dist, dirname(file), specifier));
+  return /^ironkeel(\/|$)/.test(specifier) ? inDist(fileURLToPath(import.meta.resolve(specifier))) : undefined;
+};
+
+/** The roots and all that they import, except for the lazy imports that are left out. */
+const bundledModules = () => {
+  const files = new Set(roots);
+  for (const file of files) {
+    const code = readFileSync(join(dist, file), 'utf8');
+    const targets = (pattern) => [...code.matchAll(pattern)].flatMap(([, name = '']) => targetOf(file, name) ?? []);
+    for (const target of targets(staticImport)) files.add(target);
+    // A comment can name a module that does not exist.
+    for (const target of targets(dynamicImport))
+      if (!isLeftOut(target) && existsSync(join(dist, target))) files.add(target);
+  }
+  return files;
+};
+
+const modules = bundledModules();
 
 const plugin = {
   name: 'ironkeel',
   resolveId(id, importer) {
-    if (id.endsWith('?copy')) return id;
-    if (id.startsWith('.') || id.startsWith('\0') || isAbsolute(id)) return undefined;
-    if (!bundledPackage.test(id)) return { id, external: true, moduleSideEffects: !/^(node:|fast-check$)/.test(id) };
+    if (id.startsWith('.') || id.startsWith('\0') || isAbsolute(id) || /^ironkeel(\/|$)/.test(id)) return undefined;
+    if (!bundledPackage.test(id)) return { id, external: true, moduleSideEffects: !id.startsWith('node:') };
     // Unused parts can be dropped only from the ES modules of these packages.
     if (/^(fp|io)-ts\/lib\//.test(id)) return this.resolve(id.replace('/lib/', '/es6/'), importer);
     if (id === 'io-ts') return resolve('node_modules/io-ts/es6/index.js');
@@ -46,43 +84,44 @@ const plugin = {
     // The entry for Node adds streams and a native decoder, which the codec does not use.
     return id === 'msgpackr' ? resolve('node_modules/msgpackr/index.js') : undefined;
   },
+};
+
+const modulePlugin = {
+  name: 'ironkeel-modules',
   load(id) {
     if (!id.startsWith(dist + sep)) return undefined;
-    const path = id.replace(/\?copy$/, '');
-    const file = inDist(path);
-    inputs.add(file);
+    const file = inDist(id);
+    // Its exports would be incomplete, and an import by its URL would create a second instance.
+    if (!modules.has(file)) throw new Error(`${file} is imported in a form that bundledModules does not recognize`);
     // No replacement adds a line, so the source map stays right. src/cli/bundle/chunks.ts defines `bundleRuntime`.
-    const code = readFileSync(path, 'utf8')
+    const code = readFileSync(id, 'utf8')
       .replaceAll('import.meta.url', `bundleRuntime.urlOf(${JSON.stringify(file)})`)
-      .replace(/(?<![.\w])import\((?=(?:'([^']+)'\))?)/g, (call, target) =>
-        target === undefined || (target.startsWith('.') && isLeftOut(inDist(resolve(dirname(path), target))))
-          ? 'bundleRuntime.importUrl('
-          : call,
-      );
+      .replace(dynamicImport, (call) => call.replace('import(', `bundleRuntime.importFrom(${JSON.stringify(file)}, `));
     // Systems import the package's entry points, which also export the checkers. Nodes use next to none of those.
     return { code, moduleSideEffects: /^src\/(checks|tools)\//.test(file) ? false : undefined };
   },
 };
 
-const chunksOf = async (input, plugins) => {
+const chunksOf = async (input, plugins, options) => {
   const build = await rolldown({
     input,
     plugins,
     platform: 'node',
     tsconfig: false,
     preserveEntrySignatures: 'strict',
-    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+    checks: { pluginTimings: false },
     onLog: (level, log, report) => report(level === 'warn' ? 'error' : level, log),
   });
   const { output } = await build.generate({
     dir: directory,
     format: 'cjs',
+    exports: 'named',
     strict: true,
     comments: false,
-    dynamicImportInCjs: false,
-    chunkFileNames: '[name].js',
+    generatedCode: { symbols: false },
     sourcemap: 'hidden',
     sourcemapExcludeSources: true,
+    ...options,
   });
   return output.filter(({ type }) => type === 'chunk');
 };
@@ -139,8 +178,15 @@ const joined = (chunks) => {
 };
 
 rmSync(directory, { recursive: true, force: true });
-const copyEntries = Object.fromEntries(copied.map((file, i) => [`copy-${i}`, `${join(dist, file)}?copy`]));
-const chunks = await chunksOf({ entry: join(dist, 'src/cli/bundle/entry.js'), ...copyEntries }, [plugin]);
+// Every module is an entry, and so keeps all its exports for the modules outside the bundle.
+const files = ['bundle/chunks.js', ...modules].sort();
+const entries = files.flatMap((file, i) => (modules.has(file) ? [[chunkName(i), join(dist, file)]] : []));
+// All chunks are in one directory, so that each has the same name in every `require`.
+const entryFileNames = ({ name }) => `${name.replaceAll('/', '-')}.js`;
+const chunks = await chunksOf(Object.fromEntries(entries), [plugin, modulePlugin], {
+  preserveModules: true,
+  entryFileNames,
+});
 const [launcher] = await chunksOf(join(dist, 'src/cli/bundle/launcher.js'), [plugin]);
 assertConstantExports(chunks);
 const { script, map } = joined(chunks);
@@ -151,7 +197,5 @@ mkdirSync(directory);
 write('chunks.js', script);
 write('chunks.js.map', JSON.stringify(map));
 write('THIRD-PARTY-LICENSES.txt', libraries.map(noticeOf).join('\n\n'));
-const files = ['bundle/chunks.js', ...inputs].sort();
-const copies = Object.fromEntries(copied.map((file, i) => [file, `./copy-${i}.js`]));
-write('manifest.json', JSON.stringify({ files, digest: contentDigest(dist, files), copies }));
+write('manifest.json', JSON.stringify({ files, digest: contentDigest(dist, files) }));
 write('launcher.cjs', launcher.code);

@@ -1,10 +1,11 @@
 /** `npm run site`: installs the site's tools if needed, builds the manual, and serves it on loopback. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { installTools } from './install.ts';
+import { notFoundPage } from './not-found.ts';
 
 const usage = `Usage: npm run site -- [--build] [--port PORT] [--root DIRECTORY]
   --build           only build the site, in site/dist
@@ -34,7 +35,10 @@ const readOptions = (): { build: boolean; help: boolean; port: string; root: str
 const serve = async (directory: string, port: number): Promise<void> => {
   const { default: sirv } = await import('sirv');
   // In `dev` mode, the server reads each file when it is requested, so it also serves a later build.
-  const server = createServer(sirv(directory, { dev: true, dotfiles: true })).listen(port, '127.0.0.1');
+  const onNoMatch = (_: IncomingMessage, response: ServerResponse): void => {
+    response.writeHead(404, { 'content-type': 'text/html; charset=utf-8' }).end(notFoundPage);
+  };
+  const server = createServer(sirv(directory, { dev: true, dotfiles: true, onNoMatch })).listen(port, '127.0.0.1');
   await once(server, 'listening').catch((error: Error) =>
     fail(1, `${error.message}\nChoose another port: npm run site -- --port 0`),
   );

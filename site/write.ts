@@ -1,10 +1,11 @@
 /** Writes the site: Eleventy puts each page into the layout, and Pagefind makes the search index. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import Eleventy from '@11ty/eleventy';
 import * as pagefind from 'pagefind';
 import { hrefOf, type Manual, type Page } from './manual.ts';
 import { render } from './markdown.ts';
+import { notFoundPage } from './not-found.ts';
 import { type Group, sidebarOf } from './sidebar.ts';
 
 /** What theme/page.njk shows. */
@@ -14,8 +15,8 @@ const viewOf = (page: Page, sidebar: readonly Group[]): object => ({
   kind: page.kind,
   html: page.kind === 'document' ? render(page.document) : page.html,
   outline: page.kind === 'document' ? page.document.headings.filter(({ level }) => level === 2 || level === 3) : [],
-  // The search ranks the guides, the reference and the systems above the other pages.
-  searchWeight: /^(docs\/(?!adr\/)|systems\/)/.test(page.path) ? undefined : 0.4,
+  // The search ranks the guides and the reference above the systems, and those above the other pages.
+  searchWeight: /^docs\/(?!adr\/)/.test(page.path) ? undefined : page.path.startsWith('systems/') ? 0.6 : 0.4,
   openGroup: sidebar.findIndex(({ columns }) =>
     columns.some(({ entries }) => entries.some((entry) => entry.page === page && entry.anchor === '')),
   ),
@@ -60,4 +61,5 @@ export const writeSite = async (manual: Manual, root: string, output: string): P
   rmSync(output, { recursive: true, force: true });
   await writePages(manual, root, output);
   await writeSearchIndex(output);
+  writeFileSync(join(output, '404.html'), notFoundPage);
 };

@@ -1,10 +1,11 @@
 /** Increments of one counter under way while replicas come and go, and what is wrong with their answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientKeys } from '../../src/network/encryption/key-ring.js';
+import { CounterClient } from '../../src/replication/client/client.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 
 const clients = 8;
 const requestsOfEach = 24;

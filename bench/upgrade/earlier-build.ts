@@ -1,16 +1,6 @@
 /** An earlier build of this package, made from the repository's own history. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../../src/platform/package-root.js';
@@ -29,7 +19,7 @@ export const releases = {
 } as const;
 
 /** The commit of the latest release before this package's version. */
-export const lastRelease = releases['0.8.0'];
+export const lastRelease = releases['0.9.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {
@@ -73,19 +63,9 @@ const compile = (commit: string, directory: string): void => {
   execFileSync(process.execPath, [compiler, ...flags], { cwd: directory, stdio: 'inherit' });
 };
 
-/** A build uses this checkout's Lua binary, in which two functions that 0.8.0 and older releases call were renamed. */
-const adaptToLuaBinary = (dist: string): void => {
-  const file = join(dist, 'src', 'redis', 'lua', 'interpreter', 'machine.js');
-  const code = readFileSync(file, 'utf8')
-    .replaceAll('.stackSave(', '.emscripten_stack_get_current(')
-    .replaceAll('.stackRestore(', '._emscripten_stack_restore(');
-  writeFileSync(file, code);
-};
-
 const bundle = (commit: string, directory: string): void => {
   extract(commit, ['package.json', 'bin', 'scripts'], directory);
   cpSync(join(earlierBuild(commit).bin, '..', '..', 'dist'), join(directory, 'dist'), { recursive: true });
-  adaptToLuaBinary(join(directory, 'dist'));
   // The bundler reads libraries from its working directory.
   const libraries = join(directory, 'node_modules');
   symlinkSync(join(packageRoot, 'node_modules'), libraries, 'junction');

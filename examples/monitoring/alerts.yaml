@@ -78,6 +78,12 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} lost data"
           description: The node copies the data from its peers. Check the disk and delete the old files, as in docs/guides/recover-from-disk-damage.md.
+      - alert: IronkeelReplicaDiverged
+        expr: ironkeel_storage_diverged > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The state of {{ $labels.instance }} differed from the other replicas' {{ $value }} times"
+          description: The node copies their state, and waits longer each time. Remove the cause and delete the old files, as in docs/guides/handle-a-violation.md.
       - alert: IronkeelOverloaded
         expr: rate(ironkeel_dropped_total{reason="InboxFull"}[5m]) > 0
         for: 5m
@@ -98,7 +104,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is close to its memory quota, at which it refuses writes"
-          description: Delete keys, or raise the quota, as in docs/memory.md.
+          description: Delete keys, or raise the quota with more memory or disk space, as in docs/memory.md.
+      - alert: IronkeelConsumerLag
+        expr: >-
+          ironkeel_consumer_lag_seconds > 600
+          or ironkeel_consumer_lag_bytes / ignoring (consumer) group_left ironkeel_store_quota_bytes > 0.1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The consumer {{ $labels.consumer }} is behind, and its events will fill the memory quota"
+          description: Start its worker or read that worker's log, as in docs/guides/events.md.
       - alert: IronkeelConnectionLimit
         expr: ironkeel_gateway_connections / ironkeel_gateway_connections_max > 0.9
         for: 5m

@@ -1,5 +1,6 @@
 /** Finds what a script that worked with one command report can no longer do with another. */
 import { sorted } from './compiler.mjs';
+import { isInEvidence } from './value-flow.mjs';
 
 const missing = (old = [], now = []) => old.filter((item) => !now.includes(item));
 
@@ -39,7 +40,9 @@ const fieldBreaks = (old, now, where) => {
     const parent = path.replace(/(\[\]|\.[^.]*?)$/, '');
     return parent !== path && Object.hasOwn(old, parent) && !Object.hasOwn(now, parent);
   };
-  const outermost = Object.fromEntries(Object.entries(old).filter(([path]) => !isInRemoved(path)));
+  const outermost = Object.fromEntries(
+    Object.entries(old).filter(([path]) => !isInRemoved(path) && !isInEvidence(path)),
+  );
   const kindBreaks = (was, is, here) =>
     was.includes('unknown')
       ? []

@@ -7,6 +7,9 @@ import { isOwn, membersOf, memoized, resolved, ts } from './compiler.mjs';
 
 const { SyntaxKind, TypeFlags } = ts;
 
+/** A violation's evidence may be any value of the system or of its user, so its fields are no part of the API. */
+export const isInEvidence = (path) => /(^|\.)evidence[.[]/.test(path);
+
 const joiningOperators = [SyntaxKind.QuestionQuestionToken, SyntaxKind.BarBarToken];
 const isWrapper = (node) =>
   ts.isParenthesizedExpression(node) ||
@@ -156,6 +159,10 @@ export class ValueFlow {
    * @returns {Set<string>[]} the names of the top-level fields, one set for each alternative that the value may be
    */
   collect(node, path, fields, stack = []) {
+    if (isInEvidence(`${path}.`)) {
+      note(fields, path, 'object');
+      return [];
+    }
     // Twice, so that `all = { ...all, ...more }` in a loop joins different values of `more`.
     if (stack.filter((outer) => outer === node).length >= 2) return [];
     if (this.#visits !== undefined) {

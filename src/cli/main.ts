@@ -1,7 +1,6 @@
 /** The command line: loads the command that was called, runs it, and turns its outcome into an exit code. */
 import { Command, CommanderError } from 'commander';
 import { addSystems } from '../cluster/registry/systems.js';
-import { preventHangAtExit } from '../platform/exit.js';
 import { exitCodes, UsageError } from '../platform/outcome.js';
 import { packageVersion } from '../platform/package-root.js';
 import { printable } from '../platform/text/printable.js';
@@ -32,6 +31,7 @@ const commandGroups: Readonly<Record<string, Readonly<Record<string, LoadCommand
     serve: async () => (await import('./commands/serve.js')).registerServe,
     init: async () => (await import('./commands/init.js')).registerInit,
     client: async () => (await import('./commands/client.js')).registerClient,
+    events: async () => (await import('./commands/events.js')).registerEvents,
     status: async () => (await import('./commands/status.js')).registerStatus,
     dashboard: async () => (await import('./commands/dashboard.js')).registerDashboard,
     member: async () => (await import('./commands/member.js')).registerMember,
@@ -171,7 +171,6 @@ export const main = async (argv: readonly string[], systems: Readonly<Record<str
   // A checker must not pass code whose asynchronous work fails.
   if (!['check', 'simulate', 'explore'].includes(argv[0] ?? '')) containDetachedErrors();
   listenForInterrupts();
-  preventHangAtExit();
   addSystems(systems);
   // A few datagrams do not repay the time that the direct socket takes to load.
   if (argv[0] === 'client' || argv[0] === 'status') process.env.IRONKEEL_SOCKET ??= 'node';

@@ -9,7 +9,6 @@ import type { ActionTypes, Hosted } from '../refinement/definition.js';
 import { sameFields } from '../refinement/host/same-fields.js';
 import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
 import { isService } from '../services/api.js';
-import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants } from '../services/clients.js';
 import { assertNeedsNoEngine, type Definition, definitionOf } from '../services/definition.js';
 import { assertFields, partNames } from '../services/known-fields.js';
 import { ModuleFault } from '../services/modules/modules.js';
@@ -22,6 +21,7 @@ import { O } from '../spec/prelude.js';
 import { defaultExplorations } from './checks/service-exploration.js';
 import { nodesOf } from './checks/short-exploration.js';
 import type { ShortSimulation } from './checks/short-simulation.js';
+import { type Carrier, clientsOf, plainCarrier, type SendTo, serviceInvariants } from './clients/service-clients.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from './define-system.js';
 import { membersOf } from './members.js';
 import { assertRecovery, type Recovery, withRecovery } from './recovery.js';
@@ -200,6 +200,10 @@ export const withDefaults = <T extends Types>(given: Short<T>, carrier?: Carrier
   const { name } = parts.protocol;
   const service = parts.api && definitionOf(parts.api);
   if (service) assertNeedsNoEngine(service, 'a protocol of your own');
+  if (service?.requests.values().some(({ errors }) => errors !== undefined))
+    throw new ModuleFault(
+      `${service.name} uses "errors", but the refusals of a protocol of your own carry only text: run it on an engine, or under raft(api)`,
+    );
   const isChecked =
     Object.keys({ ...invariants, ...timedInvariants, ...eventually }).length > 0 || parts.cluster !== undefined;
   if (service?.linearizable === false && !isChecked)

@@ -35,6 +35,11 @@ export class LocalConnectionTransport<M> implements LoopTransport {
     return this.#transport.pending;
   }
 
+  /** Whether `client` is connected in this process. */
+  has(client: EndPoint): boolean {
+    return this.#localConnections.has(client);
+  }
+
   send(target: EndPoint, bytes: Uint8Array): void {
     const door = this.#localConnections.size === 0 ? undefined : this.#localConnections.get(target);
     if (door === undefined) {

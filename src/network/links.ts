@@ -25,6 +25,8 @@ export interface Links {
   hasBacklog(peer: EndPoint): boolean;
   /** Whether a bulk message from `peer` is arriving, or has only just arrived. False once the peer stops sending. */
   isArrivingFrom(peer: EndPoint): boolean;
+  /** Whether a long call keeps `peer` from taking steps, or has just kept this node from reading its packets. */
+  isBusy?(peer: EndPoint): boolean;
   /** The bytes that the link to `peer` is known to carry in one round trip; 0 before any large message. */
   windowBytes(peer: EndPoint): number;
 }

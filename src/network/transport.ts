@@ -139,6 +139,7 @@ export class Transport<M> {
   readonly #router: Router;
   readonly #stopFollowingName: (() => void) | undefined;
   readonly #options: TransportOptions<M>;
+  readonly #busyUntilMs = new Map<EndPoint, number>();
   readonly #receiver: Receiver<M>;
   readonly #sender: Sender;
   readonly #membership: IncarnationFilter | undefined;
@@ -235,8 +236,18 @@ export class Transport<M> {
       isSendingTo: (peer) => this.#sender.stateOf(peer)?.isSending === true,
       hasBacklog: (peer) => this.#sender.stateOf(peer)?.hasBacklog === true,
       isArrivingFrom: (peer) => this.#receiver.isArrivingFrom(peer),
+      isBusy: (peer) => this.#busyUntilMs.size > 0 && (this.#isBusy(peer) || this.#isBusy(this.me)),
       windowBytes: (peer) => this.windowTo(peer)?.bytes ?? 0,
     };
+  }
+
+  /** Makes `links.isBusy` true for `node`, for `ms` from now. */
+  noteBusy(node: EndPoint, ms: number): void {
+    this.#busyUntilMs.set(node, this.#options.nowMs() + ms);
+  }
+
+  #isBusy(node: EndPoint): boolean {
+    return this.#options.nowMs() < (this.#busyUntilMs.get(node) ?? 0);
   }
 
   #newRouter(): Router {

@@ -9,6 +9,8 @@ import type { NodeHealth } from '../refinement/health.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { natMax } from '../spec/nat.js';
 import { E } from '../spec/prelude.js';
+import { QuotaRefusals } from './quota-refusals.js';
+import { isVolumeLimit } from './storage/volume-limit.js';
 
 /** They identify these messages on the out-of-band channel. */
 const [fixedMagic, defaultMagic] = ['memory', 'budget'];
@@ -36,7 +38,16 @@ const quotaByDefault = (defaultBytes: number, { memory, size }: QuotaHealth): nu
   const isKept = isRoomAboveData(limitBytes) && limitBytes <= 4 * Math.max(defaultBytes, usedBytes);
   if (isKept) return Math.max(defaultBytes, limitBytes);
   if (1.5 * usedBytes <= defaultBytes) return defaultBytes;
-  return Math.max(defaultBytes, Math.min(limitBytes, roomAbove(usedBytes)));
+  return Math.max(defaultBytes, Math.min(isVolumeLimit(limitBytes) ? natMax : limitBytes, roomAbove(usedBytes)));
+};
+
+/** `limit`, or the volume's if that is lower. Unlike a default, it also applies to a store that is larger. */
+const withinVolume = (limit: MemoryLimit, health: QuotaHealth): MemoryLimit => {
+  const { bytes, isDefault, volumeBytes = natMax } = limit;
+  const quota = isDefault ? quotaByDefault(bytes, health) : bytes;
+  return volumeBytes < (isDefault && quota === natMax ? bytes : quota)
+    ? { bytes: volumeBytes, isDefault: false }
+    : limit;
 };
 
 type QuotaHealth = Pick<NodeHealth, 'members' | 'joining' | 'leader' | 'memory' | 'size' | 'clusterNodes'>;
@@ -46,21 +57,30 @@ export interface MemoryLimit {
   readonly bytes: number;
   /** Whether it comes from the memory budget, and not from `--max-memory`. */
   readonly isDefault: boolean;
+  /** The largest store that the volume of its data directory has room for. It changes while the node runs. */
+  readonly volumeBytes?: number | undefined;
   /** A lower limit that applies before a protocol version. */
   readonly before?: { readonly version: number; readonly bytes: number };
 }
 
 /** The limit under the `active` protocol version. A joiner is at version 1 until it has the cluster's state. */
-export const limitUnder = ({ bytes, isDefault, before }: MemoryLimit, active: number): MemoryLimit => ({
+export const limitUnder = ({ bytes, isDefault, before, volumeBytes }: MemoryLimit, active: number): MemoryLimit => ({
   bytes: before !== undefined && active > 1 && active < before.version ? before.bytes : bytes,
   isDefault,
+  ...(volumeBytes !== undefined && { volumeBytes }),
 });
+
+/** The limit that a node states in the bootstrap, when the store is empty. */
+export const foundingLimit = (limit: MemoryLimit, version: number): Pick<MemoryLimit, 'bytes' | 'isDefault'> => {
+  const { bytes, isDefault } = withinVolume(limitUnder(limit, version), {});
+  return { bytes, isDefault };
+};
 
 /** A store's quota, for its operators. */
 export interface QuotaStatus {
   readonly limitBytes: number;
   readonly usedBytes: number;
-  /** Whether so little is free that ordinary writes are refused. */
+  /** Whether the store refuses writes. */
   readonly isReached: boolean;
   /** The replica whose limit determines the quota, and that limit. Absent until that replica has reported. */
   readonly lowest?: { readonly node: EndPoint; readonly bytes: number };
@@ -77,6 +97,8 @@ export interface QuotaParts {
   /** The cluster ID. */
   readonly birth: number;
   readonly limit: MemoryLimit;
+  /** The limits that the other members stated in the bootstrap. */
+  readonly peerLimits?: ReadonlyMap<EndPoint, MemoryLimit | undefined> | undefined;
   /** `undefined` until the node uses a protocol version that has a quota. */
   readonly health: () => QuotaHealth | undefined;
   readonly send: (target: EndPoint, message: Uint8Array) => void;
@@ -90,14 +112,24 @@ export interface QuotaParts {
 export class MemoryQuota {
   readonly #parts: QuotaParts;
   /** The other replicas, with the limit that each reported last. */
-  #limits = new Map<EndPoint, MemoryLimit | undefined>();
+  #limits: Map<EndPoint, MemoryLimit | undefined>;
   /** The limits of the replicas that were too small when they asked to join. */
   readonly #smallJoiners = new Map<EndPoint, number>();
+  readonly #refusals = new QuotaRefusals();
   #idleTicks = 0;
+  #volumeBytes = natMax;
   #isTooSmall = false;
 
   constructor(parts: QuotaParts) {
     this.#parts = parts;
+    this.#limits = new Map(parts.peerLimits);
+  }
+
+  /** Whether the store has the quota that the limits of all replicas give, or supports none. */
+  get isSettled(): boolean {
+    const known = this.#parts.health();
+    if (known?.memory === undefined) return true;
+    return ![...this.#limits.values()].includes(undefined) && this.#lowest(known).quota === known.memory.limitBytes;
   }
 
   /** Handles an out-of-band message. Returns `false` if it is not about memory. */
@@ -111,6 +143,8 @@ export class MemoryQuota {
     }
     if (magic !== fixedMagic && magic !== defaultMagic) return false;
     if (birth === this.#parts.birth && this.#smallJoiners.get(source) !== limitBytes) this.#smallJoiners.delete(source);
+    // The reserve on a full volume does not last long under a store that keeps growing.
+    if (isVolumeLimit(limitBytes) && limitBytes < (this.#limits.get(source)?.bytes ?? 0)) this.#idleTicks = 0;
     if (birth === this.#parts.birth && this.#limits.has(source))
       this.#limits.set(source, { bytes: limitBytes, isDefault: magic === defaultMagic });
     return true;
@@ -130,17 +164,27 @@ export class MemoryQuota {
         send(source, limitCodec.encode({ magic: storedMagic, birth, limitBytes: usedBytes }));
     } else if (!this.#isTooSmall && joinsVia?.().includes(source) === true) {
       this.#isTooSmall = true;
-      onStoreTooLarge?.(bytes, limit.bytes);
+      onStoreTooLarge?.(bytes, Math.min(limit.bytes, limit.volumeBytes ?? natMax));
     }
   }
 
+  /** Like `tick`, but it does not wait for the next round. */
+  tickNow(): void {
+    this.#idleTicks = 0;
+    this.tick();
+  }
+
   tick(): void {
-    if (--this.#idleTicks > 0) return;
-    const { me, birth, limit, health, send, offer } = this.#parts;
+    this.#refusals.tick();
+    const { bytes, volumeBytes = natMax } = this.#parts.limit;
+    if (--this.#idleTicks > 0 && volumeBytes >= this.#volumeBytes) return;
+    this.#volumeBytes = volumeBytes;
+    const { me, birth, health, send, offer } = this.#parts;
     for (const contact of this.#parts.joinsVia?.() ?? [])
-      send(contact, limitCodec.encode({ magic: joinerMagic, birth, limitBytes: limit.bytes }));
+      send(contact, limitCodec.encode({ magic: joinerMagic, birth, limitBytes: Math.min(bytes, volumeBytes) }));
     const known = health();
     if (known === undefined) return;
+    const limit = withinVolume(this.#parts.limit, known);
     const { members = [], leader, memory } = known;
     const current = memory?.limitBytes ?? natMax;
     // A store is unprotected until its first quota, so that one is offered on every tick.
@@ -163,8 +207,6 @@ export class MemoryQuota {
     const { limitBytes = natMax, usedBytes = 0 } = health.memory ?? {};
     if (limitBytes >= natMax) return undefined;
     const { quota, ...lowest } = this.#lowest(health);
-    // A refused write leaves no trace in the state, and a value of 1 MiB can leave that much unused.
-    const slackBytes = Math.max(limitBytes / 100, Math.min(limitBytes / 10, 1.1 * mebibyte));
     const smallJoiners = [...(health.members ?? []), ...(health.joining ?? [])].flatMap((node) => {
       const bytes = this.#smallJoiners.get(node) ?? Infinity;
       return bytes < usedBytes ? [{ node, bytes }] : [];
@@ -173,7 +215,7 @@ export class MemoryQuota {
       ...(smallJoiners.length > 0 && { smallJoiners }),
       limitBytes,
       usedBytes,
-      isReached: usedBytes + slackBytes > limitBytes,
+      isReached: this.#refusals.observe({ ...health.memory, limitBytes, usedBytes }),
       ...(quota === limitBytes && { lowest }),
     };
   }
@@ -189,7 +231,7 @@ export class MemoryQuota {
       .flatMap(([node, limit]) => (limit === undefined ? [] : [allowedBy(node, limit)]))
       .reduce(
         (a, b) => ((a.quota - b.quota || a.bytes - b.bytes || (a.node < b.node ? -1 : 1)) < 0 ? a : b),
-        allowedBy(this.#parts.me, this.#parts.limit),
+        allowedBy(this.#parts.me, withinVolume(this.#parts.limit, health)),
       );
   }
 }

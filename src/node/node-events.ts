@@ -12,6 +12,8 @@ import type { SetAside } from './storage/storage-guard.js';
 export interface RefusedStep {
   /** Whether the node continues, with the protocol in place of the host code. */
   readonly goesOn: boolean;
+  /** Whether the node's next start replaces its state with the majority's. */
+  readonly isRepairable?: boolean;
   readonly violation: Violation;
   readonly step: number;
   /** The trace file's text, for `replay`; `undefined` if no judge kept the protocol's state. */

@@ -1,65 +1,66 @@
-/** Connects a user's service to the node that runs it: its rollouts, and the screening of its requests. */
-import type { ServiceAccess, ServiceControl } from '../refinement/service-control.js';
+/** Connects a user's service on an engine to the node that runs it. */
+import { channel } from 'node:diagnostics_channel';
+import { gatewaySender } from '../network/sender-identity.js';
+import {
+  type ServicePorts,
+  type ServiceView,
+  type StartedService,
+  startedServiceChannel,
+} from '../refinement/service-control.js';
 import type { HostTypes } from '../refinement/system-types.js';
-import { E } from '../spec/prelude.js';
-import { StopNode } from '../spec/stop-node.js';
-import { type Environment, every } from './environment.js';
-import type { NodeJudge } from './node-judge.js';
-import type { NodeVersions } from './node-versions.js';
-import { Rehearsals } from './rehearsals.js';
-import { requestScreen, requestStackSlots } from './request-screen.js';
-import { type RolloutParts, ServiceRollout } from './service-rollout.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import type { Packet } from '../spec/packet.js';
+import type { NodeContext } from './phases/context.js';
 
-interface NodeServiceParts<T extends HostTypes>
-  extends Pick<RolloutParts<T['message']>, 'birth' | 'health' | 'offer' | 'checkpoint'> {
-  readonly access: ServiceAccess<T['state'], T['message']> | undefined;
-  readonly judge: NodeJudge<T>;
-  readonly environment: Environment<T>;
-  readonly versions: NodeVersions<T>;
-  readonly onStop: (reason: StopNode) => void;
+type OfRunningNode =
+  'birth' | 'health' | 'isConfirmed' | 'onStep' | 'afterCommit' | 'listen' | 'send' | 'handOver' | 'stopNode';
+
+export interface NodeServiceParts<M> extends Pick<ServicePorts<M>, OfRunningNode> {
+  /** Schedules a step. */
+  readonly wake: () => void;
+  /** Whether `source` is a client in this process. */
+  readonly isLocal: (source: EndPoint) => boolean;
 }
 
-export interface NodeService<M> {
-  readonly rollout: ServiceRollout<M>;
-  readonly stop: () => void;
-}
-
-/** `undefined` if the node runs no service, or will have nothing to do for it. */
+/** `undefined` if the node runs no service on an engine. */
 export const startService = <T extends HostTypes>(
-  given: NodeServiceParts<T>,
-): NodeService<T['message']> | undefined => {
-  const { access, judge, environment, versions } = given;
-  const { transport, timers, askPeriodMs, draw, limiter, afterStep } = environment;
-  if (access === undefined) return undefined;
-  const current = (): ServiceControl<T['message']> | undefined =>
-    judge.state === undefined ? access.inHost(judge.host) : access.inState(judge.state);
+  { definition, judge, environment, me }: NodeContext<T>,
+  { wake, isLocal, ...parts }: NodeServiceParts<T['message']>,
+): StartedService<T['message']> | undefined => {
+  const { transport, timers, askPeriodMs, draw, limiter, afterStep, probes, build, senderOf } = environment;
+  const access = definition.versions?.switchover?.service;
+  const current = (): ServiceView<T['message']> | undefined =>
+    judge.state === undefined ? access?.inHost(judge.host) : access?.inState(judge.state);
   const first = current();
-  const isHeld = versions.reachable < access.since;
-  if (first === undefined || (isHeld && first.active === first.supported)) return undefined;
-  const parts: RolloutParts<T['message']> = {
-    ...given,
-    me: transport.me,
-    run: draw(),
-    stackSlots: requestStackSlots(),
-    service: current as () => ServiceControl<T['message']>,
-    acceptsInputs: () => (versions.status.active ?? 0) >= access.since,
-    protocolVersion: () => versions.status.active ?? 0,
-    send: (target, message) => transport.sendAside(target, message),
+  if (first === undefined) return undefined;
+  let passing: Packet<T['message']> | undefined;
+  const pass = (packet: Packet<T['message']>): boolean => {
+    probes.onInput?.(packet);
+    passing = packet;
+    const isTaken = transport.inbox.append({ packet, bytes: definition.refinement.codec.encode(packet.message) });
+    passing = undefined;
+    wake();
+    return isTaken;
   };
-  const rollout = new ServiceRollout(parts);
-  // Both run the service outside a step, where an exception would end the process and any embedding program.
-  const stopping = (error: unknown): false => {
-    if (!(error instanceof StopNode)) throw error;
-    given.onStop(error);
-    return false;
+  const ports: ServicePorts<T['message']> = {
+    ...parts,
+    me,
+    build: build?.() ?? { id: 0, sinceMs: 0 },
+    limiter,
+    timers,
+    periodMs: askPeriodMs,
+    draw,
+    senderOf: senderOf && ((source) => senderOf(source) ?? (isLocal(source) ? gatewaySender : undefined)),
+    afterStep,
+    pass,
+    sendAside: (target, bytes) => transport.sendAside(target, bytes),
+    flush: () => transport.flush(),
+    noteBusy: (node, ms) => transport.noteBusy(node, ms),
   };
-  const rehearser = limiter && new Rehearsals(limiter, timers.nowMs);
-  if (rehearser !== undefined)
-    first.screenTicks?.(rehearser, (input) => afterStep(() => rollout.leads && given.offer(input)));
-  const screen = requestScreen(parts, rollout, rehearser);
-  transport.inbox.filter((message) => E.toUnion(E.tryCatch(() => screen(message), stopping)));
-  rollout.tick();
-  // The retries of a request that ended the last process have arrived during the recovery.
-  if (rehearser !== undefined) transport.inbox.filterQueued();
-  return { rollout, stop: every(timers, askPeriodMs, () => E.tryCatch(() => rollout.tick(), stopping)) };
+  const service = first.start(ports, current as () => ServiceView<T['message']>);
+  transport.inbox.filter((message, source) => message === passing?.message || service.arrived(message, source));
+  // Clients' retries have arrived during the recovery.
+  transport.inbox.filterQueued();
+  channel(startedServiceChannel).publish(service);
+  return service;
 };

@@ -46,19 +46,23 @@ export interface NodeVersionsParts<T extends HostTypes> {
 
 /** The protocol versions of one node. */
 export class NodeVersions<T extends HostTypes> {
+  /** The highest version that this node proposes. */
+  readonly proposed: number;
   readonly #parts: NodeVersionsParts<T>;
   readonly #agreement: VersionAgreement;
   #stopTicking: (() => void) | undefined;
+  #isStarted = false;
 
   constructor(parts: NodeVersionsParts<T>) {
     const { definition, environment, store, holdVersion, listener, contacts, members } = parts;
     const { transport, probes } = environment;
     const current = currentVersion(definition);
     const switches = definition.versions?.switchover !== undefined;
+    const proposed = switches ? Math.min(current, holdVersion ?? current) : baseVersion;
     const agreement = new VersionAgreement({
       me: transport.me,
       current,
-      proposed: switches ? Math.min(current, holdVersion ?? current) : baseVersion,
+      proposed,
       versionMin: switches ? Math.min(current, parts.versionMin ?? baseVersion) : undefined,
       stored: store?.versions ?? { pinned: baseVersion, agreed: baseVersion },
       contacts,
@@ -67,13 +71,14 @@ export class NodeVersions<T extends HostTypes> {
       store: (versions) => this.#durably(() => store?.raiseVersions(versions)),
       onAgreed: (version) => {
         probes.onAgreed?.(version);
-        transport.raiseVersion(version);
-        this.#offer();
+        if (this.#isStarted) transport.raiseVersion(version);
+        this.offer();
       },
       onTooOld: (version, peer) => listener.onTooOld?.({ version, supported: current, peer }),
       onOutdatedPeer: (peer, version) =>
         listener.onOutdatedPeer?.({ peer, version, agreed: agreement.versions.agreed }),
     });
+    this.proposed = proposed;
     this.#parts = parts;
     this.#agreement = agreement;
     transport.onOlderVersion((source, version) => agreement.lags(source, version));
@@ -107,16 +112,22 @@ export class NodeVersions<T extends HostTypes> {
     return this.#agreement.receive(source, bytes);
   }
 
+  /** The members agreed on `version` in the bootstrap. Call it before the transport enters the cluster. */
+  adopt(version: number): void {
+    this.#agreement.adopt(version);
+  }
+
   /** The host runs in the cluster `birth`. */
   start(birth: number): void {
     const { definition, environment } = this.#parts;
+    this.#isStarted = true;
     if (currentVersion(definition) > baseVersion)
       this.#stopTicking = every(environment.timers, askPeriodsPerTick * environment.askPeriodMs, () => {
         this.#agreement.tick();
-        this.#offer();
+        this.offer();
       });
     this.#agreement.start(birth);
-    this.#offer();
+    this.offer();
   }
 
   stop(): void {
@@ -124,8 +135,11 @@ export class NodeVersions<T extends HostTypes> {
     this.#agreement.stop();
   }
 
-  /** Repeated, because a replicated system ignores the input on a follower, and a leader's proposal can be lost. */
-  #offer(): void {
+  /**
+   * Gives the protocol the agreed version, unless that is active. It is repeated, because a replicated system ignores
+   * the input on a follower, and a leader's proposal can be lost.
+   */
+  offer(): void {
     const { definition, active } = this.#parts;
     const { agreed } = this.#agreement.versions;
     const switchover = definition.versions?.switchover;

@@ -5,9 +5,11 @@ import { channel } from 'node:diagnostics_channel';
 export type RequestOutcome = 'ok' | 'refused' | 'failed';
 
 export type Signal =
-  | { readonly tag: 'loginRefused'; readonly credential: 'password' | 'certificate' }
+  | { readonly tag: 'loginRefused'; readonly credential: 'password' | 'certificate' | 'token' }
   | { readonly tag: 'backupSaved' }
-  | { readonly tag: 'requestBegan' | 'requestEnded' }
+  /** `isOnLeader`: the request runs outside the node's steps, and nothing repeats it. */
+  | { readonly tag: 'requestBegan'; readonly isOnLeader: boolean }
+  | { readonly tag: 'requestEnded' }
   /** The checks run a request several times between those two, and the last result counts. */
   | { readonly tag: 'requestResult'; readonly name: string; readonly outcome: RequestOutcome };
 
@@ -27,9 +29,9 @@ export const onSignal = (listener: (signal: Signal) => void): (() => void) => {
 };
 
 /** Runs one request of a service, with all its checks. */
-export const asOneRequest = <A>(work: () => A): A => {
+export const asOneRequest = <A>(work: () => A, isOnLeader = false): A => {
   if (!isSignalWanted()) return work();
-  sendSignal({ tag: 'requestBegan' });
+  sendSignal({ tag: 'requestBegan', isOnLeader });
   const result = work();
   sendSignal({ tag: 'requestEnded' });
   return result;

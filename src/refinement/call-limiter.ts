@@ -22,6 +22,8 @@ export interface UserCall {
   readonly rehearsalKey?: string | undefined;
   /** Multiplies the limit on CPU time. Default: 1. */
   readonly scale?: number;
+  /** Whether an abort has no consequence, so that nobody needs to be told of it. */
+  readonly isTrial?: boolean;
 }
 
 export interface AbortedCall {
@@ -54,6 +56,10 @@ export interface CallLimiter {
    * `attempt`, the process ends, and `crashOf` gives the cause to the next one.
    */
   run<A>(call: UserCall, work: () => A): A;
+  /** Runs Ironkeel's own `work`, which may take long, without limits. */
+  whileBusy<A>(work: () => A): A;
+  /** Calls `listener` about every 20 ms in the middle of a long `run` or `whileBusy`. Returns how to stop. */
+  onBusy(listener: () => void): () => void;
   /** Gives the running call its limits again. The checks repeat a user's code, and a tick fires many timers. */
   renew(): void;
   /** `Left` if a `run` within `work` was aborted. No `catch` or `finally` may have run, so `work` must be pure. */

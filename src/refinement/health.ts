@@ -48,8 +48,15 @@ export interface NodeHealth {
   readonly applied?: { readonly value: number; readonly unit: string };
   /** How much the state holds, such as 12 `keys`. */
   readonly size?: { readonly value: number; readonly unit: string };
-  /** For a store that supports a memory quota. Both fields are absent until a quota is set. */
-  readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
+  /** For a store that supports a memory quota. The sizes are absent until a quota is set. */
+  readonly memory?: {
+    readonly limitBytes?: number;
+    readonly usedBytes?: number;
+    /** The writes that this process has refused at the quota. Without this or `isRefusing`, tools go by the sizes. */
+    readonly refusals?: number;
+    /** For a store whose state records that it has refused a write since it last gained room. */
+    readonly isRefusing?: boolean;
+  };
   /** Client requests executed. Tools add up the nodes' rates only if there is no `quorum`. */
   readonly requests?: number;
   /** How far the node's execution lags behind the others while it catches up. Absent if it is up to date. */

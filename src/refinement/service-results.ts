@@ -46,6 +46,8 @@ export interface Executed extends HistoryAt {
   };
   /** The voters of an engine whose configurations take effect before they are executed. */
   readonly voters: readonly Voter[];
+  /** Whether the log holds a leader's effects. A history is then left over from an earlier protocol version. */
+  readonly logsEffects?: boolean | undefined;
   /** Whether the next batch is known. */
   readonly hasDecided: boolean;
   /** Whether the cluster has executed no request yet. */

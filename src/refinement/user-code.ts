@@ -11,13 +11,6 @@ export interface UserMachine {
   apply(state: unknown, request: Uint8Array, timeMs: number): { readonly state: unknown; readonly reply: Uint8Array };
 }
 
-/** A private instance of the code, for sample requests. */
-export interface CodeInstance {
-  state(): unknown;
-  /** Executes a request, and returns its reply. */
-  send(line: string): unknown;
-}
-
 /** `C`, `S` and `H` are the system's constants, protocol state and host. */
 export interface UserCode<C, S, H> {
   /** The part of the state that the code computes. The WAL holds a digest of each change to it. */
@@ -28,11 +21,10 @@ export interface UserCode<C, S, H> {
   machineOf?(constants: C): UserMachine | undefined;
   /** Whether release 0.6.0 stored no builds of that machine, and ran it as configured under every version. */
   readonly hasNoFormerBuilds?: boolean | undefined;
-  /** For a system without `machineOf`: creates a whole cluster in memory, on which to run sample requests. */
-  instanceOf?(constants: C): CodeInstance;
-  /** For a system with `instanceOf`: the service that it implements. Without one, `asks` lists sample requests. */
+  /** If set, a node of a cluster refuses any edit of the code, with these steps as its advice. */
+  readonly editAdvice?: string | undefined;
+  /** For a system without `machineOf`: the service that it implements. */
   readonly api?: unknown;
-  readonly asks?: readonly string[] | undefined;
   /** The messages that carry the service's requests, unless those travel as text. */
   readonly requestSchema?: Schema<unknown> | undefined;
   /** The messages between nodes, if the user declares them. */

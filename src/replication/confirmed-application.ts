@@ -8,7 +8,7 @@ import { equalBytes } from '../spec/bytes.js';
 import { E } from '../spec/prelude.js';
 import { confirmedBytesVersion, type ResultHistory } from '../spec/result-history.js';
 import { settingIn } from './service/history.js';
-import type { AnyApplication, AppliedMany } from './shared/application.js';
+import type { AnyApplication, AppliedMany, Reexecuted } from './shared/application.js';
 import { reloadsVersion } from './shared/requests.js';
 
 const marker = 'ironkeel.confirmed';
@@ -35,7 +35,7 @@ const confirmed = (state: unknown, { history, reloads }: Additions): unknown =>
 
 const additionsIn = (app: unknown): Additions => (isConfirmed(app) ? app : {});
 
-const ownIn = (app: unknown): unknown => (isConfirmed(app) ? app.state : app);
+export const ownIn = (app: unknown): unknown => (isConfirmed(app) ? app.state : app);
 
 /** An unchanged state keeps its identity, by which a leader recognizes a read. */
 const withOwn = (app: unknown, state: unknown): unknown => {
@@ -69,7 +69,7 @@ const additionsInHeader = (bytes: Uint8Array): Additions | undefined => {
 };
 
 /** `application`, whose state holds a history once the log has started one. Its own code never sees that. */
-export const withResultHistory = (application: AnyApplication): AnyApplication => {
+export const withResultHistory = (application: AnyApplication): Reexecuted => {
   const { applyMany, sizeOf, comparedPart, healthFigures } = application;
   return {
     ...application,

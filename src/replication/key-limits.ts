@@ -6,10 +6,17 @@ import { kv } from './shared/applications/kv.js';
 import { isReading, operationCodec } from './shared/applications/kv-commands.js';
 import { parted, type ServiceMessage } from './shared/messages.js';
 
+export interface NamedRequest {
+  readonly name: string;
+  readonly isRead: boolean;
+  /** For an operation on events: the consumers in whose name it may be sent. */
+  readonly consumers?: readonly string[];
+}
+
 /** An application whose requests have names. */
 export interface NamesRequests {
   /** The name of the request in `operation`, and whether every version that could execute it declares a read. */
-  requestIn(app: unknown, operation: Uint8Array): { readonly name: string; readonly isRead: boolean };
+  requestIn(app: unknown, operation: Uint8Array): NamedRequest;
 }
 
 /** Whether a key with `limit` may send one operation to `application`, whose state is `app`. */
@@ -23,7 +30,8 @@ export const permitsOperation = (
   // This throws on a node that lacks the active code.
   const named = E.tryCatch(() => (application as Partial<NamesRequests>).requestIn?.(app, operation), String);
   if (E.isLeft(named) || named.right === undefined) return false;
-  return limit === 'read' ? named.right.isRead : limit.includes(named.right.name);
+  const { name, isRead, consumers = [name] } = named.right;
+  return limit === 'read' ? isRead : consumers.some((one) => limit.includes(one));
 };
 
 const isKvRead = (operation: Uint8Array): boolean => {

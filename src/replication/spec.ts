@@ -11,7 +11,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
 import type { SentSet, Service } from '../spec/service.js';
 import { versionSource } from '../spec/version-source.js';
-import type { ServiceCommand } from './shared/application.js';
+import { effectsIn, type ServiceCommand } from './shared/application.js';
 import { budgetVersion, requestBudget, touchedChargesVersion } from './shared/budgets.js';
 import {
   type Configuration,
@@ -23,7 +23,10 @@ import {
 import {
   type Batch,
   batchGapMsMax,
+  isEffect,
+  isTooLarge,
   type Message,
+  requestDigest,
   type ServiceMessage,
   serviceWireName,
   sessionIdsMax,
@@ -103,6 +106,8 @@ export type RsmStep =
       readonly quotaBytes?: number;
       readonly command?: ServiceCommand['command'];
       readonly values?: readonly number[];
+      readonly timeMs?: number;
+      readonly bytes?: Uint8Array;
     }
   /** `instead` is the session that is evicted for the new one, or null if there is room. */
   | {
@@ -271,6 +276,19 @@ const applied = (
   return { app, reply: replyOf(replies) };
 };
 
+/**
+ * Where the log holds effects, a request executes only as the effect that a leader has computed on this very state, and
+ * its reply is that effect's. Any other value is void: the step is not enabled.
+ */
+const effected = (s: RsmSpec, value: Uint8Array, c: Configuration): ReturnType<typeof applied> | undefined => {
+  const result = c.app.effects?.apply(s.app, value, timeOfApplication(s));
+  return result && { app: result.state, reply: result.reply };
+};
+
+/** Whether `executed` is the request `value`, or its effect. An effect names its request by a digest. */
+export const standsFor = (executed: Uint8Array, value: Uint8Array): boolean =>
+  isEffect(executed) ? requestDigest(executed) === requestDigest(value) : equalBytes(executed, value);
+
 const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configuration): RsmSpec | undefined => {
   const { session: id, token, seqno, until, value } = step;
   const session = s.sessions.get(id);
@@ -282,10 +300,12 @@ const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configurati
   if (seqno < floor || seqno - floor >= c.parameters.sessionWindow) return undefined;
   // An ordered session may skip only seqnos that its client has abandoned.
   if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
-  if (value.length > c.parameters.requestBytesMax) return undefined;
+  if (isTooLarge(value, c.parameters.requestBytesMax, c.app)) return undefined;
   const limitBytes = s.spentBytes === undefined ? Infinity : (step.allowanceBytes ?? requestBudgetBytes);
   const budget = requestBudget(limitBytes, s.charges ?? 'whole');
-  const { app: after, reply, isVoid } = applied(s, value, c, budget);
+  const result = effectsIn(c.app, s.app) === undefined ? applied(s, value, c, budget) : effected(s, value, c);
+  if (result === undefined) return undefined;
+  const { app: after, reply, isVoid } = result;
   if (budget.isExceeded && step.allowanceBytes !== undefined) return undefined;
   // Only a logged request extends the history of confirmed results. A read must change nothing.
   const app = isVoid ? after : (c.app.recorded?.(s.app, after, reply) ?? after);
@@ -330,12 +350,9 @@ const askedFirst = (s: RsmSpec, step: RsmStep & { tag: 'ask' }): RsmSpec | undef
   return s.reads.has(name) ? undefined : { ...s, reads: s.reads.set(name, s.version) };
 };
 
-const appAfter = (
-  s: RsmSpec,
-  { version, quotaBytes, command, values = [] }: UpgradeRequest,
-  c: Configuration,
-): unknown => {
-  if (command !== undefined) return c.app.command?.(s.app, { command, values }, timeOfApplication(s));
+const appAfter = (s: RsmSpec, step: UpgradeRequest, c: Configuration): unknown => {
+  const { version, quotaBytes, command, values = [] } = step;
+  if (command !== undefined) return c.app.command?.(s.app, { ...step, command, values }, timeOfApplication(s));
   return quotaBytes === undefined ? c.app.upgraded?.(s.app, version) : c.app.quota?.set(s.app, quotaBytes);
 };
 
@@ -404,6 +421,8 @@ const next = (s: RsmSpec, step: RsmStep, c: Configuration): RsmSpec | undefined 
   }
 };
 
+const noBytes = new Uint8Array();
+
 const isSame = (a: Limits, b: Limits): boolean => limitNames.every((name) => a[name] === b[name]);
 
 /** Whether `client` ever sent a message that satisfies `predicate`. It searches the newest first. */
@@ -447,7 +466,7 @@ const objection = (
   if (m.tag === 'reply') {
     if (done === undefined) return 'the request was not executed';
     if (!equalBytes(done.reply, m.value)) return 'the request was answered otherwise';
-    return asked((value) => equalBytes(value, done.value)) ? undefined : 'the client did not ask this';
+    return asked((value) => standsFor(done.value, value)) ? undefined : 'the client did not ask this';
   }
   switch (m.reason) {
     case 'REQUEST_TOO_LARGE':
@@ -456,10 +475,10 @@ const objection = (
         : 'the client sent no request that is too large';
     case 'SEQNO_REUSED':
       if (done === undefined) return 'nothing was executed under this seqno';
-      return asked((value) => !equalBytes(value, done.value)) ? undefined : 'the client used the seqno for one value';
+      return asked((value) => !standsFor(done.value, value)) ? undefined : 'the client used the seqno for one value';
     case 'REPLY_GONE':
       if (done?.gone !== true) return 'the reply is kept, or there was none';
-      return asked((value) => equalBytes(value, done.value)) ? undefined : 'the client did not ask this';
+      return asked((value) => standsFor(done.value, value)) ? undefined : 'the client did not ask this';
     case 'TOO_LATE':
       // Another copy of the request, with a later deadline, may have been executed.
       return named((r) => r.token === token && r.until <= s.time && (done === undefined || done.until > r.until))
@@ -538,7 +557,9 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceM
         m.version === step.version &&
         m.quotaBytes === step.quotaBytes &&
         m.command === step.command &&
-        String(m.values) === String(step.values);
+        String(m.values) === String(step.values) &&
+        m.timeMs === step.timeMs &&
+        equalBytes(m.bytes ?? noBytes, step.bytes ?? noBytes);
       if (didSend(sent, versionSource, isInput)) return holds;
       const rule = 'the cluster switches only to a version that all members support';
       return violated('EXECUTED_UNASKED', rule, { version: step.version });

@@ -8,6 +8,7 @@ import { messagePermits } from './key-limits.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { replyAdmission } from './reply-admission.js';
 import { requestResequencer } from './request-order.js';
+import { type AnyApplication, effectsIn } from './shared/application.js';
 import { kv } from './shared/applications/kv.js';
 import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
 import { said } from './shared/scenario-requests.js';
@@ -40,6 +41,10 @@ export interface EngineParts<H> {
   readonly hasEtcd?: boolean;
 }
 
+/** Where the log holds effects, no replica computes anything, so its WAL needs no digests of the results. */
+const computedPart = (application: AnyApplication, app: unknown): unknown =>
+  effectsIn(application, app) === undefined ? app : null;
+
 /** Spread the result into an engine's `defineSystem`. */
 export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRoles }>({
   loading = () => undefined,
@@ -54,8 +59,8 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     joins: true,
     userCode: {
       machineOf: ({ app }) => (isBuiltIn(app) ? undefined : app),
-      stateOf: ({ executor }) => executor.machine.app,
-      stateOfHost: ({ executor }) => executor.app,
+      stateOf: ({ constants, executor }) => computedPart(constants.configuration.app, executor.machine.app),
+      stateOfHost: ({ executor }) => computedPart(executor.application, executor.app),
     },
     status: {
       request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
@@ -73,6 +78,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
       ...(hasEtcd && {
         service: async (node) => (await import('./client/local-service.js')).openLocalService<T['host']>(node),
       }),
+      link: async (node) => (await import('./client/service-link.js')).openServiceLink<T['host']>(node),
       watched: watchedOn,
       permits: (node) =>
         messagePermits(node.config.application, (request, limit) => watchedOn(node).permits?.(request, limit) === true),
@@ -94,6 +100,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     simulationOptions: {
       changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
       builds: { type: 'boolean', description: 'deploy and roll back builds of a service; by default in some runs' },
+      upgrades: { type: 'boolean', description: 'start a service under the protocol versions before effects' },
       handOvers: handOversOption,
     },
     said,

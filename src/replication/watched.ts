@@ -9,6 +9,7 @@ import type { ServiceTypes } from './refinement/types.js';
 import type { TracksReads } from './service/watched-reads.js';
 import type { AnyApplication } from './shared/application.js';
 import { applicationTime } from './shared/messages.js';
+import { attributed } from './shared/service-operations.js';
 
 const watchedOf = (application: AnyApplication, state: unknown, timeMs: number): Watched => ({
   state,
@@ -17,6 +18,7 @@ const watchedOf = (application: AnyApplication, state: unknown, timeMs: number):
     return (application as Partial<TracksReads>).limitedRead?.(state, request, read) ?? read();
   },
   permits: (request, limit) => permitsOperation(application, state, request, limit),
+  attributed: (request, sender) => ('api' in application ? attributed(request, sender) : request),
   dependenciesOf: (request, reply) => (application as Partial<TracksReads>).dependenciesOf?.(state, request, reply),
 });
 

@@ -1,5 +1,5 @@
 /** The types of a service: its requests and their sequential semantics. */
-import type { Merged } from '../network/codec/fields.js';
+import type { Merged, InputOf as SchemaInput } from '../network/codec/fields.js';
 import type { Schema } from '../network/codec/schema.js';
 import type { EndPoint } from '../spec/endpoint.js';
 
@@ -9,7 +9,22 @@ export type ServiceCalls = Readonly<Record<string, { readonly args: unknown; rea
 /** The reply to a request that changed nothing, because the service refused it. */
 export interface Refusal {
   readonly error: string;
+  /** One of the request's `errors`. */
+  readonly code?: string;
+  /** The fields that `errors` declares for that code, if it declares any. */
+  readonly details?: unknown;
 }
+
+/** The details of each error code of a request. */
+type ErrorsOf<Call> = 'errors' extends keyof Call ? Exclude<Call['errors'], undefined> : unknown;
+
+/** The error codes of all requests. */
+export type CodeOf<Calls> = { [K in keyof Calls]: keyof ErrorsOf<Calls[K]> & string }[keyof Calls];
+
+/** The details that come with `Code`. */
+export type DetailsOf<Calls, Code> = {
+  [K in keyof Calls]: ErrorsOf<Calls[K]>[Code & keyof ErrorsOf<Calls[K]>];
+}[keyof Calls];
 
 /** A request, as its name in `tag` and its arguments. */
 export type RequestOf<Calls extends ServiceCalls> = {
@@ -38,7 +53,21 @@ export type MessageOf<Calls extends ServiceCalls> =
   | { readonly tag: 'refused'; readonly seqno: number; readonly error: string }
   | { readonly tag: 'redirect'; readonly seqno: number; readonly leader: EndPoint };
 
-/** The third argument of a `timed` request, and the second of `migrate`. Timers change only if the call succeeds. */
+/** The third argument of a `read`. */
+export interface ReadContext {
+  /** The name of the client's credential. It is `null` without one, and in a timer. */
+  readonly caller: string | null;
+}
+
+/** The third argument of an `apply`. `Events` is the type of the service's `events`. */
+export interface RequestContext<Events = Readonly<Record<string, Schema<unknown>>>> extends ReadContext {
+  /** Adds an event to the service's log, if the request succeeds. Throws if `value` does not fit the event's type. */
+  emit<Name extends keyof Events & string>(name: Name, value: SchemaInput<Events[Name]>): void;
+}
+
+/**
+ * What a `timed` request also finds in its third argument, and the second of `migrate`. Timers change only on success.
+ */
 export interface ServiceContext<R = Request> {
   /** The log's time, which is the same on every replica. It never goes back, and it is not a date. */
   readonly nowMs: number;
@@ -73,11 +102,12 @@ export interface ServiceApi<State = unknown, Calls extends ServiceCalls = Servic
   /**
    * Executes one request, and returns the next state and the reply. A request that fails leaves the state as it is.
    * A `timed` request gets the time of `context`, by default 0, and its timers are passed on to `context`.
+   * So are the events of any request. The caller is that of `context`, by default `null`.
    */
   apply<R extends RequestOf<Calls> | GivenRequest<Calls>>(
     state: State,
     request: R,
-    context?: Partial<ServiceContext>,
+    context?: Partial<ServiceContext & RequestContext>,
   ): readonly [State, Calls[R['tag']]['result'] | Refusal];
 }
 
@@ -89,5 +119,9 @@ export interface Request {
 
 export const isService = (value: unknown): value is AnyService => (value as AnyService | undefined)?.kind === 'service';
 
-export const isRefusal = (value: unknown): value is Refusal =>
-  typeof (value as Refusal | undefined)?.error === 'string' && Object.keys(value as Refusal).length === 1;
+export const isRefusal = (value: unknown): value is Refusal => {
+  if (typeof (value as Refusal | undefined)?.error !== 'string') return false;
+  const refusal = value as Refusal;
+  const count = Object.keys(refusal).length;
+  return count === 1 || (typeof refusal.code === 'string' && count === ('details' in refusal ? 3 : 2));
+};

@@ -2,6 +2,7 @@
  * Generates the arguments of a service's requests for one run. Keys come from a small set, so that requests conflict.
  * Written values are unique in most runs, so that a stale read is visible. IDs come from earlier results.
  */
+import { isBigint } from '../network/codec/schema.js';
 import type { Random } from '../platform/random.js';
 import { kindIfAny } from '../protocol/values/kind.js';
 import type { Request } from './api.js';
@@ -20,21 +21,32 @@ interface Habit {
   readonly refersBack: boolean;
 }
 
-/** The strings and numbers in a value. `withFields` includes the names of fields, which may be keys. */
+/** The strings and whole numbers in a value. `withFields` includes the names of fields, which may be keys. */
 export const scalarsIn = (value: unknown, withFields: boolean): readonly unknown[] => {
   const kinded = kindIfAny(value);
   if (kinded === undefined || kinded.kind === 'bytes') return [];
-  if (kinded.kind === 'primitive') return typeof value === 'string' || Number.isSafeInteger(value) ? [value] : [];
+  if (kinded.kind === 'primitive')
+    return typeof value === 'string' || typeof value === 'bigint' || Number.isSafeInteger(value) ? [value] : [];
   if (kinded.kind !== 'object') return [...kinded.value].flatMap((part) => scalarsIn(part, withFields));
   return scalarsIn(withFields ? Object.entries(kinded.value) : Object.values(kinded.value), withFields);
 };
 
-export const fitting = (shape: Shape, values: readonly unknown[]): readonly unknown[] =>
-  values.filter((value) =>
+export const fitting = (shape: Shape, values: readonly unknown[]): readonly unknown[] => {
+  if (shape.kind === 'bigint') return values.filter((value) => isBigint(value, BigInt(shape.min), BigInt(shape.max)));
+  return values.filter((value) =>
     shape.kind === 'int'
       ? typeof value === 'number' && value >= shape.min && value <= shape.max
       : shape.kind === 'text' && typeof value === 'string' && value.length <= shape.lengthMax,
   );
+};
+
+type BigintShape = Extract<Shape, { readonly kind: 'bigint' }>;
+
+/** The bigint of `shape` that is nearest to `value`. */
+export const clamped = ({ min, max }: BigintShape, value: bigint): bigint => {
+  if (value < BigInt(min)) return BigInt(min);
+  return value > BigInt(max) ? BigInt(max) : value;
+};
 
 /** Larger bounds are left out, because sums of them would overflow in any service. */
 const edgeMax = 1_000_000;
@@ -112,7 +124,9 @@ export class ArgumentSource {
   }
 
   #scalar(random: Random, shape: Shape, { isUnique, refersBack }: Habit): unknown {
-    const [unique] = isUnique ? fitting(shape, [`v${this.#nextUnique}`, this.#nextUnique]) : [];
+    const [unique] = isUnique
+      ? fitting(shape, [`v${this.#nextUnique}`, this.#nextUnique, BigInt(this.#nextUnique)])
+      : [];
     if (unique !== undefined) {
       this.#nextUnique++;
       this.remember(unique);
@@ -120,8 +134,12 @@ export class ArgumentSource {
     }
     const [recent, initial] = [fitting(shape, this.#recent), fitting(shape, this.#initial)];
     if (refersBack && recent.length > 0 && random.chance(0.7)) return random.pick(recent);
-    if (initial.length > 0 && random.chance(shape.kind === 'int' ? 0.2 : 0.8)) return random.pick(initial);
+    if (initial.length > 0 && random.chance(shape.kind === 'text' ? 0.8 : 0.2)) return random.pick(initial);
     const key = random.int(0, this.#keyCount - 1);
+    if (shape.kind === 'bigint') {
+      const value = random.chance(0.75) ? clamped(shape, 1n) + BigInt(key) : random.pick([0n, -1n, 5n, 10n, 100n]);
+      return clamped(shape, value);
+    }
     if (shape.kind !== 'int') return fitting(shape, ['abcde'[key]])[0] ?? '';
     const { min, max } = shape;
     const edges = [0, -1, 5, 10, 100, min, max].filter((edge) => Math.abs(edge) <= edgeMax);

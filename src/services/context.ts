@@ -1,21 +1,24 @@
-/** The context of a timed request or a migration: the log's time, and the changes that it makes to timers. */
+/** The context of a request or a migration: its caller and time, and the events and timers that it records. */
 import { storedForm } from '../protocol/purity/stored-form.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
-import type { Request, ServiceContext } from './api.js';
+import type { Request, RequestContext, ServiceContext } from './api.js';
+import { checkedEvent, type EmittedEvent } from './events.js';
 import type { Language } from './language.js';
+import type { FieldType } from './shape.js';
 
-/** The parts of a service's definition that timers depend on. */
+/** The parts of a service's definition that a context depends on. */
 interface Definition {
   readonly version: number;
   readonly language: Language;
-  readonly requests: ReadonlyMap<string, { readonly isRead: boolean }>;
+  readonly requests: ReadonlyMap<string, { readonly isRead: boolean; readonly isTimed: boolean }>;
+  readonly events?: ReadonlyMap<string, FieldType>;
 }
 
-const keyLengthMax = 1024;
+export const keyLengthMax = 1024;
 
 /** About 100 years. */
-const delayMsMax = 3_200_000_000_000;
+export const delayMsMax = 3_200_000_000_000;
 
 /** A call of `schedule` or, without `timer`, of `cancel`. */
 export interface TimerChange {
@@ -63,6 +66,39 @@ export const recordingContext = (service: Definition, nowMs: number, changes: Ti
   },
   cancel: (key) => void changes.push({ key: checkedKey(key) }),
 });
+
+/** What a request has asked of its context. The caller applies it if the request succeeds. */
+export interface Recorded {
+  readonly timerChanges: TimerChange[];
+  readonly events: EmittedEvent[];
+}
+
+const notTimed = {
+  get: (): never => {
+    throw new TypeError('only a request with "timed: true" can use nowMs, schedule and cancel');
+  },
+};
+
+/** Modules load without a type check, and a time of `undefined` would silently become NaN. */
+const untimed: object = Object.create(Object.prototype, { nowMs: notTimed, schedule: notTimed, cancel: notTimed });
+
+/** The third argument of the request `tag`. It validates each call, and appends it to `recorded`. */
+export const requestContext = (
+  service: Definition,
+  tag: string,
+  nowMs: number,
+  caller: string | null,
+  recorded: Recorded,
+): RequestContext & ServiceContext => {
+  const { isRead, isTimed } = service.requests.get(tag) ?? {};
+  const context = isTimed ? recordingContext(service, nowMs, recorded.timerChanges) : Object.create(untimed);
+  context.caller = caller;
+  context.emit = (name: string, value: unknown): void => {
+    if (isRead) throw new TypeError('a read cannot emit an event: declare the request with "apply"');
+    recorded.events.push(checkedEvent(service.events, name, value));
+  };
+  return context;
+};
 
 /** `changes`, whose requests share nothing with the state or the module. Throws a `NotStorable`. */
 export const storedTimerChanges = (changes: readonly TimerChange[]): readonly TimerChange[] =>

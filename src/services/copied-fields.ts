@@ -7,6 +7,7 @@ import { growthOf } from '../protocol/values/footprint.js';
 import { isRecord } from '../protocol/values/kind.js';
 import { endsWithin } from '../refinement/ends-within.js';
 import type { Request } from './api.js';
+import { requestCallers } from './callers.js';
 import { type Definition, execute } from './definition.js';
 import { trialOf } from './trial.js';
 
@@ -52,6 +53,7 @@ const varied = (service: Definition, request: Request, names: readonly string[],
   const fresh = (value: unknown): unknown => {
     if (typeof value === 'string') return `k${n}`;
     if (typeof value === 'number') return value + n;
+    if (typeof value === 'bigint') return value + BigInt(n);
     if (Array.isArray(value)) return value.map(fresh);
     return isRecord(value)
       ? Object.fromEntries(Object.entries(value).map(([name, part]) => [name, fresh(part)]))
@@ -63,12 +65,17 @@ const varied = (service: Definition, request: Request, names: readonly string[],
 };
 
 /** Repeats a request for as long as it makes a copied field grow. Returns the copies that became large. */
-const largeAfterRepeats = (service: Definition, start: unknown, requestAt: (n: number) => Request): readonly Copy[] => {
+const largeAfterRepeats = (
+  service: Definition,
+  start: unknown,
+  caller: string | null,
+  requestAt: (n: number) => Request,
+): readonly Copy[] => {
   let state = start;
   let grownBytes = 0;
   for (let n = 1; n <= 2 * entriesMax && grownBytes <= growthBytesMax; n++) {
     const before = state;
-    state = execute(service, before, requestAt(n)).state;
+    state = execute(service, before, requestAt(n), { caller }).state;
     const copies = copiesIn(before, state, 'state');
     if (copies.some(isLarge) || !copies.some(hasGrown)) return copies.filter(isLarge);
     grownBytes += growthOf(before, state).bytes;
@@ -79,8 +86,9 @@ const largeAfterRepeats = (service: Definition, start: unknown, requestAt: (n: n
 /** Varies all arguments, and then each alone, because the others may have to name something that exists. */
 const largeAfterProbes = (service: Definition, state: unknown, request: Request): readonly Copy[] => {
   const names = Object.keys(request).filter((name) => name !== 'tag');
+  const caller = requestCallers.get(request) ?? null;
   for (const some of [names, ...(names.length > 1 ? names.map((name) => [name]) : []), []]) {
-    const large = largeAfterRepeats(service, state, (n) => varied(service, request, some, n));
+    const large = largeAfterRepeats(service, state, caller, (n) => varied(service, request, some, n));
     if (large.length > 0) return large;
   }
   return [];
@@ -89,12 +97,13 @@ const largeAfterProbes = (service: Definition, state: unknown, request: Request)
 const warningOf = ({ path, isArray }: Copy, tag: string): string =>
   `"${tag}" copies the ${isArray ? 'array' : 'object'} ${path}, which can have more than ${entriesMax.toLocaleString('en-US')} entries, so each call costs as much as it is long: keep the entries in a PersistentMap or an OrderedMap`;
 
-/** One warning for each such field. */
-export const copiedFieldWarnings = (service: Definition): readonly string[] => {
+/** One warning for each such field. It ends early once `isLate` returns true. */
+export const copiedFieldWarnings = (service: Definition, isLate: () => boolean): readonly string[] => {
   const warnings = new Map<string, string>();
   const probes = new Map<string, number>();
   const visit = (before: unknown, request: Request): unknown => {
-    const { state } = execute(service, before, request);
+    if (isLate()) return before;
+    const { state } = execute(service, before, request, { caller: requestCallers.get(request) ?? null });
     const copies = copiesIn(before, state, 'state').filter(({ path }) => !warnings.has(path));
     const done = probes.get(request.tag) ?? 0;
     const isProbed = done < probesPerRequest && copies.some(hasGrown) && !copies.some(isLarge);

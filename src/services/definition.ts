@@ -23,22 +23,50 @@ import { noteRequest } from '../refinement/user-code.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
 import { OutsideRecording } from '../spec/stop-node.js';
-import { type AnyService, isRefusal, isService, type Refusal, type Request, type ServiceContext } from './api.js';
-import { recordingContext, storedTimerChanges, type TimerChange } from './context.js';
-import { failure, jsonOf, type Language, refusal, resultBytesMax, type Signature } from './language.js';
+import {
+  type AnyService,
+  isRefusal,
+  isService,
+  type Refusal,
+  type Request,
+  type RequestContext,
+  type ServiceContext,
+} from './api.js';
+import { type Recorded, requestContext, storedTimerChanges, type TimerChange } from './context.js';
+import type { EmittedEvent } from './events.js';
+import { failure, jsonOf, type Language, resultBytesMax, type Signature } from './language.js';
 import { lostNumberMistake } from './lost-numbers.js';
 import { ModuleFault } from './modules/modules.js';
 import type { Predicates } from './predicates.js';
+import { checkedRefusal } from './refusals.js';
+import type { FieldType } from './shape.js';
 
 type Arguments = Readonly<Record<string, unknown>>;
+
+/** Claims about one request, by name. `reply` is its result or its refusal. */
+export type Ensures<State = unknown, Args = Arguments, Reply = unknown> = Readonly<
+  Record<string, (before: State, args: Args, reply: Reply, after: State) => boolean>
+>;
+
+/** Claims about every request or timer that changes the state, by name. They do not apply to a migration. */
+export type Transitions<State = unknown> = Readonly<Record<string, (before: State, after: State) => boolean>>;
 
 export interface RequestDefinition extends Signature {
   readonly isRead: boolean;
   readonly examples: readonly Arguments[];
   readonly isTimed: boolean;
-  /** Absent if a copy of release 0.6.0 or earlier has made the service. */
-  readonly aborts?: readonly string[];
-  readonly apply: (state: unknown, args: Arguments, context?: ServiceContext) => unknown;
+  readonly aborts: readonly string[];
+  /** Absent if a copy of release 0.9.0 or earlier has made the service. */
+  readonly ensures?: Ensures;
+  /** The type of the details of each error code. It is a struct. Absent if the request declares none. */
+  readonly errors?: ReadonlyMap<string, FieldType>;
+  /** For a request of `upgrade.keep`: removes the fields of a result that `returns` lacks. */
+  readonly trimResult?: (result: unknown) => unknown;
+  /** Replaces the limit on the JSON of a result. */
+  readonly replyBytesMax?: number;
+  readonly apply: (state: unknown, args: Arguments, context?: RequestContext & ServiceContext) => unknown;
+  /** The author's function that `apply` wraps, if the request is a read. The prover reports its lines. */
+  readonly read?: object | undefined;
 }
 
 export interface Definition {
@@ -46,9 +74,16 @@ export interface Definition {
   readonly version: number;
   readonly init: unknown;
   readonly requests: ReadonlyMap<string, RequestDefinition>;
+  /** The type of each event. Absent if the service declares none. */
+  readonly events?: ReadonlyMap<string, FieldType>;
+  /** The names of the consumers for which events are kept. Absent if the service declares none. */
+  readonly consumers?: readonly string[];
+  readonly retention?: { readonly eventsMs?: number; readonly keysMs?: number };
   readonly invariants: Predicates<unknown>;
-  /** The names of those that are not inherited. Absent if a copy of release 0.8.0 or earlier has made the service. */
-  readonly declaredInvariants?: readonly string[];
+  /** Absent if a copy of release 0.9.0 or earlier has made the service. */
+  readonly transitions?: Transitions;
+  /** The invariants and transitions that are not inherited. */
+  readonly declaredInvariants: readonly string[];
   readonly linearizable: boolean;
   readonly language: Language;
   /** The version that this one upgrades. */
@@ -65,11 +100,21 @@ export const versionsOf = (service: Definition): readonly [Definition, ...Defini
 export const isTimed = (service: Definition): boolean =>
   versionsOf(service).some(({ requests }) => [...requests.values()].some((request) => request.isTimed));
 
+/** The first field of the declaration that only an engine supports, if any. */
+const engineFieldOf = (service: Definition): string | undefined => {
+  if (service.previous !== undefined) return 'upgrade';
+  if (service.events !== undefined) return 'events';
+  if (isTimed(service)) return 'timed';
+  return service.requests.values().some(({ isInternal }) => isInternal) ? 'internal' : undefined;
+};
+
 /** Throws a `ModuleFault` if the service needs a replication engine. `form` names the system that it was given to. */
 export const assertNeedsNoEngine = (service: Definition, form: string): void => {
-  if (service.previous === undefined && !isTimed(service)) return;
+  const field = engineFieldOf(service);
+  if (field === undefined) return;
+  const why = field === 'events' ? ', because it keeps no log of events' : '';
   throw new ModuleFault(
-    `${service.name} uses "${service.previous ? 'upgrade' : 'timed'}", which ${form} does not support: export the service as the module's default, and name the module as the cluster's "application"`,
+    `${service.name} uses "${field}", which ${form} does not support${why}: export the service as the module's default, and name the module as the cluster's "application"`,
   );
 };
 
@@ -87,6 +132,8 @@ export const languageOf = (api: AnyService): Language => definitionOf(api).langu
 
 export interface Circumstances {
   readonly nowMs?: number;
+  /** The name of the client's credential. By default `null`. */
+  readonly caller?: string | null;
   /** Whether a leader has found that the request fits the stack, so that an overflow is worth more attempts. */
   readonly isScreened?: boolean;
   /** Which writes that JavaScript ignores fail the request. In the logs of release 0.4.0, none did. */
@@ -95,8 +142,12 @@ export interface Circumstances {
   readonly checksNumbers?: boolean;
   /** Whether the request gets no Buffers, and fails if it writes to bytes in place or catches the error of a write. */
   readonly checksBytes?: boolean;
+  /** Whether the result is discarded. A write to bytes would outlast it, so that fails under every protocol version. */
+  readonly isRehearsal?: boolean;
   /** Whether the request sees only what a reload would give it. */
   readonly reloads?: boolean;
+  /** Whether a kept request fails if its result has further fields, as in the logs of release 0.9.0. */
+  readonly refusesNewFields?: boolean;
   /** Whether the state comes from a user's step, which has got its own state in that form. */
   readonly isPart?: boolean;
 }
@@ -110,6 +161,8 @@ export interface Executed {
   readonly thrown?: unknown;
   /** The timer changes of a successful timed request, in order. */
   readonly timerChanges?: readonly TimerChange[];
+  /** The events of a successful request, in order. Absent if there are none. */
+  readonly events?: readonly EmittedEvent[];
 }
 
 /** Whether `value` is a promise. Its rejection is then ignored, because an unhandled one would end the process. */
@@ -147,6 +200,12 @@ const returnMistake = (language: Language, tag: string, returned: unknown): stri
   return language.resultMistake(tag, returned[1]);
 };
 
+/** Leaves a malformed return value as it is, for `returnMistake`. */
+const withResultTrimmed = (returned: unknown, trim: (result: unknown) => unknown): unknown =>
+  Array.isArray(returned) && returned.length === 2 && !isRefusal(returned[1])
+    ? [returned[0], trim(returned[1])]
+    : returned;
+
 type Check = (call: readonly unknown[], args: Arguments, passes: () => boolean) => boolean;
 
 /** The check of purity repeats each call at once. Searching its writes again would cost more than the call itself. */
@@ -165,7 +224,9 @@ const hasPassed = checkedOnce();
 const hasLeftBytes = checkedOnce();
 const hasNoWrite = checkedOnce();
 
-const inPlaceWords = 'changed its state in place: return a changed copy';
+export const refusalAdvice = ' (to refuse a request, return { error })';
+
+export const inPlaceWords = 'changed its state in place: return a changed copy';
 
 const executeOn = (
   service: Definition,
@@ -173,11 +234,14 @@ const executeOn = (
   request: Request,
   {
     nowMs = 0,
+    caller = null,
     isScreened = false,
     writeRule = screenedWrites() ?? 'none',
     checksNumbers = false,
     checksBytes = seeksHiddenWrites(),
+    isRehearsal = false,
     reloads = isReloading(),
+    refusesNewFields = false,
   }: Circumstances,
 ): Executed => {
   const { requests, language } = service;
@@ -187,15 +251,22 @@ const executeOn = (
   freeze(args);
   freeze(state);
   try {
-    const { apply, isTimed, isRead } = requests.get(tag) as RequestDefinition;
+    const {
+      apply,
+      isRead,
+      errors,
+      trimResult,
+      replyBytesMax = resultBytesMax,
+    } = requests.get(tag) as RequestDefinition;
     const again = (view: unknown, given: Arguments): unknown => {
-      const changes: TimerChange[] = [];
-      const result = isTimed ? apply(view, given, recordingContext(service, nowMs, changes)) : apply(view, given);
+      const changes: Recorded = { timerChanges: [], events: [] };
+      const result = apply(view, given, requestContext(service, tag, nowMs, caller, changes));
       // A read cannot change the state, so only its reply counts.
       return [isRead && Array.isArray(result) ? result[1] : result, changes];
     };
-    const call = [service, tag, state, nowMs, writeRule, checksBytes];
-    if (checksBytes && mayHoldBytes() && !hasLeftBytes(call, args, () => !writesBytes([state, args], again)))
+    const call = [service, tag, state, nowMs, caller, writeRule, checksBytes];
+    const watchesBytes = (checksBytes || isRehearsal) && mayHoldBytes();
+    if (watchesBytes && !hasLeftBytes(call, args, () => !writesBytes([state, args], again)))
       return { state, reply: failure(`${tag} ${inPlaceWords}`) };
     const seeksAll = reloads && checksBytes && mayHideWritesIndirectly();
     const rule = seeksAll ? 'lost' : writeRule;
@@ -204,20 +275,22 @@ const executeOn = (
     // a global regular expression does, so it comes first.
     const makesNoWrite = (): boolean => hasNoWrite(call, args, () => !triesToWrite([state, args], again));
     const isSuspect = (rule !== 'none' || seeksCaught) && !(reloads && makesNoWrite());
-    const timerChanges: TimerChange[] = [];
-    const returned = warmedUp(() => {
-      timerChanges.length = 0;
-      return isTimed ? apply(state, args, recordingContext(service, nowMs, timerChanges)) : apply(state, args);
+    let recorded!: Recorded;
+    const untrimmed = warmedUp(() => {
+      recorded = { timerChanges: [], events: [] };
+      return apply(state, args, requestContext(service, tag, nowMs, caller, recorded));
     }, isScreened);
-    if (isRefusal(returned)) return { state, reply: refusal(returned.error) };
+    if (isRefusal(untrimmed)) return { state, reply: checkedRefusal(tag, errors, untrimmed) };
+    const returned =
+      trimResult === undefined || refusesNewFields ? untrimmed : withResultTrimmed(untrimmed, trimResult);
     const mistake = returnMistake(language, tag, returned);
     if (mistake !== undefined) return { state, reply: failure(mistake) };
     const [made, reply] = returned as readonly [unknown, unknown];
     const replyJson = jsonOf(reply);
-    if (Buffer.byteLength(replyJson) > resultBytesMax)
+    if (Buffer.byteLength(replyJson) > replyBytesMax)
       return {
         state,
-        reply: failure(`the result of ${tag} is larger than ${resultBytesMax} bytes: return it in pages`),
+        reply: failure(`the result of ${tag} is larger than ${replyBytesMax} bytes: return it in pages`),
       };
     // This comes first, because it bounds the size that shared parts have for the later checks.
     const next = reloads ? storedAfter(state, made, 'request') : made;
@@ -227,16 +300,17 @@ const executeOn = (
     if (unstorable !== undefined) return { state, reply: failure(`after ${tag}, ${unstorable}`) };
     const lostNumber = checksNumbers ? lostNumberMistake(tag, state, next) : undefined;
     if (lostNumber !== undefined) return { state, reply: failure(lostNumber) };
-    if (timerChanges.length === 0) return { state: next, reply, replyJson };
+    const { timerChanges, events } = recorded;
+    // The code may keep its context, and call it during a later request.
+    const executed = { state: next, reply, replyJson, ...(events.length > 0 && { events: [...events] }) };
+    if (timerChanges.length === 0) return executed;
     if (isRead) return { state, reply: failure(`the read ${tag} changed a timer: declare it with "apply"`) };
-    return { state: next, reply, replyJson, timerChanges: reloads ? storedTimerChanges(timerChanges) : timerChanges };
+    return { ...executed, timerChanges: reloads ? storedTimerChanges(timerChanges) : timerChanges };
   } catch (thrown) {
     if (thrown instanceof OutsideRecording) throw thrown;
     if (thrown instanceof NotStorable) return { state, reply: failure(`after ${tag}, ${thrown.message}`) };
     if (isStackOverflow(thrown)) return { state, reply: overflowFailure(tag), thrown };
-    const why = isWriteRefused(thrown)
-      ? inPlaceWords
-      : `threw ${thrownText(thrown)} (to refuse a request, return { error })`;
+    const why = isWriteRefused(thrown) ? inPlaceWords : `threw ${thrownText(thrown)}${refusalAdvice}`;
     return { state, reply: failure(`${tag} ${why}`), thrown };
   }
 };

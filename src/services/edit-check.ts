@@ -2,6 +2,7 @@
 
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
+import { withCopiedBytes } from '../protocol/purity/copied-bytes.js';
 import { asUserCall } from '../protocol/purity/detached-errors.js';
 import { freeze, pathText } from '../protocol/purity/storable.js';
 import type { PlainObject } from '../protocol/values/kind.js';
@@ -63,7 +64,11 @@ const changeAt = (path: readonly Key[], was: unknown, now: unknown, live: unknow
 };
 
 /** Why `next` cannot take over `state` from `active` without a version; `undefined` if `init` shows no reason. */
-export const shapeMistake = (active: Definition, next: Definition, state: unknown): string | undefined => {
+export const shapeMistake = (
+  active: Pick<Definition, 'init'>,
+  next: Definition,
+  state: unknown,
+): string | undefined => {
   const change = changeAt([], active.init, next.init, state);
   return (
     change &&
@@ -74,13 +79,17 @@ export const shapeMistake = (active: Definition, next: Definition, state: unknow
 /** The message leaves out the evidence and an exception's text, because they may hold users' data. */
 const breach = ({ invariants }: Definition, rule: string, state: unknown): string | undefined => {
   freeze(state);
+  const own = withCopiedBytes(state);
   try {
-    const verdict = asUserCall('an invariant', () => invariants[rule]?.(state));
+    const verdict = asUserCall('an invariant', () => invariants[rule]?.(own));
     return evidenceOf(verdict, () => ({})) === undefined ? undefined : 'does not hold';
   } catch (thrown) {
     return thrown instanceof TypeError ? 'throws a TypeError' : 'throws';
   }
 };
+
+const breachWords = (next: Definition, rule: string, found: string): string =>
+  `${misfitWords}the invariant ${JSON.stringify(rule)} ${found}. ${inheritanceAdvice(next, rule) ?? 'Correct the invariant, or convert the data in "migrate" of a new version'}`;
 
 /**
  * Names an invariant of `next` that fails on the state `after` the switch. It skips those that `active` already breaks
@@ -94,16 +103,18 @@ export const invariantMistake = (
 ): string | undefined => {
   for (const rule of Object.keys(next.invariants)) {
     const found = breach(next, rule, after);
-    if (found !== undefined && breach(active, rule, before) === undefined)
-      return `${misfitWords}the invariant ${JSON.stringify(rule)} ${found}. ${inheritanceAdvice(next, rule) ?? 'Correct the invariant, or convert the data in "migrate" of a new version'}`;
+    if (found !== undefined && breach(active, rule, before) === undefined) return breachWords(next, rule, found);
   }
   return undefined;
 };
 
-interface EditedApplication {
-  readonly editObjection?: (app: unknown) => string | undefined;
-}
-
-/** Why a node whose application has the state `app` must not start with its configured code, if it must not. */
-export const editObjection = (application: unknown, app: unknown): string | undefined =>
-  (application as EditedApplication | undefined)?.editObjection?.(app);
+/**
+ * Names an invariant of `next` that fails on `state`, unless it is `known`. A known one must not hold back a repair.
+ */
+export const newInvariantMistake = (known: readonly string[], next: Definition, state: unknown): string | undefined => {
+  for (const rule of Object.keys(next.invariants)) {
+    const found = known.includes(rule) ? undefined : breach(next, rule, state);
+    if (found !== undefined) return breachWords(next, rule, found);
+  }
+  return undefined;
+};

@@ -1,8 +1,9 @@
 /** A service's requests as lines of text, such as `pay ann bob 7`, and its replies as JSON. Logs store both forms. */
-import type { Call, Result, Value } from '../checks/linearizability/value.js';
+
 import { askedOf, wordsOf } from '../client/request-words.js';
-import { fromSortedPlain, toSortedPlain } from '../protocol/values/plain.js';
-import { showValue } from '../refinement/values/index.js';
+import { decimalJsonOf, fromSortedPlain, toSortedPlain } from '../protocol/values/plain.js';
+import { equalValues, showValue } from '../refinement/values/index.js';
+import type { Call, Result, Value } from '../spec/call.js';
 import { E } from '../spec/prelude.js';
 import { isRefusal, type Refusal, type Request } from './api.js';
 import { alternativesOf, describe, type FieldType } from './shape.js';
@@ -11,6 +12,8 @@ import { alternativesOf, describe, type FieldType } from './shape.js';
 export interface Signature {
   readonly args: ReadonlyMap<string, FieldType>;
   readonly returns: FieldType;
+  /** Whether only a timer may send the request. */
+  readonly isInternal?: boolean;
 }
 
 export const resultBytesMax = 1024 * 1024;
@@ -52,34 +55,48 @@ const omitted = '_';
 
 /** Whether a history holds values other than strings as strings. */
 const hasEncodedValues = ({ shape }: FieldType): boolean =>
-  alternativesOf(shape).some(({ kind }) => ['struct', 'list', 'bytes', 'optional'].includes(kind));
+  alternativesOf(shape).some(({ kind }) => ['struct', 'list', 'bytes', 'optional', 'bigint'].includes(kind));
 
 /** The inverse of `scalarOf`. */
 const typed = (type: FieldType, value: Result): unknown => {
   if (typeof value !== 'string' || !hasEncodedValues(type)) return value;
   if (value === omitted && type.shape.kind === 'optional') return undefined;
-  return /^["[{]/.test(value) ? fromJson(value) : value;
+  const read = /^["[{]/.test(value) ? fromJson(value) : value;
+  return type.parseBigints?.(read) ?? read;
+};
+
+/** `value` as text that `read` turns back into it. A bigint keeps its tag only if it would pass for another type. */
+const encoded = (type: FieldType, value: unknown, read: (type: FieldType, text: string) => unknown): string => {
+  if (type.parseBigints === undefined) return jsonOf(value);
+  const text = typeof value === 'bigint' ? String(value) : decimalJsonOf(value);
+  return equalValues(read(type, text), value) ? text : jsonOf(value);
 };
 
 /** A linearizability history holds only scalars. Other values become their JSON, as do strings that look like it. */
 const scalarOf = (type: FieldType, value: unknown): Value => {
   if (value === undefined) return omitted;
   if (typeof value === 'string') return typed(type, value) === value ? value : jsonOf(value);
-  return typeof value === 'object' && value !== null ? jsonOf(value) : (value as Value);
+  const isScalar = value === null || (typeof value !== 'object' && typeof value !== 'bigint');
+  return isScalar ? (value as Value) : encoded(type, value, typed);
 };
 
-const argumentIn = ({ shape, fits, normalize }: FieldType, word: string): unknown => {
+const argumentIn = ({ shape, fits, normalize, parseBigints }: FieldType, word: string): unknown => {
   if (shape.kind === 'text') return word;
   if (shape.kind === 'optional' && word === omitted) return undefined;
   const value = fromJson(word);
   if (value !== undefined && fits(normalize(value))) return value;
+  if (parseBigints !== undefined) {
+    const withBigints = parseBigints(typeof value === 'number' ? word : value);
+    if (withBigints !== undefined && fits(normalize(withBigints))) return withBigints;
+  }
   if ((shape.kind === 'optional' ? shape.present : shape).kind === 'bytes') return new TextEncoder().encode(word);
-  return value === undefined || fits(word) ? word : value;
+  // A number would show the digits of a long bigint rounded.
+  return value === undefined || fits(word) || (shape.kind === 'bigint' && typeof value === 'number') ? word : value;
 };
 
 const wordFor = (type: FieldType, value: unknown): string => {
   if (value === undefined) return omitted;
-  return typeof value === 'string' && argumentIn(type, value) === value ? value : jsonOf(value);
+  return typeof value === 'string' && argumentIn(type, value) === value ? value : encoded(type, value, argumentIn);
 };
 
 /** A line may end after its last required argument. */
@@ -93,13 +110,14 @@ const usageOf = (args: Signature['args']): readonly string[] =>
 export class Language {
   readonly #service: string;
   readonly #signatures: ReadonlyMap<string, Signature>;
-  /** The names of each request's arguments, as the command line shows them. */
+  /** The requests that clients can send, with the names of their arguments as the command line shows them. */
   readonly askArguments: Readonly<Record<string, readonly string[]>>;
 
   constructor(service: string, signatures: ReadonlyMap<string, Signature>) {
     this.#service = service;
     this.#signatures = signatures;
-    this.askArguments = Object.fromEntries([...signatures].map(([tag, { args }]) => [tag, usageOf(args)]));
+    const offered = [...signatures].filter(([, { isInternal }]) => !isInternal);
+    this.askArguments = Object.fromEntries(offered.map(([tag, { args }]) => [tag, usageOf(args)]));
   }
 
   /** The declared arguments of `request` with their defaults, without any other field. */
@@ -132,7 +150,7 @@ export class Language {
     const [tag = '', ...words] = wordsOf(line);
     const { args } = this.#signatureOf(tag);
     if (words.length !== args.size && (words.length > args.size || words.length < wordsMinOf(args)))
-      throw new RangeError(`wrong number of arguments: use ${[tag, ...(this.askArguments[tag] ?? [])].join(' ')}`);
+      throw new RangeError(`wrong number of arguments: use ${[tag, ...usageOf(args)].join(' ')}`);
     const values = [...args].map(([name, type], i) => [name, argumentIn(type, words[i] ?? omitted)]);
     return { tag, ...Object.fromEntries(values) };
   }
@@ -177,7 +195,7 @@ export class Language {
   #signatureOf(tag: string): Signature {
     const signature = this.#signatures.get(tag);
     if (signature !== undefined) return signature;
-    const known = [...this.#signatures.keys()].join(', ');
+    const known = Object.keys(this.askArguments).join(', ');
     throw new RangeError(`${unknownRequestPrefix(this.#service, tag)}use one of ${known}`);
   }
 }

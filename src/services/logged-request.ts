@@ -12,6 +12,7 @@ import { E } from '../spec/prelude.js';
 import { isRefusal, type Request } from './api.js';
 import { type Definition, versionsOf } from './definition.js';
 import { fromJson, jsonOf, unknownRequestPrefix } from './language.js';
+import { textOf } from './machine.js';
 import type { Shape } from './shape.js';
 
 const namedForm = /^([\w-]+)@(\d+) /;
@@ -37,16 +38,27 @@ export const loggedRequest = (service: Definition, line: string): Request => {
   if (service.previous === undefined) return service.language.parse(line);
   const writer = writerOf(service, line);
   if (writer.previous === undefined) return matchedByName(service, writer.language.parse(line));
+  return matchedByName(service, matchedByName(writer, namedRequest(line)));
+};
+
+/** The request in `line` without defaults, which is the same under every version that understands it. */
+export const writtenRequest = (service: Definition, line: string): Request => {
+  const writer = writerOf(service, line);
+  return writer.previous === undefined ? writer.language.asWritten(line) : namedRequest(line);
+};
+
+const namedRequest = (line: string): Request => {
   const [head = '', tag = ''] = namedForm.exec(line) ?? [];
   const args = fromJson(line.slice(head.length));
   if (typeof args !== 'object' || args === null) throw new RangeError(`the arguments of ${tag} must be a JSON object`);
-  return matchedByName(service, matchedByName(writer, { ...args, tag }));
+  return { ...args, tag };
 };
 
 /** The request that `loggedRequest` finds in `line`, if it finds one. */
 export const requestNameIn = (line: string): string => namedForm.exec(line)?.[1] ?? wordsOf(line)[0] ?? '';
 
-const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }: Request): string =>
+/** Encodes a request in the form of exactly this version. */
+export const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }: Request): string =>
   previous === undefined ? language.lineOf({ tag, ...args }) : `${tag}@${version} ${jsonOf(args)}`;
 
 /**
@@ -97,3 +109,15 @@ export const explainedRefusal = ({ name }: Definition, line: string, error: stri
     ? `this call of ${tag} needs version ${version} of ${name}, which is not active yet: finish the rollout first`
     : error;
 };
+
+const sentByClient = (service: Definition, request: Request): Request => {
+  if (service.requests.get(request.tag)?.isInternal !== true) return request;
+  throw new RangeError(`${request.tag} is internal: only a timer of ${service.name} can send it`);
+};
+
+/** `Left` says why the operation is not a request that a client may send. */
+export const requestOf = (service: Definition, operation: Uint8Array): E.Either<string, Request> =>
+  E.tryCatch(
+    () => sentByClient(service, loggedRequest(service, textOf(operation))),
+    (error) => (error as Error).message,
+  );

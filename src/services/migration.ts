@@ -9,7 +9,7 @@ import { freeze, storageMistake } from '../protocol/purity/storable.js';
 import { NotStorable } from '../protocol/purity/stored-form.js';
 import { OutsideRecording } from '../spec/stop-node.js';
 import { recordingContext, storedTimerChanges, type TimerChange } from './context.js';
-import { type Definition, dismissPromise, type Executed, isolated, thrownText } from './definition.js';
+import { type Definition, dismissPromise, type Executed, inPlaceWords, isolated, thrownText } from './definition.js';
 import { failure } from './language.js';
 
 const migrated = (service: Definition, given: unknown, nowMs: number, reloads: boolean): Executed => {
@@ -32,7 +32,7 @@ const migrated = (service: Definition, given: unknown, nowMs: number, reloads: b
     const seeksAll = reloads && seeksHiddenWrites() && mayHideWritesIndirectly();
     const writeRule = seeksAll ? 'lost' : (screenedWrites() ?? 'none');
     if (breaksWriteRule(writeRule, 'migrate', [state], again, seeksAll || (seeksHiddenWrites() && mayCatchWrites())))
-      return failed('changed its state in place: return a changed copy');
+      return failed(inPlaceWords);
     if (reloads)
       return { state: stored === state ? given : stored, reply: 'ok', timerChanges: storedTimerChanges(timerChanges) };
     const unstorable = storageMistake(state, next);
@@ -40,9 +40,7 @@ const migrated = (service: Definition, given: unknown, nowMs: number, reloads: b
   } catch (thrown) {
     if (thrown instanceof OutsideRecording) throw thrown;
     if (thrown instanceof NotStorable) return failed(`failed: ${thrown.message}`);
-    const why = isWriteRefused(thrown)
-      ? 'changed its state in place: return a changed copy'
-      : `threw ${thrownText(thrown)}`;
+    const why = isWriteRefused(thrown) ? inPlaceWords : `threw ${thrownText(thrown)}`;
     return { ...failed(why), thrown };
   }
 };

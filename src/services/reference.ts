@@ -30,8 +30,8 @@ export class ReferenceService {
     this.state = service.init;
   }
 
-  execute(request: Request, nowMs: number): Executed {
-    return this.#run(request.tag, nowMs, (state) => execute(this.service, state, request, { nowMs }));
+  execute(request: Request, nowMs: number, caller: string | null = null): Executed {
+    return this.#run(request.tag, nowMs, (state) => execute(this.service, state, request, { nowMs, caller }));
   }
 
   fire(timer: PendingTimer, nowMs: number): Executed {

@@ -6,20 +6,27 @@ import { S } from '../network/codec/fields.js';
 import type { Schema } from '../network/codec/schema.js';
 import { type Definition, type RequestDefinition, versionsOf } from './definition.js';
 import { fromJson, Language, refusal } from './language.js';
-import { type Shape, typeOf } from './shape.js';
+import { type FieldType, type Shape, typeOf } from './shape.js';
 
-/** Replicas store and compare this form, so it must not change within a protocol version. */
-type Signatures = readonly [
-  version: number,
-  requests: readonly (readonly [tag: string, args: readonly (readonly [string, Shape])[], returns: Shape])[],
-];
+type Shapes = readonly (readonly [string, Shape])[];
 
-const schemaOf = (shape: Shape): Schema<unknown> => {
+/**
+ * Replicas store and compare this form, so it must not change within a protocol version. The optional parts are absent
+ * unless the service declares them.
+ */
+type Signatures = readonly [version: number, requests: readonly RequestSignature[], events?: Shapes];
+
+type RequestSignature = readonly [tag: string, args: Shapes, returns: Shape, errors?: Shapes, isInternal?: boolean];
+
+/** The inverse of `typeOf(schema).shape`. */
+export const schemaOf = (shape: Shape): Schema<unknown> => {
   switch (shape.kind) {
     case 'literal':
       return (words) => words.literal(...(shape.values as [string]));
     case 'int':
       return S.int(shape.min, shape.max);
+    case 'bigint':
+      return S.bigint(BigInt(shape.min), BigInt(shape.max));
     case 'text':
     case 'bytes':
       return S[shape.kind](shape.lengthMax);
@@ -40,15 +47,24 @@ const schemaOf = (shape: Shape): Schema<unknown> => {
   }
 };
 
-const withoutCode = (name: string, [version, signatures]: Signatures): Definition => {
+const typesOf = (shapes: Shapes): ReadonlyMap<string, FieldType> =>
+  new Map(shapes.map(([name, shape]) => [name, typeOf(schemaOf(shape))]));
+
+const shapesOf = (types: ReadonlyMap<string, FieldType> | undefined): Shapes =>
+  Array.from(types ?? [], ([name, { shape }]) => [name, shape]);
+
+const withoutCode = (name: string, [version, signatures, events]: Signatures): Definition => {
   const requests = new Map(
-    signatures.map(([tag, args, returns]): [string, RequestDefinition] => [
+    signatures.map(([tag, args, returns, errors = [], isInternal]): [string, RequestDefinition] => [
       tag,
       {
-        args: new Map(args.map(([arg, shape]) => [arg, typeOf(schemaOf(shape))])),
+        args: typesOf(args),
         returns: typeOf(schemaOf(returns)),
+        ...(errors.length > 0 && { errors: typesOf(errors) }),
+        ...(isInternal && { isInternal }),
         isRead: false,
         isTimed: false,
+        aborts: [],
         examples: [],
         apply: () => refusal(`version ${version} of ${name} is retired`),
       },
@@ -59,27 +75,34 @@ const withoutCode = (name: string, [version, signatures]: Signatures): Definitio
     version,
     init: null,
     requests,
+    ...(events && { events: typesOf(events) }),
     invariants: {},
+    declaredInvariants: [],
     linearizable: true,
     language: new Language(name, requests),
   };
 };
 
-/** The signatures of the versions before `service`, as text; `undefined` if it is the first. */
-export const earlierSignatures = ({ previous }: Definition): string | undefined =>
-  previous &&
+const requestSignature = (
+  tag: string,
+  { args, returns, errors, isInternal = false }: RequestDefinition,
+): RequestSignature =>
+  errors === undefined && !isInternal
+    ? [tag, shapesOf(args), returns.shape]
+    : [tag, shapesOf(args), returns.shape, shapesOf(errors), isInternal];
+
+/** The signatures of these versions, as text. */
+export const signaturesOf = (versions: readonly Definition[]): string =>
   JSON.stringify(
-    versionsOf(previous).map(
-      ({ version, requests }): Signatures => [
-        version,
-        [...requests].map(([tag, { args, returns }]) => [
-          tag,
-          [...args].map(([name, { shape }]) => [name, shape]),
-          returns.shape,
-        ]),
-      ],
-    ),
+    versions.map(({ version, requests, events }): Signatures => {
+      const own = Array.from(requests, ([tag, request]) => requestSignature(tag, request));
+      return events === undefined ? [version, own] : [version, own, shapesOf(events)];
+    }),
   );
+
+/** The signatures of the versions before `service`; `undefined` if it is the first. */
+export const earlierSignatures = ({ previous }: Definition): string | undefined =>
+  previous && signaturesOf(versionsOf(previous));
 
 const known = new WeakMap<Definition, readonly [earlier: string, Definition]>();
 

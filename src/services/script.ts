@@ -1,18 +1,20 @@
 /** Executes a sequence of requests, timers and switches on a service that runs alone, and shrinks one that fails. */
 
-import { fewer } from '../checks/simulator/fewer.js';
+import { fewer } from '../platform/fewer.js';
 import { thrownAt } from '../platform/text/thrown-at.js';
-import { ImpureStep } from '../protocol/purity/pure.js';
+import { ImpureStep, NotDeterministic } from '../protocol/purity/pure.js';
 import type { Evidence } from '../refinement/cluster/cluster.js';
-import { showValue } from '../refinement/values/index.js';
+import { equalValues, showValue } from '../refinement/values/index.js';
 import type { Violation } from '../spec/check.js';
 import { stackOf } from '../spec/error-stack.js';
-import type { Request } from './api.js';
+import { isRefusal, type Request } from './api.js';
 import { type Definition, type Executed, execute, thrownText } from './definition.js';
 import { inheritanceAdvice } from './inherited-invariants.js';
 import { isFailure } from './language.js';
 import { evidenceOf } from './predicates.js';
+import { callOf, readersOf, requestSeeds } from './readings.js';
 import { ReferenceService } from './reference.js';
+import { stepViolation } from './step-claims.js';
 import { UnstoredRun } from './unstored-run.js';
 
 export const noFailureRule = 'no request fails with an internal error';
@@ -31,7 +33,7 @@ const evidenceAgainst = (predicate: Definition['invariants'][string], state: unk
 const violationIn = (service: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
   if (isFailure(reply)) {
     const at = thrownAt(stackOf(thrown));
-    return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
+    return { code: 'INVARIANT', rule: noFailureRule, evidence: { error: reply.error, ...(at && { at }) } };
   }
   for (const [rule, predicate] of Object.entries(service.invariants)) {
     const evidence = evidenceAgainst(predicate, state);
@@ -53,10 +55,19 @@ export const violationUnder = (
 ): Violation | undefined =>
   active === latest || (isMigration && isFailure(executed.reply)) ? violationIn(active, executed) : undefined;
 
-export type OnStep = (request: Request, before: unknown, after: Executed) => void;
+export type OnStep = (request: Request, before: unknown, after: Executed, version: Definition) => void;
+
+/** Whether a read was answered, or another request changed the state or a timer, or emitted an event. */
+export const hasEffect = (service: Definition, { tag }: Request, before: unknown, after: Executed): boolean =>
+  service.requests.get(tag)?.isRead
+    ? !isRefusal(after.reply)
+    : (after.timerChanges ?? after.events) !== undefined || !equalValues(before, after.state);
 
 /** A request, at `atMs` or after a default gap; a wait for the next timer; or the switch to a version. */
-export type Step = { readonly request: Request; readonly atMs?: number } | 'timer' | { readonly version: Definition };
+export type Step =
+  | { readonly request: Request; readonly atMs?: number; readonly caller?: string | null }
+  | 'timer'
+  | { readonly version: Definition };
 
 /** Steps from the initial state of `start`. */
 export interface Script {
@@ -79,6 +90,19 @@ const impure = (name: string, { message }: ImpureStep): Violation => ({
   evidence: { message },
 });
 
+/** The violation for a service on an engine, whose two runs with the same readings have had different results. */
+export const unrepeatable = (name: string, error: ImpureStep): Violation =>
+  error instanceof NotDeterministic
+    ? {
+        code: 'INVARIANT',
+        rule: `${name} depends only on the state, its arguments, the clock and random values`,
+        evidence: {
+          message:
+            'two calls with the same readings gave different results. A variable of the module is lost at a restart, and the next leader has its own: keep it in the state',
+        },
+      }
+    : impure(name, error);
+
 const isSwitch = (step: Step): step is { readonly version: Definition } => step !== 'timer' && 'version' in step;
 
 export class ScriptRun {
@@ -92,6 +116,8 @@ export class ScriptRun {
   readonly #onStep: OnStep | undefined;
   #unstored: UnstoredRun;
   #name = '';
+  /** That of the last call's random values. */
+  #seed = 0;
 
   constructor(start: Definition, latest: Definition, onStep?: OnStep) {
     this.reference = new ReferenceService(start);
@@ -124,7 +150,7 @@ export class ScriptRun {
       return executed;
     } catch (error) {
       if (!(error instanceof ImpureStep)) throw error;
-      this.violation = impure(this.#name, error);
+      this.violation = (readersOf(this.#script.latest) ? unrepeatable : impure)(this.#name, error);
       return undefined;
     }
   }
@@ -135,9 +161,11 @@ export class ScriptRun {
     if (isSwitch(step)) {
       this.#name = 'migrate';
       this.#lines.push(() => `(switch to version ${step.version.version})`);
-      const executed = reference.switchTo(step.version, this.nowMs);
-      this.#note(this.#unstored.migration(step.version, { before: state, executed, nowMs: this.nowMs }));
-      return executed;
+      return this.#call(undefined, () => {
+        const executed = reference.switchTo(step.version, this.nowMs);
+        this.#note(this.#unstored.migration(step.version, { before: state, executed, nowMs: this.nowMs }));
+        return executed;
+      });
     }
     const timer = step === 'timer' ? timers[0] : undefined;
     const request = step === 'timer' ? timer?.request : step.request;
@@ -148,12 +176,22 @@ export class ScriptRun {
     this.nowMs = nowMs;
     this.#name = request.tag;
     const note = timer || service.requests.get(request.tag)?.isTimed ? ` (${timer ? 'timer ' : ''}at ${nowMs} ms)` : '';
-    this.#lines.push(() => service.language.lineOf(request) + note);
-    this.repeatLast = () => execute(service, state, request, { nowMs });
-    const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs);
-    this.#note(this.#unstored.request(service, request, timer?.key, { before: state, executed, nowMs }));
-    this.#onStep?.(request, state, executed);
-    return executed;
+    const caller = step === 'timer' ? null : (step.caller ?? null);
+    this.#lines.push(() => `${service.language.lineOf(request)}${caller === null ? '' : ` (by ${caller})`}${note}`);
+    this.repeatLast = () => execute(service, state, request, { nowMs, caller });
+    return this.#call(requestSeeds.get(request), () => {
+      const executed = timer ? reference.fire(timer, nowMs) : reference.execute(request, nowMs, caller);
+      this.#note(this.#unstored.request(service, request, timer?.key, { before: state, executed, nowMs, caller }));
+      if (service === this.#script.latest) this.violation ??= stepViolation(service, state, request, executed);
+      this.#onStep?.(request, state, executed, service);
+      return executed;
+    });
+  }
+
+  /** A timer or a migration has no seed of its own, and gets one that no request has. */
+  #call(seed: number | undefined, work: () => Executed): Executed {
+    this.#seed = seed ?? this.#seed + 2 ** 41;
+    return callOf(this.#script.latest, this.#seed % Number.MAX_SAFE_INTEGER, this.nowMs, work);
   }
 
   /** An earlier version cannot be edited, so its differences are not reported, and the second run starts over. */
@@ -169,7 +207,14 @@ export const failureOf = ({ start, latest, steps }: Script, onStep?: OnStep): Fa
   return run.failure;
 };
 
-/** Removes steps while the same rule stays broken. `onShorter` gets each success, in case the call is interrupted. */
+const withoutCaller = (step: Step): Step => (step === 'timer' || isSwitch(step) ? step : { ...step, caller: null });
+
+const hasCaller = (step: Step): boolean => step !== 'timer' && !isSwitch(step) && typeof step.caller === 'string';
+
+/**
+ * Removes steps and callers while the same rule stays broken. `onShorter` gets each success, in case the call is
+ * interrupted.
+ */
 export const shrunk = (first: FailingScript, onShorter?: (found: FailingScript) => void): FailingScript => {
   let best = first;
   const switches = first.steps.filter(isSwitch).length;
@@ -181,6 +226,9 @@ export const shrunk = (first: FailingScript, onShorter?: (found: FailingScript) 
     onShorter?.(found);
     return true;
   };
-  fewer(first.steps, fails, () => true);
+  // Most failures do not depend on the callers, which would then only distract from the cause.
+  if (best.steps.some(hasCaller)) fails(best.steps.map(withoutCaller));
+  fewer(best.steps, fails, () => true);
+  for (const [i, step] of best.steps.entries()) if (hasCaller(step)) fails(best.steps.with(i, withoutCaller(step)));
   return best;
 };

@@ -1,20 +1,11 @@
 /** A schema as data, from which a service derives its generated arguments and its error messages. */
-import { normalizerOf } from '../network/codec/conversion.js';
+import { bigintParserOf, normalizerOf } from '../network/codec/conversion.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { toPlain } from '../protocol/values/plain.js';
 import { natMax } from '../spec/nat.js';
+import type { Shape } from './shape-type.js';
 
-export type Shape =
-  | { readonly kind: 'literal'; readonly values: readonly unknown[] }
-  | { readonly kind: 'int'; readonly min: number; readonly max: number }
-  | { readonly kind: 'text' | 'bytes'; readonly lengthMax: number }
-  | { readonly kind: 'endPoint' }
-  | { readonly kind: 'float' }
-  /** `fallback` is the default, in its plain form. */
-  | { readonly kind: 'optional'; readonly present: Shape; readonly fallback?: unknown }
-  | { readonly kind: 'list'; readonly item: Shape; readonly lengthMax: number }
-  | { readonly kind: 'struct'; readonly fields: Readonly<Record<string, Shape>> }
-  | { readonly kind: 'union'; readonly members: readonly Shape[] };
+export type { Shape };
 
 const literal = (...values: readonly unknown[]): Shape => ({ kind: 'literal', values });
 
@@ -24,6 +15,7 @@ const words = {
   nat: { kind: 'int', min: 0, max: natMax },
   endPoint: { kind: 'endPoint' },
   int: (min: number, max: number): Shape => ({ kind: 'int', min, max }),
+  bigint: (min: bigint, max: bigint): Shape => ({ kind: 'bigint', min: String(min), max: String(max) }),
   text: (lengthMax: number): Shape => ({ kind: 'text', lengthMax }),
   bytes: (lengthMax: number): Shape => ({ kind: 'bytes', lengthMax }),
   list: (item: Shape, lengthMax: number): Shape => ({ kind: 'list', item, lengthMax }),
@@ -32,6 +24,7 @@ const words = {
   float: { kind: 'float' },
   omittable: (present: Shape): Shape => ({ kind: 'optional', present }),
   defaulted: (present: Shape, fallback: unknown): Shape => ({ kind: 'optional', present, fallback: toPlain(fallback) }),
+  extended: (base: Shape, longer: Shape): Shape => ({ kind: 'union', members: [base, longer] }),
   firstOf: (members: readonly Shape[]): Shape => ({ kind: 'union', members }),
   sum:
     () =>
@@ -44,26 +37,46 @@ export interface FieldType {
   readonly fits: (value: unknown) => boolean;
   /** Fills in the defaults, which `fits` requires. */
   readonly normalize: (value: unknown) => unknown;
+  /** Turns decimal strings into bigints where the type has those. Absent if it has none. */
+  readonly parseBigints?: (value: unknown) => unknown;
 }
 
-export const typeOf = (schema: Schema<unknown>): FieldType => ({
-  shape: (schema as unknown as (given: typeof words) => Shape)(words),
-  fits: guardOf(schema).is,
-  normalize: normalizerOf(schema),
-});
+const hasBigint = (shape: Shape): boolean => {
+  if (shape.kind === 'optional') return hasBigint(shape.present);
+  if (shape.kind === 'list') return hasBigint(shape.item);
+  if (shape.kind === 'union') return shape.members.some(hasBigint);
+  return shape.kind === 'struct' ? Object.values(shape.fields).some(hasBigint) : shape.kind === 'bigint';
+};
+
+export const typeOf = (schema: Schema<unknown>): FieldType => {
+  const shape = (schema as unknown as (given: typeof words) => Shape)(words);
+  return {
+    shape,
+    fits: guardOf(schema).is,
+    normalize: normalizerOf(schema),
+    ...(hasBigint(shape) && { parseBigints: bigintParserOf(schema) }),
+  };
+};
 
 /** The members of a union, or the shape itself. */
 export const alternativesOf = (shape: Shape): readonly Shape[] =>
   shape.kind === 'union' ? shape.members.flatMap(alternativesOf) : [shape];
 
-/** Whether the shape allows an object whose only field is `error`. */
+const allowsText = (shape: Shape | undefined): boolean => {
+  if (shape?.kind === 'optional') return allowsText(shape.present);
+  if (shape?.kind === 'union') return shape.members.some(allowsText);
+  if (shape?.kind === 'literal') return shape.values.some((value) => typeof value === 'string');
+  return shape?.kind === 'text' || shape?.kind === 'endPoint';
+};
+
+/** Whether the shape allows an object whose only field is `error`, or one that has the fields of a coded refusal. */
 export const allowsRefusal = (shape: Shape): boolean =>
-  alternativesOf(shape).some(
-    (one) =>
-      one.kind === 'struct' &&
-      'error' in one.fields &&
-      Object.entries(one.fields).every(([name, { kind }]) => name === 'error' || kind === 'optional'),
-  );
+  alternativesOf(shape).some((one) => {
+    if (one.kind !== 'struct' || !('error' in one.fields)) return false;
+    const isCoded = allowsText(one.fields.error) && allowsText(one.fields.code);
+    const names = isCoded ? ['error', 'code', 'details'] : ['error'];
+    return Object.entries(one.fields).every(([name, { kind }]) => names.includes(name) || kind === 'optional');
+  });
 
 /** Completes the phrase "must be". */
 export const describe = (shape: Shape): string => {
@@ -72,6 +85,8 @@ export const describe = (shape: Shape): string => {
       return shape.values.map((value) => JSON.stringify(value)).join(' or ');
     case 'int':
       return `a whole number from ${shape.min} to ${shape.max}`;
+    case 'bigint':
+      return `a bigint from ${shape.min} to ${shape.max} (in JSON, a string of digits)`;
     case 'float':
       return 'a finite number';
     case 'optional':

@@ -9,9 +9,10 @@ import { equalValues, showValue } from '../refinement/values/index.js';
 import { type Check, holds } from '../spec/check.js';
 import { E } from '../spec/prelude.js';
 import { isRefusal, type Request } from './api.js';
-import { type Definition, execute } from './definition.js';
+import { Callers, requestCallers } from './callers.js';
+import { type Definition, execute, type RequestDefinition } from './definition.js';
 import { ModuleFault } from './modules/modules.js';
-import { failureOf, type OnStep, type Script, type Step, shrunk } from './script.js';
+import { failureOf, hasEffect, type OnStep, type Script, type Step, shrunk } from './script.js';
 import { RequestSource } from './workload.js';
 
 export { noFailureRule, violationUnder } from './script.js';
@@ -29,26 +30,31 @@ export interface Trial {
   readonly accepted: ReadonlySet<string>;
   /** The names of the requests that changed the state at least once. */
   readonly writers: ReadonlySet<string>;
+  /** The names of the latest version's requests that took effect at least once. */
+  readonly effective: ReadonlySet<string>;
   /** Set if the trial stopped because the state multiplies. A simulation would then fill the heap. */
   readonly explosion?: string;
 }
 
 const stepsOf = (requests: readonly Request[], random: Random): readonly Step[] =>
-  requests.flatMap((request): Step[] => (random.chance(0.2) ? [{ request }, 'timer'] : [{ request }]));
+  requests.flatMap((request): Step[] => {
+    const step = { request, caller: requestCallers.get(request) ?? null };
+    return random.chance(0.2) ? [step, 'timer'] : [step];
+  });
 
 /** Some requests of each earlier version, each followed by its switch, and then `script`. */
-const afterSwitches = (script: Script, random: Random): Script => {
+const afterSwitches = (script: Script, random: Random, callerSeed: number): Script => {
   const { previous } = script.start;
   if (previous === undefined) return script;
-  const source = new RequestSource(previous, random);
+  const source = new RequestSource(previous, random).calledBy(new Callers(previous, callerSeed));
   const before = Array.from({ length: random.int(0, sequenceLength) }, () => source.next(random));
   const steps = [...stepsOf(before, random), { version: script.start }, ...script.steps];
-  return afterSwitches({ ...script, start: previous, steps }, random);
+  return afterSwitches({ ...script, start: previous, steps }, random, callerSeed);
 };
 
 /** The sequence is shorter than usual if the state explodes. */
-const drawSequence = (service: Definition, random: Random): Request[] => {
-  const source = new RequestSource(service, random);
+const drawSequence = (service: Definition, random: Random, callerSeed: number): Request[] => {
+  const source = new RequestSource(service, random).calledBy(new Callers(service, callerSeed));
   const requests: Request[] = [];
   let [bytes, leaps, largest] = [0, 0, 0];
   while (requests.length < sequenceLength && (bytes < exploding.bytes || leaps < exploding.leaps)) {
@@ -61,19 +67,30 @@ const drawSequence = (service: Definition, random: Random): Request[] => {
   return requests;
 };
 
-const newTrial = (service: Definition): Trial => {
+const newTrial = (service: Definition, isLate: () => boolean): Trial | undefined => {
   // Saved runs depend on the generated requests, so timers and switches have a random source of their own.
   const [random, schedule] = [new Random(1), new Random(2)];
-  const trial = { sequences: [] as Request[][], accepted: new Set<string>(), writers: new Set<string>() };
-  const note: OnStep = ({ tag }, before, { state, reply, timerChanges }) => {
+  const trial = {
+    sequences: [] as Request[][],
+    accepted: new Set<string>(),
+    writers: new Set<string>(),
+    effective: new Set<string>(),
+  };
+  const note: OnStep = (request, before, executed, version) => {
+    const { tag } = request;
+    const { state, reply, timerChanges, events } = executed;
+    if (version === service && !trial.effective.has(tag) && hasEffect(service, request, before, executed))
+      trial.effective.add(tag);
     if (!isRefusal(reply)) trial.accepted.add(tag);
-    if (timerChanges !== undefined || !equalValues(before, state)) trial.writers.add(tag);
+    if ((timerChanges ?? events) !== undefined || !equalValues(before, state)) trial.writers.add(tag);
   };
   while (trial.sequences.length < sequenceCount) {
-    const requests = drawSequence(service, random);
+    if (isLate()) return undefined;
+    const callerSeed = trial.sequences.length;
+    const requests = drawSequence(service, random, callerSeed);
     trial.sequences.push(requests);
     const own: Script = { start: service, latest: service, steps: stepsOf(requests, schedule) };
-    const script = trial.sequences.length % 2 === 0 ? afterSwitches(own, schedule) : own;
+    const script = trial.sequences.length % 2 === 0 ? afterSwitches(own, schedule, callerSeed) : own;
     const failure = failureOf(script, note);
     if (failure !== undefined) return { ...trial, verdict: E.left(shrunk(failure).violation) };
     if (requests.length < sequenceLength) {
@@ -86,11 +103,26 @@ const newTrial = (service: Definition): Trial => {
 
 const trials = new WeakMap<Definition, Trial>();
 
-/** The trial is deterministic, and runs once per process. */
-export const trialOf = (service: Definition): Trial => {
-  const trial = trials.get(service) ?? newTrial(service);
-  trials.set(service, trial);
+/** Like `trialOf`, but `undefined` if `isLate` returns true before the trial has finished. */
+export const trialWithin = (service: Definition, isLate: () => boolean): Trial | undefined => {
+  const trial = trials.get(service) ?? newTrial(service, isLate);
+  if (trial !== undefined) trials.set(service, trial);
   return trial;
+};
+
+/** The trial is deterministic, and runs once per process. */
+export const trialOf = (service: Definition): Trial => trialWithin(service, () => false) as Trial;
+
+/** What to tell the author of a request that never took effect. */
+const adviceFor = (service: Definition, tag: string, wasAccepted: boolean): string => {
+  const { args, examples } = service.requests.get(tag) as RequestDefinition;
+  const fix =
+    examples.length > 0
+      ? 'correct its "examples", which had no effect either'
+      : `add examples: [{ ${[...args.keys()].map((name) => `${name}: ...`).join(', ')} }] to it`;
+  return wasAccepted
+    ? `no generated "${tag}" request changed the state of ${service.name}: ${fix}, or declare it with "read" if it only reads`
+    : `${service.name} refused every generated "${tag}" request, so the checks would not test it: ${fix}`;
 };
 
 /** A check with requests that do nothing would pass any system. Throws a `ModuleFault` that asks for examples then. */
@@ -98,15 +130,29 @@ export const assertExercised = (service: Definition): void => {
   const { verdict, accepted, writers, explosion } = trialOf(service);
   if (E.isLeft(verdict)) return;
   if (explosion !== undefined) throw new ModuleFault(explosion);
-  for (const [tag, { args, examples, isRead }] of service.requests) {
-    if (args.size === 0 || examples.length > 0 || (accepted.has(tag) && (isRead || writers.has(tag)))) continue;
-    const fix = `add examples: [{ ${[...args.keys()].map((name) => `${name}: ...`).join(', ')} }] to it`;
-    throw new ModuleFault(
-      accepted.has(tag)
-        ? `no generated "${tag}" request changed the state of ${service.name}: ${fix}, or declare it with "read" if it only reads`
-        : `${service.name} refused every generated "${tag}" request, so the checks would not test it: ${fix}`,
-    );
-  }
+  const idle = [...service.requests].filter(
+    ([tag, { args, isRead, isInternal }]) =>
+      args.size > 0 && !isInternal && !(accepted.has(tag) && (isRead || writers.has(tag))),
+  );
+  // An example may need a state that only the longer sequences of the search reach, so `untestedRequests` judges those.
+  if (idle.every(([, { examples }]) => examples.length > 0)) return;
+  throw new ModuleFault(idle.map(([tag]) => adviceFor(service, tag, accepted.has(tag))).join(';\n  '));
+};
+
+/**
+ * The requests that took effect neither in the trial nor in `search`. Each one with arguments that clients can send
+ * gets a doubt, because examples can reach it. The others are only named.
+ */
+export const untestedRequests = (
+  service: Definition,
+  search: Pick<Trial, 'accepted' | 'effective'>,
+): { readonly doubts: readonly string[]; readonly names: readonly string[] } => {
+  const { accepted, effective } = trialOf(service);
+  const names = [...service.requests.keys()].filter((tag) => !effective.has(tag) && !search.effective.has(tag));
+  const doubts = names
+    .filter((tag) => service.requests.get(tag)?.args.size !== 0 && !service.requests.get(tag)?.isInternal)
+    .map((tag) => adviceFor(service, tag, accepted.has(tag) || search.accepted.has(tag)));
+  return { doubts, names };
 };
 
 const repliesIn = (service: Definition, requests: readonly Request[], order: string): readonly string[] => {

@@ -23,11 +23,12 @@ interface StoredStep {
   readonly before: unknown;
   readonly executed: Executed;
   readonly nowMs: number;
+  readonly caller?: string | null;
 }
 
 /** The cost is proportional to the change, although the states of the two runs share nothing. */
-const outcomeOf = (before: unknown, { state, reply, replyJson, timerChanges = [] }: Executed): string =>
-  `${differenceDigest(before, state)} ${differenceDigest([], timerChanges)} ${replyJson ?? jsonOf(reply)}`;
+const outcomeOf = (before: unknown, { state, reply, replyJson, timerChanges = [], events = [] }: Executed): string =>
+  `${differenceDigest(before, state)} ${differenceDigest([], [...timerChanges, ...events])} ${replyJson ?? jsonOf(reply)}`;
 
 export class UnstoredRun {
   #state: unknown;
@@ -47,7 +48,11 @@ export class UnstoredRun {
   ): Violation | undefined {
     const args = (timerKey === undefined ? undefined : this.#timers.get(timerKey)) ?? request;
     return this.#follow(request.tag, { state: this.#state, args }, step, (given) =>
-      execute(service, plainState(given.state), given.args as Request, { nowMs: step.nowMs, reloads: false }),
+      execute(service, plainState(given.state), given.args as Request, {
+        nowMs: step.nowMs,
+        caller: step.caller ?? null,
+        reloads: false,
+      }),
     );
   }
 

@@ -4,12 +4,18 @@
  */
 import type { Random } from '../platform/random.js';
 import { isRefusal, type Request } from './api.js';
-import { ArgumentSource, fitting, scalarsIn } from './arguments.js';
+import { ArgumentSource, clamped, fitting, scalarsIn } from './arguments.js';
+import { type Constants, constantsOf } from './code-constants.js';
 import type { Definition, RequestDefinition } from './definition.js';
 import type { Shape } from './shape.js';
 
-/** Where an argument's values come from in one sequence. `known` values are in the state or in earlier requests. */
-type Source = 'usual' | 'fresh' | 'wide' | 'known' | 'extreme';
+/**
+ * Where an argument's values come from in one sequence. `known` values are in the state or in earlier requests.
+ * `constant` values are in the code, or next to one that is.
+ */
+type Source = 'usual' | 'fresh' | 'wide' | 'known' | 'extreme' | 'constant';
+
+type Scalar = Extract<Shape, { readonly kind: 'int' | 'text' | 'bytes' }>;
 
 /** The texts of a group collide when code joins, trims, folds or parses them, or uses them as an object's keys. */
 const awkwardTexts: readonly (readonly string[])[] = [
@@ -38,6 +44,11 @@ export class VariedRequests {
   readonly #phaseLength: number;
   #common: readonly string[] = [];
   #inState: readonly unknown[] = [];
+  /** The constants for the request that is being drawn. */
+  #constants: Constants = { numbers: [], bigints: [], texts: [] };
+  /** The constants that were drawn last. A bug may need the same one in several requests. */
+  readonly #lastConstants = new Map<string, unknown>();
+  readonly #repeatShare: number;
 
   constructor(service: Definition, random: Random) {
     this.#service = service;
@@ -47,12 +58,15 @@ export class VariedRequests {
     this.#texts = random.chance(0.3) ? ['a', `a${mark}a`, `a${mark}`, `${mark}a`, mark] : random.pick(awkwardTexts);
     this.#width = random.pick([4, 12, 50, 300]);
     this.#phaseLength = random.pick([15, 60, 150, Infinity]);
+    this.#repeatShare = random.pick([0, 0.5, 0.9]);
     const sources = random.pick<readonly Source[]>([
       ['usual', 'usual', 'known'],
       ['usual', 'fresh', 'wide', 'known'],
       ['usual', 'fresh', 'known'],
       ['usual', 'extreme', 'extreme', 'known', 'fresh'],
       ['usual', 'extreme'],
+      ['usual', 'constant', 'known'],
+      ['usual', 'constant', 'constant'],
     ]);
     // Requests that draw an argument alike meet at the same keys. Those that do not can add and remove items.
     const isByName = random.chance(0.5);
@@ -72,7 +86,7 @@ export class VariedRequests {
   next(state: unknown): Request {
     const random = this.#random;
     const earlier = this.#earlier;
-    const tags = [...this.#service.requests.keys()];
+    const tags = Object.keys(this.#service.language.askArguments);
     if (earlier.length % this.#phaseLength === 0) this.#common = this.#drawCommon(tags);
     // Reading a large state costs as much as many requests.
     if (random.chance(4 / (this.#inState.length + 4))) this.#inState = scalarsIn(state, true);
@@ -97,6 +111,8 @@ export class VariedRequests {
     // Several arguments of one earlier request may name an item together, such as a lock and its owner.
     const like = this.#earlier.at(-random.int(1, random.pick([3, this.#earlier.length])));
     const copies = random.chance(0.15);
+    const { byRequest, all } = constantsOf(this.#service);
+    this.#constants = (random.chance(0.6) ? byRequest.get(tag) : undefined) ?? all;
     for (const [name, { shape, fits }] of (this.#service.requests.get(tag) as RequestDefinition).args) {
       const { source = 'usual', share = 0 } = this.#habits.get(`${tag} ${name}`) ?? {};
       const isCopied = like?.[name] !== undefined && (copies || (source === 'known' && random.chance(0.4)));
@@ -120,7 +136,10 @@ export class VariedRequests {
         return new TextEncoder().encode(part({ ...shape, kind: 'text' }) as string);
       case 'list': {
         const isLongest = source === 'extreme' && random.chance(0.3);
-        const length = Math.min(shape.lengthMax, isLongest ? lengthsMax.list : random.int(0, 5));
+        const usual = Math.min(shape.lengthMax, isLongest ? lengthsMax.list : random.int(0, 5));
+        const isConstant = source === 'constant' && random.chance(0.3);
+        const length =
+          (isConstant ? this.#nearConstant(0, Math.min(shape.lengthMax, lengthsMax.text)) : undefined) ?? usual;
         return Array.from({ length }, () => this.#value(shape.item, isLongest ? 'wide' : source));
       }
       case 'struct':
@@ -129,15 +148,62 @@ export class VariedRequests {
         return part(shape.present);
       case 'union':
         return part(random.pick(shape.members));
+      case 'bigint':
+        return clamped(shape, this.#bigint(shape, source));
       case 'float':
+        if (source === 'constant' && this.#constants.numbers.length > 0)
+          return random.pick(this.#constants.numbers) + random.pick([0, 0, 0, 1e-6, -1e-6, 1, -1]);
         return source === 'extreme' ? random.pick(awkwardFloats) : random.int(-this.#width, 10 * this.#width) / 10;
       default:
         return this.#scalar(shape, source);
     }
   }
 
-  #scalar(shape: Extract<Shape, { readonly kind: 'int' | 'text' | 'bytes' }>, source: Source): unknown {
+  #bigint(shape: Extract<Shape, { readonly kind: 'bigint' }>, source: Source): bigint {
     const random = this.#random;
+    const { bigints } = this.#constants;
+    // A number loses digits from 2^53 on, which shows code that converts a bigint to one.
+    const extremes = [BigInt(shape.min), BigInt(shape.max), 0n, 2n ** 53n, 2n ** BigInt(random.int(7, 64))];
+    const known = source === 'known' ? (fitting(shape, this.#inState) as readonly bigint[]) : [];
+    const near = { constant: bigints, extreme: extremes }[source as string] ?? known;
+    if (near.length > 0) return random.pick(near) + random.pick([0n, 0n, 1n, -1n]);
+    return clamped(shape, 0n) + BigInt(source === 'fresh' ? this.#earlier.length : random.int(0, this.#width));
+  }
+
+  /** A whole number between the bounds that is a constant or its neighbor, if there is one. */
+  #nearConstant(min: number, max: number): number | undefined {
+    const random = this.#random;
+    const near = this.#constants.numbers.map(Math.round).filter((value) => value >= min - 1 && value <= max + 1);
+    if (near.length === 0) return undefined;
+    return Math.max(min, Math.min(max, random.pick(near) + random.pick([0, 0, 1, -1])));
+  }
+
+  /** A constant, one with a character more or less, or a text whose length is near a constant. */
+  #textConstant(lengthMax: number): string | undefined {
+    const random = this.#random;
+    const texts = this.#constants.texts.filter((text) => text.length <= lengthMax);
+    if (texts.length === 0 || random.chance(0.2)) {
+      const length = this.#nearConstant(0, Math.min(lengthMax, lengthsMax.text));
+      return length === undefined ? undefined : 'x'.repeat(length);
+    }
+    const text = random.pick(texts);
+    return random.chance(0.6) ? text : random.pick([`${text}a`, `a${text}`, text.slice(0, -1), text.toUpperCase()]);
+  }
+
+  #constant(shape: Scalar): unknown {
+    const type = shape.kind === 'int' ? `${shape.min} to ${shape.max}` : `text ${shape.lengthMax}`;
+    if (!this.#lastConstants.has(type) || !this.#random.chance(this.#repeatShare)) {
+      const value =
+        shape.kind === 'int' ? this.#nearConstant(shape.min, shape.max) : this.#textConstant(shape.lengthMax);
+      this.#lastConstants.set(type, value);
+    }
+    return this.#lastConstants.get(type);
+  }
+
+  #scalar(shape: Scalar, source: Source): unknown {
+    const random = this.#random;
+    const constant = source === 'constant' ? this.#constant(shape) : undefined;
+    if (constant !== undefined) return constant;
     const known = source === 'known' ? fitting(shape, this.#inState) : [];
     const index = source === 'fresh' ? this.#earlier.length : random.int(0, this.#width);
     if (shape.kind !== 'int') {

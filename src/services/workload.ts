@@ -5,8 +5,10 @@ import { kindIfAny } from '../protocol/values/kind.js';
 import { equalValues } from '../refinement/values/index.js';
 import { isRefusal, type Request } from './api.js';
 import { ArgumentSource } from './arguments.js';
+import { type Callers, requestCallers } from './callers.js';
 import { type Definition, type Executed, execute } from './definition.js';
 import { isFailure } from './language.js';
+import { callOf, requestSeeds } from './readings.js';
 
 const attemptsMax = 6;
 
@@ -29,14 +31,24 @@ export class RequestSource {
   readonly #tags: readonly string[];
   readonly #itemsMax: number;
   #state: unknown;
+  #calls = 0;
+  #callers: Callers | undefined;
 
   /** Once the state's arrays have grown by `growthMax` items, requests that shorten them come first. */
   constructor(service: Definition, random: Random, hasUniqueValues = true, growthMax = Infinity) {
     this.#itemsMax = itemsIn(service.init) + growthMax;
     this.#service = service;
     this.#arguments = new ArgumentSource(service, random, hasUniqueValues);
-    this.#tags = [...service.requests.keys()].flatMap((tag) => Array<string>(random.pick([1, 1, 3])).fill(tag));
+    this.#tags = Object.keys(service.language.askArguments).flatMap((tag) =>
+      Array<string>(random.pick([1, 1, 3])).fill(tag),
+    );
     this.#state = service.init;
+  }
+
+  /** Gives the following requests these callers, in the place of `null`. `requestCallers` holds them. */
+  calledBy(callers: Callers): this {
+    this.#callers = callers;
+    return this;
   }
 
   /** The state after the requests so far. */
@@ -68,18 +80,28 @@ export class RequestSource {
     const attempts = args?.size !== 0 && random.chance(0.5) ? attemptsMax : 1;
     for (let attempt = 1; ; attempt++) {
       const request = this.#arguments.draw(random, tag, attempt === 1);
-      const { state, reply } = execute(this.#service, this.#state, request);
-      const matters = isRead ? !isRefusal(reply) && reply !== null : !equalValues(state, this.#state);
+      // The versions of one script must not draw the same IDs.
+      const seed = this.#service.version * 2 ** 20 + ++this.#calls;
+      requestSeeds.set(request, seed);
+      const caller = this.#callers?.next(request) ?? null;
+      if (caller !== null) requestCallers.set(request, caller);
+      const { state, reply, events } = callOf(this.#service, seed, 0, () =>
+        execute(this.#service, this.#state, request, { caller }),
+      );
+      const matters = isRead
+        ? !isRefusal(reply) && reply !== null
+        : events !== undefined || !equalValues(state, this.#state);
       if (matters || isFailure(reply) || attempt >= attempts) return { request, state, reply };
     }
   }
 }
 
-/** One example of each request, as a line. It executes nothing. */
+/** One example of each request that clients can send, as a line. It executes nothing. */
 export const exampleLines = (service: Definition): readonly string[] => {
   const random = new Random(1);
   const source = new ArgumentSource(service, random, false);
-  return [...service.requests].map(([tag, { examples }]) =>
+  const offered = [...service.requests].filter(([, { isInternal }]) => !isInternal);
+  return offered.map(([tag, { examples }]) =>
     service.language.lineOf({ ...(examples[0] ?? source.draw(random, tag, false)), tag }),
   );
 };

@@ -2,7 +2,6 @@
 
 export {
   Administrator,
-  askStatus,
   type BadArgument,
   type ClientOptions,
   ClientPort,
@@ -16,9 +15,8 @@ export {
   type WithGroups,
 } from './client/client.js';
 export { RecordedKvStore } from './client/recorded.js';
-export { type HostState, ironkvProtocol } from './protocol/protocol.js';
-export { ironkvDefinition, type KvTypes } from './refinement/host.js';
+export type { HostState } from './protocol/protocol.js';
 export type { Expected, KeyWrite, Read, When, Write } from './shared/commands.js';
-export { defaultParameters, kvConfiguration } from './shared/configuration.js';
-export { type KvMessage, kvCodec, type Load, type Message } from './shared/messages.js';
+export { defaultParameters } from './shared/configuration.js';
+export type { KvMessage, Load, Message } from './shared/messages.js';
 export { ironkv } from './system.js';

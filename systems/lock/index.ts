@@ -2,7 +2,7 @@
 export type { LockConfiguration, Parameters } from './configuration.js';
 export { LockHost } from './host.js';
 export { type LockHistory, lockCluster } from './invariants.js';
-export { type LockMessage, lockCodec } from './messages.js';
+export type { LockMessage } from './messages.js';
 export { lockProtocol, type Node } from './protocol.js';
 export type { Grant, LockSpec } from './spec.js';
 export { lock } from './system.js';

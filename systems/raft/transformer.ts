@@ -31,6 +31,10 @@ import { storedServer } from './refinement/stored.js';
 import { coreMistakes } from './shared/core.js';
 import { type MachineConstants, type MachineMessage, machineParameterTable, machineSchema } from './shared/machine.js';
 
+/** Each replica runs the service itself, so replicas with different code would outvote each other. */
+const movingAdvice =
+  'Under raft(api), an edit can split the replicas. Move the service to an engine, where it cannot: start the earlier code, run "ironkeel snapshot save", name the service as the application of a new cluster with "system: raft", and run "ironkeel snapshot restore --system" (docs/code-changes.md#move-to-an-engine)';
+
 /** The types of `raft(machine)`. `A` is the machine's state. */
 export type RaftTypes<A> = MachineTypes<A>;
 
@@ -133,6 +137,7 @@ export const raft = <A>(
     ...(machine.unchecked !== true && {
       userCode: {
         machineOf: () => machine,
+        editAdvice: api && movingAdvice,
         stateOf: (s) => s.machine.app,
         stateOfHost: (host: { readonly app: unknown }) => host.app,
       },

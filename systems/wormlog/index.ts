@@ -1,4 +1,3 @@
 /** `ironkeel/systems/wormlog`: a shared log on write-once registers. */
 export { LogClient, type LogClientOptions, type LogPlace, type LogReply } from './client.js';
-export { logLayer } from './layer.js';
 export { wormlog } from './system.js';

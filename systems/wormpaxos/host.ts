@@ -40,6 +40,7 @@ import {
 } from '../../src/replication/shared/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
 import { ClockTable } from './host/clocks.js';
+import { SegmentLoad } from './host/segment-load.js';
 import { Transit } from './host/transit.js';
 import {
   addressAt,
@@ -54,6 +55,8 @@ import {
   type Parameters,
   type PaxosMessage,
   type Peer,
+  paddingVersion,
+  paddingWritesMax,
   retainedLogVersion,
   rotates,
   type Slot,
@@ -96,12 +99,15 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   readonly #me: number;
   readonly #clocks: ClockTable;
   readonly #transit: Transit;
+  readonly #load: SegmentLoad;
   readonly #scheduler: Scheduler;
   readonly #received = processActions(false);
   #io = undefined as unknown as Io;
   #nowMs = 0;
   #isUnfinished = false;
   #isStopping = false;
+  /** The index of the replica that should take over then, or -1 for any. */
+  #successor = -1;
 
   constructor(configuration: Configuration, me: EndPoint) {
     const service = new ServiceHost<PaxosMessage, Parameters>(configuration, me);
@@ -116,6 +122,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.queue = new PositionQueue(service.cluster.sizes.queueUnusedMax, bytesOfRequest);
     this.#clocks = new ClockTable(this.control, configuration.replicas.length, this.#me, () => this.#keepsDeadlines);
     this.#transit = new Transit(this.#parameters.pipelineMax);
+    this.#load = new SegmentLoad(this.#parameters);
     const inOrder = {
       decide: () => this.#decide(),
       execute: () => this.#execute(),
@@ -154,7 +161,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   }
 
   /** The replica is about to stop. Returns whether it is the coordinator, and so passes that on in its next step. */
-  handOver(): boolean {
+  handOver(successors?: readonly EndPoint[]): boolean {
+    this.#successor = this.#service.cluster.replicas.findIndex((replica) => successors?.includes(replica));
     this.#isStopping = this.#coordinates && this.control.peers.length > 1;
     return this.#isStopping;
   }
@@ -192,7 +200,9 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   }
 
   get #takesTurns(): boolean {
-    return rotates(this.#parameters) && !this.#writesInOrder;
+    // The claims of several evaluators would compete.
+    const logsEffects = this.#application.effects?.areLogged(this.executor.app) === true;
+    return rotates(this.#parameters) && !this.#writesInOrder && !logsEffects;
   }
 
   get #serves(): boolean {
@@ -480,6 +490,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   #execute(): boolean {
     const { executor } = this;
     if (executor.decided === undefined) return false;
+    this.#load.executed(executor.opsComplete, executor.decided.batch);
     executor.execute(Math.min(...this.#positions));
     this.#setSlot(executor.opsComplete - 1, undefined);
     this.transfer.executed(executor.opsComplete);
@@ -508,7 +519,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     const { next, peers, tokens } = this.control;
     let open = 0;
     for (const { status } of this.slots.values()) if (status === 'writing' || status === 'waiting') open++;
-    if (!this.#serves || open >= (this.#writesInOrder ? 1 : p.pipelineMax)) return false;
+    if (!this.#serves) return false;
     const takesTurns = this.#takesTurns;
     const claimed = this.#claimedPosition;
     let opn = this.frontier;
@@ -517,20 +528,34 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       (takesTurns && opn !== claimed && this.#firstUnsuspected(opn) % peers.length !== this.#me)
     )
       opn++;
+    if (opn >= this.executor.opsComplete + p.logLengthMax) return false;
     const isMyTurn = takesTurns && opn % peers.length === this.#me;
+    const token = isMyTurn ? unsafeToken : (tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null);
+    // A rollback takes effect only at its own position.
+    if (this.members.version >= paddingVersion && opn !== claimed && this.#load.isFull(opn, this.slots)) {
+      const losesTime = this.#writesInOrder && this.control.clock.lastBatch?.atMs !== this.#nowMs;
+      return open < (losesTime ? 1 : paddingWritesMax) && this.#pad(opn, token);
+    }
+    if (open >= (this.#writesInOrder ? 1 : p.pipelineMax)) return false;
     const reservedBytes = this.#measuresTime ? measurementBytes : 0;
     const fitting =
       isMyTurn || opn === claimed || (!takesTurns && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
     const cleared = this.#cleared(opn);
     const count = Math.min(fitting, cleared);
-    if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && cleared === 0)) return false;
+    if (opn >= next && cleared === 0) return false;
     this.#io.record({ action: 'write', witness: count });
-    const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
-    this.#write(opn, this.#newBatch(opn, count), isMyTurn ? unsafeToken : captured);
+    this.#write(opn, this.#newBatch(opn, count), token);
     if (this.#keepsDeadlines) this.#sendClockRequest();
     if (opn < next) return true;
     this.control.next = opn + 1;
     if (takesTurns) this.#announce();
+    return true;
+  }
+
+  #pad(opn: number, token: Token | null): true {
+    this.#io.record({ action: 'write', witness: 'padding' });
+    this.#write(opn, this.#newBatch(opn, 0), token);
+    this.#observe(opn + 1, 0);
     return true;
   }
 
@@ -549,7 +574,9 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     const isWanted = this.#isStopping && this.#coordinates;
     this.#isStopping = false;
     if (!isWanted) return false;
-    const epoch = this.#firstUnsuspected(this.control.epoch + 1);
+    const { length } = this.control.peers;
+    const turns = this.#successor < 0 ? 1 : (this.#successor - this.coordinator + length) % length;
+    const epoch = this.#firstUnsuspected(this.control.epoch + turns);
     this.#io.record({ action: 'handOver', witness: epoch });
     this.#enterEpoch(epoch);
     return true;
@@ -560,11 +587,13 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     const nowMs = this.#nowMs;
     if (nowMs < control.heartbeatAtMs) return false;
     const waits = this.#transit.holds(this.#isReceiving, nowMs);
-    this.#io.record(waits ? { action: 'heartbeat', witness: true } : { action: 'heartbeat' });
+    const excuses = this.#service.cluster.others.some((peer) => this.#io.links?.isBusy?.(peer) === true);
+    if (excuses) this.#io.record({ action: 'heartbeat', witness: 'busy' });
+    else this.#io.record(waits ? { action: 'heartbeat', witness: true } : { action: 'heartbeat' });
     const { suspectMs, heartbeatPeriodMs } = this.#parameters;
     control.peers = control.peers.map((peer, i) => ({
       ...peer,
-      suspected: i !== this.#me && nowMs - peer.heardAtMs > suspectMs,
+      suspected: excuses ? peer.suspected : i !== this.#me && nowMs - peer.heardAtMs > suspectMs,
     }));
     this.#enterEpoch(this.#firstUnsuspected(control.epoch));
     if (!this.#serves && this.queue.length > 0) this.#dequeue(this.queue.length);
@@ -577,7 +606,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#clocks.update({ askedQueued: 0 });
     this.executor.comparison.heartbeat();
     this.#announce();
-    if (!waits) this.#catchUp();
+    if (!waits && !excuses) this.#catchUp();
     for (const [opn, { status, batch }] of [...this.slots].sort(([a], [b]) => a - b))
       if (status === 'waiting') this.#write(opn, batch, null);
     return true;

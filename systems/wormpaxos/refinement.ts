@@ -47,7 +47,7 @@ export const restore = (host: PaxosHost, s: Replica): void => {
   fill(host.calls, s.calls);
 };
 
-export const handOver = (host: PaxosHost): boolean => host.handOver();
+export const handOver = (host: PaxosHost, successors?: readonly EndPoint[]): boolean => host.handOver(successors);
 
 export const health = ({ control, executor, transfer, members, queue, slots, readyOpn }: PaxosHost): NodeHealth =>
   paxosHealth(control, {
@@ -66,4 +66,5 @@ export const health = ({ control, executor, transfer, members, queue, slots, rea
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
     sessionsMissed: executor.endedAsked,
+    quotaRefusals: executor.quotaRefusals,
   });

@@ -26,6 +26,13 @@ export const parameterTable = {
   ...serviceParameterTable,
   leadership: choice(policies, 'whether one replica writes all positions, or the replicas take turns'),
   segmentBatches: [segmentSize, 1, segmentSize, 'log positions in each segment of registers'],
+  segmentBytesMax: [
+    1 << 26,
+    1 << 20,
+    2 ** 34,
+    'bytes of batches in a segment at which the rest of it is padded, so that it can be trimmed',
+    'own',
+  ],
   pipelineMax: [
     2,
     1,
@@ -142,3 +149,9 @@ export const retainedLogVersion = 5;
 
 /** From this protocol version on, a batch counts time only if its writer knows all earlier ones (README.md, "TTLs"). */
 export const exactTtlVersion = 8;
+
+/** From this protocol version on, a replica may pad a segment with empty batches (README.md, "Padding"). */
+export const paddingVersion = 10;
+
+/** The writes that a replica has in flight while it pads. Requests wait until the segment has ended. */
+export const paddingWritesMax = 128;

@@ -6,4 +6,4 @@ export {
   type TxClientOptions,
   type TxReply,
 } from './client.js';
-export { txLayer, wormtx } from './system.js';
+export { wormtx } from './system.js';

@@ -1,5 +1,5 @@
 import { PersistentMap } from 'ironkeel';
-import { contractSuite, refinementSuite } from 'ironkeel/vitest';
+import { contractSuite, refinementSuite, scriptedCluster } from 'ironkeel/vitest';
 import { expect, it } from 'vitest';
 import { api } from './system.js';
 
@@ -11,6 +11,14 @@ it('refuses to withdraw from an empty account', () => {
 it('credits a deposit', () => {
   const [{ balances }] = api.apply(api.init, { tag: 'deposit', account: 'ann', amount: 5 });
   expect(balances).toEqual(PersistentMap.of([['ann', 5]]));
+});
+
+// Three nodes on virtual time.
+it('keeps a deposit when the leader crashes', async () => {
+  const cluster = await scriptedCluster(api);
+  cluster.ask('deposit', { account: 'ann', amount: 5 });
+  cluster.kill(cluster.leader());
+  expect(cluster.ask('balance', { account: 'ann' })).toBe(5);
 });
 
 // Simulated clusters with faults. The coverage goals are rare events of the engine, which need many more runs.

@@ -36,9 +36,8 @@ it.each(
     [kind, 'one page', 'short'],
     [kind, 'several pages', randomBytes(5000).toString('hex')],
     [kind, 'no code', null],
-    [kind, 'several pages from release 0.8.0', randomBytes(5000).toString('hex')],
   ]),
-)('a %s gets a description of %s', (kind, what, description) => {
+)('a %s gets a description of %s', (kind, _, description) => {
   const [own, asked] = [new ControlTable(), new ControlTable()];
   const asker = { receive: (from, bytes) => (kind === 'node' ? own : query).receive(from, bytes) };
   const inFlight: (() => void)[] = [];
@@ -56,9 +55,7 @@ it.each(
   asked.set('participation', { receive: () => wireTo(asker).sendAside(peer, bootstrapCodec.encode(condition)) });
   if (description !== null)
     asked.set('codeGuard', {
-      receive: (from, bytes) =>
-        !(what.endsWith('0.8.0') && bootstrapCodec.decode(bytes).right) &&
-        answerQuery(wireTo(asker), from, bytes, () => packed(description)),
+      receive: (from, bytes) => answerQuery(wireTo(asker), from, bytes, () => packed(description)),
     });
   const answers: unknown[] = [];
   const query = new CodeQuery(wireTo(asked), [peer], 'record', (answer) => answers.push(answer));

@@ -6,6 +6,7 @@ import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { beforeEffects } from '../service/releases.js';
 import { Bench, logLines } from './command-line.js';
 
 let bench: Bench;
@@ -42,12 +43,12 @@ const ask = async (client: RsmClient, n: number): Promise<string | undefined> =>
   return E.isRight(answer) ? Buffer.from(answer.right).toString('latin1') : undefined;
 };
 
-describe('an application that breaks its contract', () => {
+describe('an application that breaks its contract before the switch to effects', () => {
   it.each(mistakes)(
     '(%s) is stopped before a wrong reply is sent, and the error names the request and the mistake',
     async (name, right, [violation, mistake]) => {
       const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
-      const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);
+      const node = bench.startNode(config, 'a', ...beforeEffects);
       await node.printed('"event":"ready"');
       const address = endPoint(/"address":"([^"]+)"/.exec(node.stderr)?.[1] ?? '');
       const client = await RsmClient.open({ cluster: 'test', replicas: [address] });
@@ -68,7 +69,7 @@ describe('an application that breaks its contract', () => {
   );
 });
 
-describe('an application with a fast path for batches', () => {
+describe('an application with a fast path for batches, before the switch to effects', () => {
   it.each([
     ['manyRight', []],
     ['oneBuffer', []],
@@ -77,7 +78,7 @@ describe('an application with a fast path for batches', () => {
     ['manySpoils', ['HOST_THREW']],
   ])('(%s) replies like apply, and its bugs cause only a log line', async (name, codes) => {
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
-    const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);
+    const node = bench.startNode(config, 'a', ...beforeEffects);
     await node.printed('"event":"ready"');
     const address = endPoint(/"address":"([^"]+)"/.exec(node.stderr)?.[1] ?? '');
     const client = await RsmClient.open({ cluster: 'test', replicas: [address], ordered: true });

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { assertNoRecompilationLoop, tracing } from '../../bench/report/recompilations.js';
 import { suites } from '../../bench/wide/suites.js';
 import { costTable, outgrown, type Result } from '../../bench/wide/table.js';
+import { campaignOnly } from '../campaign-size.js';
 import { isInstalled } from '../etcd/processes.js';
 
 describe('the table', () => {
@@ -32,16 +33,14 @@ describe('the table', () => {
 });
 
 describe.runIf(process.platform === 'linux' && isInstalled('redis-cli'))('a small run', () => {
-  it.for([
-    ['group', '', 12],
-    ['etcd', '', 9],
-    ['service', '', 4],
-    ['commands', 'queue', 1],
-  ] as const)('measures the features of %s', async ([name, features, count]) => {
-    const costs = await suites[name].measure({ scale: 0.01, features: new RegExp(features), nodes: {} });
-    expect(costs).toHaveLength(count);
-    for (const { cpuMs } of costs) expect(cpuMs.every(Number.isFinite)).toBe(true);
-  });
+  it.for([['service', '', 4], ['commands', 'queue', 1], ...campaignOnly(['group', '', 12], ['etcd', '', 9])] as const)(
+    'measures the features of %s',
+    async ([name, features, count]) => {
+      const costs = await suites[name].measure({ scale: 0.01, features: new RegExp(features), nodes: {} });
+      expect(costs).toHaveLength(count);
+      for (const { cpuMs } of costs) expect(cpuMs.every(Number.isFinite)).toBe(true);
+    },
+  );
 });
 
 describe('a node that V8 recompiles', () => {

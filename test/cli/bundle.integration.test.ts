@@ -5,14 +5,15 @@ import { pathToFileURL } from 'node:url';
 import { runInThisContext } from 'node:vm';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { LinkedChunks } from '../../src/cli/bundle/chunks.js';
-import { isBundled } from '../../src/cli/bundle/commands.js';
-import { needsOnlyBundle } from '../../src/cli/bundle/entry.js';
+import type { Manifest } from '../../src/cli/bundle/manifest.js';
 import { packageRoot } from '../../src/platform/package-root.js';
 import { applications } from '../../src/replication/applications.js';
+import { isCampaign } from '../campaign-size.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, type RunOptions } from './command-line.js';
 
 const dist = join(packageRoot, 'dist');
+const manifest = (): Manifest => JSON.parse(readFileSync(join(dist, 'bundle/manifest.json'), 'utf8'));
 
 let bench: Bench;
 let config: string;
@@ -50,7 +51,7 @@ it('reuses the cache, replaces a damaged one, and runs without one', async () =>
   expect(await buildUsed({ env: { IRONKEEL_CACHE_DIR: config } })).toBe('bundle');
 });
 
-it('saves a cache that the next node accepts, although a node changes V8 flags', async () => {
+it.runIf(isCampaign)('saves a cache that the next node accepts, although a node changes V8 flags', async () => {
   const serve = async (): Promise<number[]> => {
     const node = start(['serve', '--config', config, '--node', 'a', '--in-memory', '--forget']);
     await node.printed('"event":"ready"');
@@ -82,31 +83,55 @@ it('never runs a bundle that differs from the plain build, even with a warm cach
   expect(await buildUsed({ program })).toBe('plain');
 });
 
-it.each([
-  ['system: raft\napplication: kv', true],
-  ['system: ./queue.tla\ndeployment: { resources: { net: mailbox } }', true],
-  ['system: ./system.ts', false],
-  ['system: some-package', false],
-  ['system: ironrsm\napplication: ./bank', false],
-  ['system: ./queue.tla\ndeployment: { host: generated }', false],
-  ['system: ./queue.tla\ndeployment: { resources: { files: { kind: ./files.js } } }', false],
-  ['system: [', false],
-])('decides whether %j needs only the bundle: %s', (text, expected) => {
-  expect(needsOnlyBundle(['serve', '--config', bench.file('other.yaml', text)])).toBe(expected);
+it("gives a user's module the bundle's instance of each module, however it is reached", async () => {
+  const own = (file: string): string => JSON.stringify(pathToFileURL(join(dist, file)).href);
+  bench.file('required.cjs', "'use strict'; module.exports = require('ironkeel');");
+  bench.file(
+    'service.ts',
+    `import { strictEqual } from 'node:assert';
+    import { createRequire } from 'node:module';
+    import { ModuleFault, PersistentMap, S, service } from 'ironkeel';
+    import * as protocol from 'ironkeel/protocol';
+    import required from './required.cjs';
+    import * as byUrl from ${own('src/services/modules/modules.js')};
+    strictEqual(protocol.PersistentMap, PersistentMap);
+    strictEqual(required.PersistentMap, PersistentMap);
+    strictEqual(createRequire(import.meta.url)('ironkeel/protocol').PersistentMap, PersistentMap);
+    strictEqual(byUrl.ModuleFault, ModuleFault);
+    // The instance that all of them share must be the bundle's.
+    const callers = process.getBuiltinModule('node:util').getCallSites;
+    protocol.firstViolation([() => (console.error('called from', callers()[1].scriptName), protocol.holds)]);
+    export default service({ name: 'count', init: 0, requests: { get: { returns: S.nat, apply: (n) => [n, n] } } });`,
+  );
+  const cluster = await bench.cluster(1, 'system: ironrsm\napplication: ./service.ts\n');
+  const node = start(['serve', '--config', cluster, '--node', 'a', '--in-memory']);
+  await node.printed('"event":"ready"');
+  expect(node.stderr).toMatch(/called from .*chunks\.js/);
 });
 
-it.each([
-  ['snapshot save --config cluster.yaml backup', true],
-  ['snapshot save backup --config=cluster.yaml', true],
-  ['snapshot save --data-dir data a.snapshot', false],
-  ['snapshot save -- --config', false],
-  ['snapshot restore --config cluster.yaml --node a backup', false],
-  ['snapshot check backup', false],
-])('decides whether only a configuration chooses the code of "%s": %s', (line, expected) => {
-  expect(isBundled(line.split(' '))).toBe(expected);
+it('runs a module outside the bundle on the instances inside it', async () => {
+  const outside = 'src/cli/commands/lincheck.js';
+  expect(manifest().files).not.toContain(outside);
+  const program = changedPackage(
+    bench.folder,
+    outside,
+    (source) => `${source}\nexport { ModuleFault } from '../../services/modules/modules.js';`,
+  );
+  const url = pathToFileURL(join(program, '../../dist', outside));
+  bench.file(
+    'system.mjs',
+    `import { ModuleFault } from 'ironkeel';
+    import * as outside from '${url}';
+    export { lock as default } from 'ironkeel/systems/lock';
+    console.error('one class:', outside.ModuleFault === ModuleFault);`,
+  );
+  const other = bench.file('other.yaml', 'cluster: c\nsystem: ./system.mjs\nnodes: [{ id: a, address: 127.0.0.1:1 }]');
+  const { stderr } = await start(['config', 'check', other], { program, env: { NODE_DEBUG: 'esm' } }).ended;
+  expect(stderr).toContain('one class: true');
+  expect(stderr).not.toContain('/dist/src/cli/main.js');
 });
 
-it('backs up a cluster from the bundle, and the plain build accepts the backup', async () => {
+it.runIf(isCampaign)('backs up a cluster from the bundle, and the plain build accepts the backup', async () => {
   const dataDir = ['--data-dir', join(bench.folder, 'a')];
   await start(['init', '--config', config, ...dataDir]).ended;
   await start(['serve', '--config', config, '--node', 'a', ...dataDir]).printed('"event":"ready"');
@@ -135,18 +160,33 @@ it('names the same source line in a stack trace as the plain build', async () =>
   expect(trace).not.toContain('chunks.js');
 });
 
-it('gives host and judge their own instance of each application, and refuses modules from outside', async () => {
-  const read = (name: string): string => readFileSync(join(dist, 'bundle', name), 'utf8');
-  const script = runInThisContext(read('chunks.js'));
-  const chunks = new LinkedChunks(dist, script, JSON.parse(read('manifest.json')).copies);
+const linked = (): LinkedChunks =>
+  new LinkedChunks(dist, runInThisContext(readFileSync(join(dist, 'bundle/chunks.js'), 'utf8')), manifest().files);
+
+it('gives host and judge their own instance of each application', () => {
+  const chunks = linked();
   for (const name of Object.keys(applications)) {
     const url = chunks.urlOf(`src/replication/shared/applications/${name}.js`);
-    const load = async (side: string) => (await chunks.importUrl(`${url}?apart=${side}`))[name];
-    expect((await load('host')).name).toBe(name);
-    expect(await load('host')).toBe(await load('host'));
-    expect(await load('host')).not.toBe(await load('judge'));
+    const load = (side: string) => chunks.exportsAt(`${url}?apart=${side}`)[name];
+    expect(load('host').name).toBe(name);
+    expect(load('host')).toBe(load('host'));
+    expect(load('host')).not.toBe(load('judge'));
   }
-  await expect(chunks.importUrl(pathToFileURL(config).href)).rejects.toThrow('is not in the bundle');
-  // Rarely used chunks must link too.
-  for (const name of Object.keys(script)) expect(chunks.require(name), name).toBeDefined();
+  expect(chunks.exportsAt(pathToFileURL(config).href)).toBeUndefined();
+});
+
+it('links every module, and its entry points export the same names as those of the plain build', async () => {
+  const chunks = linked();
+  const namesIn = (exports: object): string[] => Object.keys(exports).sort();
+  for (const file of manifest().files.filter((one) => !one.startsWith('bundle/'))) {
+    const bundled = chunks.exportsAt(chunks.urlOf(file));
+    expect(bundled, file).toBeDefined();
+    if (!/\/(index|prelude)\.js$/.test(file)) continue;
+    const plain = await import(chunks.urlOf(file));
+    expect(namesIn(bundled), file).toEqual(namesIn(plain));
+    for (const name of ['E', 'O', 'temporal'].filter((one) => one in plain))
+      expect(namesIn(bundled[name]), `${name} of ${file}`).toEqual(
+        namesIn(plain[name]).filter((one) => !['default', '__esModule', 'module.exports'].includes(one)),
+      );
+  }
 });

@@ -109,6 +109,15 @@ describe('the command line', () => {
     await expectUsage(/no such file/, 'config', 'check', `${bench.folder}/none.yaml`);
   });
 
+  it("checks a configuration's application, if this machine has its module", async () => {
+    const nodes = 'nodes: [{ id: a, address: "127.0.0.1:1" }]';
+    const config = bench.file('c.yaml', `cluster: x\nsystem: raft\napplication: ./app.mjs\n${nodes}`);
+    const missing = await bench.run('config', 'check', config);
+    expect(missing).toMatchObject({ code: 0, stderr: expect.stringContaining('app.mjs was not checked') });
+    bench.file('app.mjs', 'export const api = 1;');
+    await expectUsage(/its export "default" is not an application/, 'config', 'check', config);
+  });
+
   it('refuses operations of another application, and wrong argument counts', async () => {
     const config = await bench.cluster(3);
     const client = ['client', '--config', config] as const;

@@ -135,7 +135,7 @@ const isInstalled = (program: string): boolean => spawnSync(program, ['--help'])
 describe.skipIf(!hasNamespaces() || !isInstalled('redis-cli') || !isInstalled('etcdctl'))(
   'the printed commands',
   () => {
-    it.each(['--application=etcd', '--system=ironkv', ...campaignOnly('--system=ironrsm', '--system=raft')])(
+    it.each(['--application=etcd', ...campaignOnly('--system=ironkv', '--system=ironrsm', '--system=raft')])(
       'with %s start three machines that serve only clients with credentials, and replace one',
       { timeout: 240_000 },
       async (flag) => {

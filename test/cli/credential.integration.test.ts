@@ -1,10 +1,11 @@
 /** `ironkeel credential` on a deployment's files. */
+import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { parse, stringify } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import { withEntry, withoutEntry } from '../../src/cli/commands/config/yaml-edits.js';
 import { Bench, lastJson } from './command-line.js';
 
@@ -33,7 +34,14 @@ const allFiles = (): Record<string, string> =>
       .flatMap((name) => (fs.statSync(at(name)).isFile() ? [[name, read(name)]] : [])),
   );
 const listed = async () =>
-  lastJson(await must('list --json')).credentials as readonly Record<'kind' | 'name' | 'rights' | 'next', string>[];
+  lastJson(await must('list --json')).credentials as readonly Record<
+    'kind' | 'name' | 'rights' | 'expires' | 'next',
+    string
+  >[];
+const daysOf = (node: string): number => {
+  const { validFromDate, validToDate } = new X509Certificate(read(`${node}-cert.pem`));
+  return Math.ceil((Number(validToDate) - Number(validFromDate)) / 86_400_000);
+};
 
 it.each([
   ['machines', ['a=db1', 'b=db2'], 'a'],
@@ -74,7 +82,65 @@ it("a node's certificate lasts at most 825 days, and a renewal keeps its names",
   const [old, fresh] = ['previous/d-cert.pem', 'd-cert.pem'].map((name) => new X509Certificate(read(name)));
   expect(fresh?.subjectAltName).toBe(old?.subjectAltName);
   expect(fresh?.subjectAltName).toContain('extra.example');
-  expect(Math.ceil((Number(fresh?.validToDate) - Number(fresh?.validFromDate)) / 86_400_000)).toBe(825);
+  expect([daysOf('a'), daysOf('d')]).toEqual([825, 795]);
+});
+
+it.each([
+  [['a=db1', 'b=db2', 'c=db3'], 'a b c'],
+  [['--compose'], 'a b c'],
+  [['--kubernetes'], 'ironkeel-0 ironkeel-1 ironkeel-2'],
+])('the certificates of %j end a month apart, also after each kind of renewal', async (flags, nodes) => {
+  const expectStaggered = async (): Promise<void> => {
+    const ends = (await listed())
+      .filter(({ kind }) => kind === 'certificate')
+      .map(({ expires }) => Date.parse(expires));
+    const [first, second, third] = ends.toSorted().map((ms) => ms / 86_400_000);
+    // A renewal across midnight can cost a day.
+    expect(Math.min(second - first, third - second)).toBeGreaterThanOrEqual(29);
+  };
+  await generate(...flags);
+  await expectStaggered();
+  for (const words of [`renew certificate ${nodes}`, 'renew authority', 'switch authority']) await must(words);
+  await expectStaggered();
+});
+
+/** Runs printed commands with `script` in place of `program`. Returns the exit code, and what the script has logged. */
+const withStandIn = (program: string, script: string, commands: readonly string[]) => {
+  fs.mkdirSync(at('bin'), { recursive: true });
+  fs.writeFileSync(at(`bin/${program}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  fs.writeFileSync(at('bin/sleep'), '#!/bin/sh\n', { mode: 0o755 });
+  fs.writeFileSync(at('calls'), '');
+  const env = { PATH: `${at('bin')}:${process.env.PATH}` };
+  const { status } = spawnSync('sh', ['-c', commands.join('\n')], { cwd: bench.folder, env, timeout: 60_000 });
+  return [status, ...read('calls').split('\n').filter(Boolean)];
+};
+
+it.each([
+  ['CRLF', (text: string) => Buffer.from(text.replaceAll('\n', '\r\n')), 'none'],
+  ['a byte order mark', (text: string) => Buffer.from(`\ufeff${text}`), 'none'],
+  ['UTF-16, and a pod that never gets it', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le'), 'ironkeel-1'],
+])('a revocation reaches the pods from a configuration with %s', async (_, saved, stale) => {
+  await generate('--kubernetes');
+  await must('add password reports');
+  bench.file('stale.yaml', read('cluster.yaml'));
+  fs.writeFileSync(at('cluster.yaml'), saved(read('cluster.yaml')));
+  const commands = lastJson(await must('revoke password reports --json')).commands as string[];
+  const objects = parseAllDocuments(read('kubernetes.yaml')).map((one) => one.toJS());
+  bench.file('mounted.yaml', objects.find(({ kind }) => kind === 'ConfigMap').data['cluster.yaml']);
+  const kubectl = `case "$*" in *kill*) echo $4 >>calls;; *"${stale} --"*) $6 stale.yaml;; *exec*) $6 mounted.yaml;; esac`;
+  const reloaded = ['ironkeel-0', 'ironkeel-1', 'ironkeel-2'].filter((pod) => pod !== stale);
+  expect(withStandIn('kubectl', kubectl, commands)).toEqual([Number(stale !== 'none'), ...reloaded]);
+});
+
+it('config generate updates one container at a time, and stops at a node that does not become ready', async () => {
+  await generate('--compose');
+  bench.file('ironkeel-deployment.yaml', read('ironkeel-deployment.yaml').replace(/^image: .*/m, 'image: shop:2'));
+  const { stdout } = await bench.run('config', 'generate', '--config', at('config/cluster.yaml'), '--json');
+  const update = (lastJson(stdout).commands as string[]).slice(0, 1);
+  const docker = (unready: string): string => `shift 3; echo "$*" >>calls; [ "$2" != ${unready} ]`;
+  const all = ['--wait a', '--wait b', '--wait c', '--remove-orphans'];
+  expect(withStandIn('docker', docker('none'), update)).toEqual([0, ...all]);
+  expect(withStandIn('docker', docker('b'), update)).toEqual([1, '--wait a', '--wait b']);
 });
 
 it('a mistake changes no file, and says what to do', async () => {

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isOfHostAlone } from '../../src/checks/plants/plant.js';
 import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { toolsOf } from '../../src/cluster/registry/tool-context.js';
+import { isCampaign } from '../campaign-size.js';
 import { corpus } from '../plants/corpus.js';
 import { Bench, lastJson } from './command-line.js';
 
@@ -26,7 +27,7 @@ it('has clients for every system with a bug that it selects', async () => {
   for (const system of systems) expect(await toolsOf(await systemNamed(system)), system).toHaveProperty('service');
 });
 
-it('keeps the order and the entries of a log', async () => {
+it.runIf(isCampaign)('keeps the order and the entries of a log', async () => {
   const { stdout } = await bench.run('plants', 'wormlog', '--everywhere', '--seconds', '1', '--json');
   expect(lastJson(stdout)).toMatchObject({ ok: true, shown: 1, rows: [{ history: 'linearizable', lost: 0 }] });
 });

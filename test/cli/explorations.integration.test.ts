@@ -61,7 +61,7 @@ describe('ironkeel explore', () => {
     expect(json).toMatchObject({ distinct: 3_921, generated: 23_563, depth: 16, complete: true });
   });
 
-  it.each([...campaignOnly('1'), '2'])(
+  it.runIf(isCampaign).each([...campaignOnly('1'), '2'])(
     "checks an earlier build's states against the current properties, on %s threads",
     async (workers) => {
       const file = join(bench.folder, 'checkpoint');
@@ -117,12 +117,10 @@ describe('ironkeel explore', () => {
     await expectShortestTrace(bench, 'ironkv', 'K7', 'OnlySentIsReceived', 2);
   });
 
-  it.each([
+  it.runIf(isCampaign).each([
     ['B2', 'only a node that lost its state is refused', 6],
-    ...campaignOnly<[string, string, number]>(
-      ['B6', 'no node joins the same bootstrap twice', 9],
-      ['B7', 'no node starts before a quorum has joined the bootstrap', 5],
-    ),
+    ['B6', 'no node joins the same bootstrap twice', 9],
+    ['B7', 'no node starts before a quorum has joined the bootstrap', 5],
   ])('finds %s planted in the bootstrap protocol with a shortest trace', async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
@@ -153,13 +151,11 @@ describe('ironkeel explore', () => {
     },
   );
 
-  it.each([
+  it.runIf(isCampaign).each([
     ['lock-crashes', 'U1', ['--bound', '2'], 'at most one node holds the lock'],
-    ...campaignOnly<[string, string, string[], string]>(
-      ['lock-crashes', 'U2', ['--bound', '2'], 'at most one node holds the lock'],
-      // It lies so deep that a search by breadth takes minutes.
-      ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
-    ),
+    ['lock-crashes', 'U2', ['--bound', '2'], 'at most one node holds the lock'],
+    // It lies so deep that a search by breadth takes minutes.
+    ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
   ])('finds in %s %s, which sends a packet before its state is durable', async (model, plant, flags, rule) => {
     const { code, json } = await explored(bench, model, '--plant', plant, ...flags);
     expect(code).toBe(1);

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 let bench: Bench;
@@ -41,8 +42,7 @@ const required = (name: string): string =>
 it.each([
   ["import 'strict'; // A slow node can catch up.", 'never ran on a view'],
   ["import 'lazy';", 'ran on a view'],
-  [required('sloppy'), 'ran on a view'],
-  [required('catching'), 'ran on a view'],
+  ...campaignOnly([required('sloppy'), 'ran on a view'], [required('catching'), 'ran on a view']),
 ])('an action in a TypeScript file that starts with %s %s', async (prelude, outcome) => {
   const { stderr } = await bench.start('explore', bench.file('system.ts', system(prelude)), '--workers', '1').ended;
   expect(stderr.split('\n')).toContain(outcome);

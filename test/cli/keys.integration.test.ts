@@ -2,10 +2,12 @@
 import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { askStatus } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
-import { askStatus, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { KvClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { keyPair } from '../network/encryption/keys.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 
@@ -157,7 +159,7 @@ it('a client at its session quota evicts its own session, and loses and repeats 
   }
 });
 
-it("an IronKV host moves ranges only for a client with an administrator's key", async () => {
+it.runIf(isCampaign)("an IronKV host moves ranges only for a client with an administrator's key", async () => {
   const [a, b, ops] = [await newKey('a'), await newKey('b'), await newKey('ops')];
   const [order, ...ports] = await bench.ports(3);
   const nodes = ports.map((port, i) => `  - { id: ${'ab'[i]}, address: "127.0.0.1:${port}", key: ${[a, b][i]} }\n`);
@@ -182,7 +184,7 @@ describe("if sodium's binary does not load", () => {
     };`;
   const execArgv = ['--import', `data:text/javascript,${encodeURIComponent(hidden)}`];
 
-  it('a cluster without keys still runs, and a cluster with keys reports why it cannot', async () => {
+  it.runIf(isCampaign)('a cluster without keys still runs, and a cluster with keys reports why it cannot', async () => {
     const config = await bench.cluster(1);
     const node = bench.startWith({ execArgv }, ['serve', '--config', config, '--node', 'a', '--in-memory']);
     await node.printed('"event":"ready"');

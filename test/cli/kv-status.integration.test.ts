@@ -96,7 +96,7 @@ describe('the status of a cluster of IronKV', () => {
     expect(shown.stdout).toMatch(/claimed twice from +to +by\s+[^\n]* a, b\n/);
   });
 
-  it('names keys that were lost with their host, and a restart of that host is refused', async () => {
+  it.runIf(isCampaign)('names keys that were lost with their host, and a restart of that host is refused', async () => {
     const config = await cluster(2);
     const [, b] = await start(config, 'a', 'b');
     expect((await client(config, 'shard', 'd', '', 'b')).code).toBe(0);
@@ -116,7 +116,7 @@ describe('the status of a cluster of IronKV', () => {
     expect(told).toMatchObject({ ok: false, answered: 1, silent: ['b'], unserved: [{ lo: 'd', hi: null }] });
   });
 
-  it('shows a move whose recipient does not answer', async () => {
+  it.runIf(isCampaign)('shows a move whose recipient does not answer', async () => {
     const config = await cluster(3, 'parameters: { delegateKeysMax: 1, delegateRestMs: 60000 }\n');
     const [, b] = await start(config, 'a', 'b', 'c');
     for (const key of ['d1', 'd2', 'd3']) expect((await client(config, 'set', key, 'v')).code).toBe(0);

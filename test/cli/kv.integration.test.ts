@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
+import { isCampaign } from '../campaign-size.js';
 import {
   addressesIn,
   keyNamed,
@@ -73,42 +74,45 @@ describe('a cluster of IronKV', () => {
     for (const { code } of await Promise.all(nodes.map((n) => n.ended))) expect(code).toBe(0);
   });
 
-  it('counts ranges on all pages of a status, shows what hosts refused, and takes keys in hexadecimal', async () => {
-    const config = await kvCluster(bench, 2, 'parameters: { rangesPerStatusMax: 2 }\n');
-    await bench.serveAll(config, ['a', 'b']);
-    const client = async (...words: readonly string[]) => {
-      const { code, stdout, stderr } = await bench.run('client', '--config', config, ...patient, ...words);
-      return code === 0 ? stdout.trimEnd() : `${code} ${stderr.trimEnd()}`;
-    };
-    for (const lo of ['10', '20', '30']) expect(await client('shard', '--hex', lo, `${lo}80`, 'b')).toBe('done');
-    expect(await client('shard', '--hex', '20', '10', 'b')).toMatch(/^2 .*BAD_RANGE/);
-    expect(await client('set', '--hex', '1000ff', '00c3')).toBe('OK');
-    expect(await client('get', '--hex', '0x1000ff')).toBe('00c3');
-    expect(await client('cas', '--hex', '1000ff', '00c3', '31')).toBe('true');
-    expect(await client('incr', '--hex', '1000FF')).toBe('2');
-    expect(await client('del', '--hex', '1000ff')).toBe('true');
-    expect(await client('get', '--hex', '1000ff')).toBe('(nil)');
-    expect(await client('get', '--hex', '123')).toMatch(/^2 ironkeel: "123" is not hexadecimal/);
-    await askForKeysOf(config, Buffer.from('00', 'hex'), Buffer.from('1000ff', 'hex'));
-    const status = lastJson(await client('status', '--json'));
-    expect(status).toMatchObject({
-      ...{ ok: true, command: 'status', answered: 2 },
-      rows: [
-        { id: 'a', rangesOwned: 4, strangers: 0, requestsRefused: 0, requestsUnannounced: 0 },
-        { id: 'b', rangesOwned: 3, strangers: 0, shardsRefused: 0 },
-      ],
-    });
-    expect((status.ranges as { lo: string }[]).map(({ lo }) => lo)).toHaveLength(7);
-    const redirected = (status.rows as { requestsRedirected: number }[]).map((row) => row.requestsRedirected);
-    expect(redirected.reduce((sum, count) => sum + count, 0)).toBeGreaterThan(0);
-    expect(await client('status')).toMatch(/\bsize\b/);
-    expect((await bench.run('status', '--config', config, ...patient, '--verbose')).stdout).toMatch(
-      /requestsRedirected/,
-    );
-    expect(await client('status', 'x')).toMatch(/^2 ironkeel: Wrong arguments for "status"\. Usage: status$/);
-  });
+  it.runIf(isCampaign)(
+    'counts ranges on all pages of a status, shows what hosts refused, and takes keys in hexadecimal',
+    async () => {
+      const config = await kvCluster(bench, 2, 'parameters: { rangesPerStatusMax: 2 }\n');
+      await bench.serveAll(config, ['a', 'b']);
+      const client = async (...words: readonly string[]) => {
+        const { code, stdout, stderr } = await bench.run('client', '--config', config, ...patient, ...words);
+        return code === 0 ? stdout.trimEnd() : `${code} ${stderr.trimEnd()}`;
+      };
+      for (const lo of ['10', '20', '30']) expect(await client('shard', '--hex', lo, `${lo}80`, 'b')).toBe('done');
+      expect(await client('shard', '--hex', '20', '10', 'b')).toMatch(/^2 .*BAD_RANGE/);
+      expect(await client('set', '--hex', '1000ff', '00c3')).toBe('OK');
+      expect(await client('get', '--hex', '0x1000ff')).toBe('00c3');
+      expect(await client('cas', '--hex', '1000ff', '00c3', '31')).toBe('true');
+      expect(await client('incr', '--hex', '1000FF')).toBe('2');
+      expect(await client('del', '--hex', '1000ff')).toBe('true');
+      expect(await client('get', '--hex', '1000ff')).toBe('(nil)');
+      expect(await client('get', '--hex', '123')).toMatch(/^2 ironkeel: "123" is not hexadecimal/);
+      await askForKeysOf(config, Buffer.from('00', 'hex'), Buffer.from('1000ff', 'hex'));
+      const status = lastJson(await client('status', '--json'));
+      expect(status).toMatchObject({
+        ...{ ok: true, command: 'status', answered: 2 },
+        rows: [
+          { id: 'a', rangesOwned: 4, strangers: 0, requestsRefused: 0, requestsUnannounced: 0 },
+          { id: 'b', rangesOwned: 3, strangers: 0, shardsRefused: 0 },
+        ],
+      });
+      expect((status.ranges as { lo: string }[]).map(({ lo }) => lo)).toHaveLength(7);
+      const redirected = (status.rows as { requestsRedirected: number }[]).map((row) => row.requestsRedirected);
+      expect(redirected.reduce((sum, count) => sum + count, 0)).toBeGreaterThan(0);
+      expect(await client('status')).toMatch(/\bsize\b/);
+      expect((await bench.run('status', '--config', config, ...patient, '--verbose')).stdout).toMatch(
+        /requestsRedirected/,
+      );
+      expect(await client('status', 'x')).toMatch(/^2 ironkeel: Wrong arguments for "status"\. Usage: status$/);
+    },
+  );
 
-  it('does not execute a request that timed out while it waited at a paused host', async () => {
+  it.runIf(isCampaign)('does not execute a request that timed out while it waited at a paused host', async () => {
     const config = await kvCluster(bench, 1);
     const [node] = await bench.serveAll(config, ['a']);
     const [impatient, other] = [await clientOf(config), await clientOf(config)];
@@ -123,7 +127,7 @@ describe('a cluster of IronKV', () => {
     await Promise.all([impatient.close(), other.close()]);
   });
 
-  it('moves load off a busy host with rebalance --apply', async () => {
+  it.runIf(isCampaign)('moves load off a busy host with rebalance --apply', async () => {
     const config = await kvCluster(bench, 2, longPeriods);
     await bench.serveAll(config, ['a', 'b']);
     expect(await rebalance(bench, config, '--periods', '1')).toMatchObject({ ok: true, proposals: [], applied: 0 });
@@ -137,7 +141,7 @@ describe('a cluster of IronKV', () => {
     for (const { keys } of ranges) expect(Math.abs(keys - 50)).toBeLessThan(15);
   });
 
-  it('is not sampled by rebalance --apply if no move could be requested', async () => {
+  it.runIf(isCampaign)('is not sampled by rebalance --apply if no move could be requested', async () => {
     const { port } = await bench.socket();
     const taken = bench.file(
       'taken.yaml',

@@ -36,6 +36,34 @@ const hard = [
 ];
 
 describe('ironkeel lincheck', () => {
+  it.each([
+    ['register', 'read', '0', '1'],
+    ['cas-register', 'read', ':empty', 'nil'],
+    ['counter', 'read', '7', '0'],
+    ['kv', 'get', '"a b"', '"a"'],
+    ['table', 'get', '"0"', 'nil'],
+  ])('starts each key of a %s with --initial', async (model, f, value, other) => {
+    const reads = [1, 2].flatMap((key) => [
+      event(0, 'invoke', f, `[${key} nil]`),
+      event(0, 'ok', f, `[${key} ${value}]`),
+    ]);
+    expect((await lincheck(reads.join('\n'), '--model', model, '--initial', value)).code).toBe(0);
+    const { code, stdout } = await lincheck(reads.join('\n'), '--model', model, '--initial', other, '--json');
+    expect(code).toBe(1);
+    expect(lastJson(stdout)).toMatchObject({ found: [{ replay: expect.stringContaining(`--initial '${other}'`) }] });
+  });
+
+  it.each([
+    ['queue', '0', 'does not apply to the model queue'],
+    ['counter', '1.5', 'takes a whole number'],
+    ['register', '1 2', 'takes one value in EDN'],
+    ['register', '[', 'takes one value in EDN'],
+    ['register', '', 'takes one value in EDN'],
+  ])('refuses to start a %s with "%s"', async (model, value, words) => {
+    const ended = await lincheck(good.join('\n'), '--model', model, '--initial', value);
+    expect(ended).toMatchObject({ code: 2, stderr: expect.stringContaining(`--initial ${words}`) });
+  });
+
   it('exits with 0 on a linearizable history', async () => {
     const { code, stdout } = await lincheck(good.join('\n'), '--model', 'register', '--json');
     expect(code).toBe(0);

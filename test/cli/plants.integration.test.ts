@@ -30,7 +30,7 @@ describe('ironkeel plants', () => {
     expect(json.rows).toMatchObject([{ id: 'LD1', caughtBy: 'RC', asExpected: true, stoppedBeforeRelease: false }]);
   });
 
-  it('shows a control that stays green', async () => {
+  it.runIf(isCampaign)('shows a control that stays green', async () => {
     const shortControl = (): string => {
       cpSync(join(packageRoot, 'templates/project'), bench.folder, { recursive: true });
       const patches = [{ file: 'host.ts', find: 'this.highest++', replace: 'this.highest += 1' }];

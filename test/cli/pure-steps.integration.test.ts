@@ -88,7 +88,7 @@ it.runIf(isCampaign)(
   async () => {
     const config = await bench.cluster(1, `system: ${bench.file('system.mjs', moduleOf('raft', '', '[new Map()]'))}\n`);
     const node = bench.start('serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/data`);
-    await node.printed('"event":"quota"');
+    await node.printed('"event":"ready"');
     const client = await connect(config, { timeoutMs: 120_000 });
     try {
       expect(await client.call('inc')).toBe(1);

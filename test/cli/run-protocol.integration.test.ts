@@ -1,5 +1,6 @@
 /** Nodes that run their protocol by itself, as processes on UDP, and without host code. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { campaignOnly } from '../campaign-size.js';
 import { command, RawClient } from '../redis/raw-client.js';
 import { Bench, lastJson, logLines } from './command-line.js';
 import { logModules } from './log-modules.js';
@@ -40,15 +41,18 @@ describe('nodes that run their protocol without host code', () => {
     }
   });
 
-  it.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('serve Redis clients (%j)', async (system) => {
-    const node = await bench.serve(await bench.cluster(1, system), 'a', '--run', 'protocol', '--resp', '0');
-    const raw = new RawClient(logLines(node.stderr).find(({ event }) => event === 'ready')?.resp as number);
-    try {
-      await raw.says(command('SET', 'k', '41'), '+OK\r\n');
-      await raw.says(command('INCR', 'k'), ':42\r\n');
-      await raw.says(command('GET', 'k'), '$2\r\n42\r\n');
-    } finally {
-      raw.socket.destroy();
-    }
-  });
+  it.each(['system: ironrsm\napplication: kv\n', ...campaignOnly('system: ironkv\n')])(
+    'serve Redis clients (%j)',
+    async (system) => {
+      const node = await bench.serve(await bench.cluster(1, system), 'a', '--run', 'protocol', '--resp', '0');
+      const raw = new RawClient(logLines(node.stderr).find(({ event }) => event === 'ready')?.resp as number);
+      try {
+        await raw.says(command('SET', 'k', '41'), '+OK\r\n');
+        await raw.says(command('INCR', 'k'), ':42\r\n');
+        await raw.says(command('GET', 'k'), '$2\r\n42\r\n');
+      } finally {
+        raw.socket.destroy();
+      }
+    },
+  );
 });

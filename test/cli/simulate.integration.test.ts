@@ -75,7 +75,7 @@ describe('simulate', () => {
     expect(json((await bench.run(...replay.split(' ').slice(1), '--json')).stdout).found).toEqual(found);
   });
 
-  it('runs the faults of a network, for a stated simulated time, at a stated rate', async () => {
+  it.runIf(isCampaign)('runs the faults of a network, for a stated simulated time, at a stated rate', async () => {
     const { stdout } = await bench.run(
       ...['simulate', 'ironrsm', '--seed', '1', '--runs', '2', '--network', 'ordered'],
       ...['--simulated-ms', '2000', '--rate', '10', '--jobs', '1', '--json'],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../src/platform/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended } from './command-line.js';
 
 let bench: Bench;
@@ -115,7 +116,7 @@ Small == x < 8
     expect(verdictOf(await bench.run('explore', path, '--weaken', config))).toEqual(inconclusive('single-copy'));
   });
 
-  it('does not pass a check that simulates it, but has no time for its property', async () => {
+  it.runIf(isCampaign)('does not pass a check that simulates it, but has no time for its property', async () => {
     const template = (name: string): string => readFileSync(join(packageRoot, 'templates/pluscal', name), 'utf8');
     const noise = 'process (N = 99) variables n = 0; { noise: while (TRUE) { n := n + 1 } }';
     const text = template('Counter.tla').replace(/\}\s*\*\)/, `${noise}\n} *)\nImpossible == <>(n < 0)`);

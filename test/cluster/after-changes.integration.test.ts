@@ -56,24 +56,27 @@ const clusterOf = async (system: string, founders: readonly string[]) => {
   };
 };
 
-it('a sole initial replica that lost its data directory rejoins, and bootstraps no second cluster', async () => {
-  const { add, wipe, start, run } = await clusterOf('ironrsm\napplication: kv', ['a']);
-  await add('b');
-  await add('c');
-  await wipe('a');
-  const again = start('a');
-  const { code, stderr } = await Promise.race([
-    again.ended,
-    again.printed(ready).then(
-      () => ({ code: 0, stderr: '' }),
-      () => again.ended,
-    ),
-  ]);
-  expect([code, stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
-  expect(existsSync(join(bench.folder, 'a', 'node.json'))).toBe(false);
-  await start('a', '--join').printed(ready);
-  expect(await run('client', 'get', 'k')).toBe('v');
-});
+it.runIf(isCampaign)(
+  'a sole initial replica that lost its data directory rejoins, and bootstraps no second cluster',
+  async () => {
+    const { add, wipe, start, run } = await clusterOf('ironrsm\napplication: kv', ['a']);
+    await add('b');
+    await add('c');
+    await wipe('a');
+    const again = start('a');
+    const { code, stderr } = await Promise.race([
+      again.ended,
+      again.printed(ready).then(
+        () => ({ code: 0, stderr: '' }),
+        () => again.ended,
+      ),
+    ]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
+    expect(existsSync(join(bench.folder, 'a', 'node.json'))).toBe(false);
+    await start('a', '--join').printed(ready);
+    expect(await run('client', 'get', 'k')).toBe('v');
+  },
+);
 
 it.runIf(isCampaign)(
   'IronKV hosts restart and join after the initial hosts have left, but none restarts without its data',

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { campaignOnly, isCampaign } from '../campaign-size.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { expectRefused, OperatedCluster, type Store } from './operated-cluster.js';
 import type { StoreNode } from './store-node.js';
@@ -17,7 +17,7 @@ const auto = ['--auto-join'];
 
 const backupOf = async (store: Store): Promise<string> => {
   const old = await new OperatedCluster(bench, 'old', store).list('a');
-  const node = await (await old.start('a', auto).serving()).switched();
+  const node = await old.start('a', auto).serving();
   expect(await node.ask('SET', 'count', '41')).toBe('+OK');
   const backup = join(bench.folder, 'backup');
   expect(await old.run('snapshot', 'save', backup)).toMatchObject({ code: 0 });
@@ -25,7 +25,7 @@ const backupOf = async (store: Store): Promise<string> => {
   return backup;
 };
 
-it.for([['raft', 'a'] as const, ...campaignOnly(['raft', 'abca'], ['ironrsm', 'abca'], ['groups', 'abca'])])(
+it.runIf(isCampaign).for([['raft', 'a'] as const, ['raft', 'abca'], ['ironrsm', 'abca'], ['groups', 'abca']])(
   'a restored, encrypted cluster of %s replaces the disks of %s, restarts and grows',
   { timeout: 300_000 },
   async ([store, lost]) => {

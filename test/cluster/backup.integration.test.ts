@@ -62,7 +62,7 @@ it("backs up groups with an administrator's key only, and says what a minority m
   expect(await node.ask('STRLEN', 'large')).toBe(':60000');
 });
 
-it.each(isCampaign ? ['raft', 'ironrsm', 'wormpaxos', 'ironkv'] : ['raft'])(
+it.runIf(isCampaign).each(['raft', 'ironrsm', 'wormpaxos', 'ironkv'])(
   '%s keeps its Sentinel name through two restores, and a backup that is mixed or cut short changes nothing',
   async (name) => {
     const system = name === 'ironkv' ? ironkv : `system: ${name}\napplication: kv\n`;

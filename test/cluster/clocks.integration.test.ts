@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { DurableClusters, ironkv } from './durable-clusters.js';
 import { patiently, StoreNode, takeLock } from './store-node.js';
@@ -29,58 +29,58 @@ class Node extends StoreNode {
 /** A node without `clock.json` cannot tell its restart from a reboot. */
 const reboot = (cluster: string, id: string): void => rmSync(`${clusters.folderOf(cluster, id)}/clock.json`);
 
-describe.each([
-  { name: 'IronRSM', system: ironrsm },
-  { name: 'IronKV', system: ironkv },
-])('one node of $name', ({ system }) => {
-  it('keeps a lock through a restart at version 1, and through reboots, whatever the date is', async () => {
-    await clusters.add('one', 1, system);
-    const held = ['--hold-version', '1'];
-    let node = await new Node('one', 'a', 0, held).serving();
-    const expectLock = await takeLock(node);
-    await node.kill();
-    node = await new Node('one', 'a', hourMs).serving();
-    await expectLock(node);
-    await node.switched();
-    for (const dateErrorMs of [hourMs, -hourMs]) {
+describe.each([{ name: 'IronRSM', system: ironrsm }, ...campaignOnly({ name: 'IronKV', system: ironkv })])(
+  'one node of $name',
+  ({ system }) => {
+    it('keeps a lock through a restart at version 1, and through reboots, whatever the date is', async () => {
+      await clusters.add('one', 1, system);
+      const held = ['--hold-version', '1'];
+      let node = await new Node('one', 'a', 0, held).serving();
+      const expectLock = await takeLock(node);
+      await node.kill();
+      node = await new Node('one', 'a', hourMs).serving();
+      await expectLock(node);
+      await node.switched();
+      for (const dateErrorMs of [hourMs, -hourMs]) {
+        await expectLock(node);
+        await node.kill();
+        reboot('one', 'a');
+        node = await new Node('one', 'a', dateErrorMs).serving();
+      }
       await expectLock(node);
       await node.kill();
-      reboot('one', 'a');
-      node = await new Node('one', 'a', dateErrorMs).serving();
-    }
-    await expectLock(node);
-    await node.kill();
-  });
+    });
 
-  it('does not revive an expired key in a restore, and keeps the TTL of a live one', async () => {
-    await clusters.add('old', 1, system);
-    // At version 1 nothing removes the key, or moves the log's time.
-    const old = await new Node('old', 'a', 0, ['--hold-version', '1']).serving();
-    const expectLock = await takeLock(old);
-    expect(await old.ask('SET', 'token', 'secret', 'PX', '2000')).toBe('+OK');
-    await sleep(2100);
-    const files = await clusters.save('old', 'a');
-    await old.kill();
-    await clusters.add('new', 1, system);
-    await clusters.restoreAll('new', 'a', files);
-    const restored = await new Node('new', 'a', hourMs).serving();
-    expect(await restored.leftMs('token')).toBe(-2);
-    expect(await restored.leftMs('lock')).toBeLessThan(598_000);
-    await expectLock(restored);
-    await restored.kill();
-  });
+    it('does not revive an expired key in a restore, and keeps the TTL of a live one', async () => {
+      await clusters.add('old', 1, system);
+      // At version 1 nothing removes the key, or moves the log's time.
+      const old = await new Node('old', 'a', 0, ['--hold-version', '1']).serving();
+      const expectLock = await takeLock(old);
+      expect(await old.ask('SET', 'token', 'secret', 'PX', '2000')).toBe('+OK');
+      await sleep(2100);
+      const files = await clusters.save('old', 'a');
+      await old.kill();
+      await clusters.add('new', 1, system);
+      await clusters.restoreAll('new', 'a', files);
+      const restored = await new Node('new', 'a', hourMs).serving();
+      expect(await restored.leftMs('token')).toBe(-2);
+      expect(await restored.leftMs('lock')).toBeLessThan(598_000);
+      await expectLock(restored);
+      await restored.kill();
+    });
 
-  it('removes expired keys in bulk while no client writes', async () => {
-    await clusters.add('one', 1, system);
-    const node = await (await new Node('one', 'a').serving()).switched();
-    const keys = Array.from({ length: 3000 }, (_, i) => `key${i}`);
-    await node.askAll([['SET', 'stays', 'x', 'EX', '600'], ...keys.map((key) => ['SET', key, 'x', 'PX', '1500'])]);
-    await expect.poll(() => node.ask('DBSIZE'), patiently).toBe(':1');
-    expect(await node.ask('DEL', 'stays')).toBe(':1');
-    expect(await node.askAll([['RANDOMKEY'], ['KEYS', '*']])).toEqual(['$-1', '*0']);
-    await node.kill();
-  });
-});
+    it('removes expired keys in bulk while no client writes', async () => {
+      await clusters.add('one', 1, system);
+      const node = await new Node('one', 'a').serving();
+      const keys = Array.from({ length: 3000 }, (_, i) => `key${i}`);
+      await node.askAll([['SET', 'stays', 'x', 'EX', '600'], ...keys.map((key) => ['SET', key, 'x', 'PX', '1500'])]);
+      await expect.poll(() => node.ask('DBSIZE'), patiently).toBe(':1');
+      expect(await node.ask('DEL', 'stays')).toBe(':1');
+      expect(await node.askAll([['RANDOMKEY'], ['KEYS', '*']])).toEqual(['$-1', '*0']);
+      await node.kill();
+    });
+  },
+);
 
 describe('IronRSM', () => {
   it.runIf(isCampaign)('answers RANDOMKEY in a few batches while expired keys are still stored', async () => {

@@ -1,11 +1,12 @@
 /** The generated files under Kubernetes's API server and Docker Compose. Neither starts a container. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { Bench } from '../cli/command-line.js';
-import { tcpPorts } from '../etcd/processes.js';
+import { startApiServer } from '../etcd/api-server.js';
+import { startEtcd } from '../etcd/processes.js';
 
 const has = (...programs: readonly string[]): boolean =>
   programs.every((program) => spawnSync(program, ['--help']).error === undefined);
@@ -16,46 +17,13 @@ const generated = async (bench: Bench, name: string, ...flags: readonly string[]
   return directory;
 };
 
-/** Starts an API server on loopback, and returns a `kubectl` that knows only that server. */
-const apiServer = async (bench: Bench) => {
-  const [client, peer, port] = await tcpPorts(3);
-  const pem = join(await generated(bench, 'signer', 'a=localhost'), 'a');
-  const start = (program: string, flags: string): void => {
-    const child = spawn(program, flags.split(/\s+/), { cwd: bench.folder, stdio: 'ignore' });
-    onTestFinished(() => void child.kill('SIGKILL'));
-  };
-  const store = `http://127.0.0.1:${client}`;
-  start(
-    'etcd',
-    `--listen-client-urls=${store} --advertise-client-urls=${store} --listen-peer-urls=http://127.0.0.1:${peer}`,
-  );
-  start(
-    'kube-apiserver',
-    `--etcd-servers=${store} --bind-address=127.0.0.1 --secure-port=${port} --advertise-address=127.0.0.1
-     --endpoint-reconciler-type=none --tls-cert-file=${pem}-cert.pem --tls-private-key-file=${pem}-key.pem
-     --token-auth-file=${bench.file('tokens', 'test,test,1,system:masters\n')} --service-account-issuer=test
-     --service-account-key-file=${pem}-cert.pem --service-account-signing-key-file=${pem}-key.pem`,
-  );
-  const server = [
-    `--kubeconfig=${bench.file('kubeconfig', '')}`,
-    `--cache-dir=${join(bench.folder, 'cache')}`,
-    `--server=https://127.0.0.1:${port}`,
-    `--certificate-authority=${join(bench.folder, 'signer', 'ca.pem')}`,
-    '--token=test',
-  ];
-  const kubectl = (words: string, input = '') =>
-    spawnSync('kubectl', [...server, ...words.split(' ')], { cwd: bench.folder, encoding: 'utf8', input });
-  await expect.poll(() => kubectl('get --raw /readyz').stdout, { timeout: 60_000, interval: 2000 }).toBe('ok');
-  return kubectl;
-};
-
 it.runIf(has('kube-apiserver', 'kubectl', 'etcd'))(
   'Kubernetes admits every pod under the profile "restricted"',
   { timeout: 200_000 },
   async () => {
     const bench = new Bench();
     onTestFinished(() => bench.clean());
-    const kubectl = await apiServer(bench);
+    const kubectl = await startApiServer(bench, await startEtcd());
     const accepted = { status: 0, stderr: '' };
     for (const name of ['kv', 'etcd']) {
       const directory = await generated(bench, name, '--kubernetes', '--application', name);

@@ -8,8 +8,9 @@ import { JournalReader } from '../../src/host/journal/index.js';
 import { readMarks } from '../../src/node/storage/mark-file.js';
 import { setAsideAmong } from '../../src/node/storage/set-aside.js';
 import { actionIn } from '../../src/refinement/host/action-text.js';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { counter, DurableClusters, end, ironkv } from './durable-clusters.js';
@@ -195,18 +196,22 @@ describe('three replicas', () => {
   );
 });
 
-it('a host of IronKV refuses to start on an older copy, even after its witness is gone', async () => {
-  await clusters.add('test', 2, ironkv);
-  await serve('ab');
-  await copyAndGoOn('a', 'b');
-  await kill('a');
-  putCopyBack('a');
-  const names = readdirSync(directoryOf('a'));
-  expect(await start('a').ended).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining('but node b saw this node'),
-  });
-  await kill('b');
-  expect(await start('a').ended).toMatchObject({ code: 2, stderr: expect.stringContaining('is an older copy') });
-  expect(readdirSync(directoryOf('a')).sort()).toEqual([...names, 'rolled-back'].sort());
-}, 120_000);
+it.runIf(isCampaign)(
+  'a host of IronKV refuses to start on an older copy, even after its witness is gone',
+  async () => {
+    await clusters.add('test', 2, ironkv);
+    await serve('ab');
+    await copyAndGoOn('a', 'b');
+    await kill('a');
+    putCopyBack('a');
+    const names = readdirSync(directoryOf('a'));
+    expect(await start('a').ended).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('but node b saw this node'),
+    });
+    await kill('b');
+    expect(await start('a').ended).toMatchObject({ code: 2, stderr: expect.stringContaining('is an older copy') });
+    expect(readdirSync(directoryOf('a')).sort()).toEqual([...names, 'rolled-back'].sort());
+  },
+  120_000,
+);

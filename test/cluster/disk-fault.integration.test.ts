@@ -1,9 +1,10 @@
 /** A disk that fails under a running node: strace has the kernel say so. */
 import { spawnSync } from 'node:child_process';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench, logLines } from '../cli/command-line.js';
 
 let bench: Bench;

@@ -28,21 +28,24 @@ test('the drill fails if a store loses an acknowledged write', async () => {
   await expect(writes.verify()).rejects.toThrow('was acknowledged, but is missing');
 });
 
-test('the drill fails if a step has an election although the leader kept running', () => {
+test.runIf(isCampaign)('the drill fails if a step has an election although the leader kept running', () => {
   expect(needlessElections('back up', 1)).toEqual([expect.stringContaining('"back up" had an election')]);
   expect([needlessElections('back up', 0), needlessElections('kill the leader', 1)]).toEqual([[], []]);
 });
 
-test.runIf(process.platform === 'linux')("the drill's etcd client passes over a node that is starting", async () => {
-  const [starting, serving] = [1, 2].map((last) => `127.83.${process.pid % 256}.${last}`);
-  const silent = createServer((socket) => socket.on('error', () => undefined).resume());
-  const answering = createHttp2Server().on('stream', (stream) =>
-    stream.respond({ ':status': 200, 'grpc-status': '0' }, { endStream: true }),
-  );
-  const servers = [silent.listen(ports.gateway, starting), answering.listen(ports.gateway, serving)];
-  onTestFinished(() => servers.forEach((server) => void server.close()));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const client = await stores.etcd.connect({ nodes: [{ ip: starting }, { ip: serving }] });
-  onTestFinished(() => void client.close());
-  expect(await client.write(7, ['value'])).toBe(7);
-});
+test.runIf(isCampaign).runIf(process.platform === 'linux')(
+  "the drill's etcd client passes over a node that is starting",
+  async () => {
+    const [starting, serving] = [1, 2].map((last) => `127.83.${process.pid % 256}.${last}`);
+    const silent = createServer((socket) => socket.on('error', () => undefined).resume());
+    const answering = createHttp2Server().on('stream', (stream) =>
+      stream.respond({ ':status': 200, 'grpc-status': '0' }, { endStream: true }),
+    );
+    const servers = [silent.listen(ports.gateway, starting), answering.listen(ports.gateway, serving)];
+    onTestFinished(() => servers.forEach((server) => void server.close()));
+    await Promise.all(servers.map((server) => once(server, 'listening')));
+    const client = await stores.etcd.connect({ nodes: [{ ip: starting }, { ip: serving }] });
+    onTestFinished(() => void client.close());
+    expect(await client.write(7, ['value'])).toBe(7);
+  },
+);

@@ -29,14 +29,14 @@ export class DurableClusters {
     this.#bench.file(`${cluster}.yaml`, `cluster: ${cluster}\n${text}${others}nodes:\n${nodes}`);
   }
 
-  start(cluster: string, id: string): Running {
+  start(cluster: string, id: string, ...flags: string[]): Running {
     const place = ['--data-dir', this.folderOf(cluster, id), '--trace-dir', this.#bench.folder];
-    return this.#bench.start('serve', '--config', this.configOf(cluster), '--node', id, ...place);
+    return this.#bench.start('serve', '--config', this.configOf(cluster), '--node', id, ...place, ...flags);
   }
 
   /** Starts the nodes `ids`, each a letter, and waits until they take part. */
-  async serve(cluster: string, ids: string): Promise<readonly Running[]> {
-    const nodes = [...ids].map((id) => this.start(cluster, id));
+  async serve(cluster: string, ids: string, ...flags: string[]): Promise<readonly Running[]> {
+    const nodes = [...ids].map((id) => this.start(cluster, id, ...flags));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     return nodes;
   }

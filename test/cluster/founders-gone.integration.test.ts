@@ -78,28 +78,33 @@ it.runIf(isCampaign)(
 );
 
 describe.each(systems)('a cluster of $system whose first node has left', ({ system, counter }) => {
-  it("serves an idle client that knew only that node, and serves through the new node's gateway", async () => {
-    const [administrator, port] = await bench.ports(2);
-    const config = await bench.cluster(1, `system: ${system}\nadministrators: ["127.0.0.1:${administrator}"]\n`);
-    const a = await bench.serve(config, 'a');
-    const increment = await counter(addressesIn(config));
-    expect(await increment()).toEqual(E.right(1));
+  it.runIf(isCampaign)(
+    "serves an idle client that knew only that node, and serves through the new node's gateway",
+    async () => {
+      const [administrator, port] = await bench.ports(2);
+      const config = await bench.cluster(1, `system: ${system}\nadministrators: ["127.0.0.1:${administrator}"]\n`);
+      const a = await bench.serve(config, 'a');
+      const increment = await counter(addressesIn(config));
+      expect(await increment()).toEqual(E.right(1));
 
-    appendFileSync(config, `  - { id: b, address: "127.0.0.1:${port}", joined: true }\n`);
-    const member = async (...words: readonly string[]) =>
-      expect(await bench.run('member', ...words, '--config', config, '--timeout', '30000')).toMatchObject({ code: 0 });
-    const b = bench.startNode(config, 'b', '--resp', '0');
-    await b.printed('"event":"returning"');
-    await member('add', 'b');
-    await b.printed('"event":"ready"');
-    await sleep(10 * options.lookMs);
-    await member('remove', 'a');
-    await a.ended;
+      appendFileSync(config, `  - { id: b, address: "127.0.0.1:${port}", joined: true }\n`);
+      const member = async (...words: readonly string[]) =>
+        expect(await bench.run('member', ...words, '--config', config, '--timeout', '30000')).toMatchObject({
+          code: 0,
+        });
+      const b = bench.startNode(config, 'b', '--resp', '0');
+      await b.printed('"event":"returning"');
+      await member('add', 'b');
+      await b.printed('"event":"ready"');
+      await sleep(10 * options.lookMs);
+      await member('remove', 'a');
+      await a.ended;
 
-    expect.soft(await increment()).toEqual(E.right(2));
-    const gateway = new RawClient(Number(/"resp":(\d+)/.exec(b.stderr)?.[1]));
-    onTestFinished(() => void gateway.socket.destroy());
-    await gateway.says(command('INCR', 'other'), ':1\r\n');
-    await gateway.says(command('DBSIZE'), ':2\r\n');
-  });
+      expect.soft(await increment()).toEqual(E.right(2));
+      const gateway = new RawClient(Number(/"resp":(\d+)/.exec(b.stderr)?.[1]));
+      onTestFinished(() => void gateway.socket.destroy());
+      await gateway.says(command('INCR', 'other'), ':1\r\n');
+      await gateway.says(command('DBSIZE'), ':2\r\n');
+    },
+  );
 });

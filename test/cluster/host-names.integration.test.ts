@@ -5,6 +5,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { gatewayAddressOf } from '../../src/network/ports/address.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -95,7 +96,7 @@ it('IronRSM on an IPv4 address takes in a node with a name', async () => {
   });
 });
 
-it.skipIf(!hasIpv6)(
+it.runIf(isCampaign).skipIf(!hasIpv6)(
   'IronKV with keys moves a range over IPv6, restarts, and passes the audit (needs ::1)',
   async () => {
     const nodes = [];

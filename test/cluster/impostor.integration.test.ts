@@ -16,12 +16,12 @@ import { type ClientKeys, keysOfClient } from '../../src/network/encryption/key-
 import { openTransport } from '../../src/network/transport.js';
 import { wireName } from '../../src/network/wire-name.js';
 import { bootstrapSchema } from '../../src/node/bootstrap/messages.js';
+import { askStatus } from '../../src/replication/client/client.js';
 import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { addressOf, type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import {
-  askStatus,
   digestOf,
   encodeCommand,
   KvClient,
@@ -30,9 +30,9 @@ import {
   type RsmMessage,
   rsmCodec,
   rsmSchema,
-  sessionsCodec,
 } from '../../systems/ironrsm/index.js';
 import { defaultParameters, firstLimits } from '../../systems/ironrsm/shared/configuration.js';
+import { sessionsCodec } from '../../systems/ironrsm/shared/messages.js';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const balance = bytes('balance');

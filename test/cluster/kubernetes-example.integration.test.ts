@@ -8,7 +8,7 @@ import { hasNamespaces } from './private-network.js';
 
 const patiently = { timeout: 60_000, interval: 500 };
 
-it.skipIf(!hasNamespaces())(
+it.runIf(isCampaign).skipIf(!hasNamespaces())(
   'the pods form a cluster over IPv6, and take backups and admin commands (needs network namespaces)',
   async () => {
     const { id, host, machines, at, admin, backUp, serveAll } = await deploy('kubernetes');

@@ -9,7 +9,8 @@ import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { askStatus, movesUnderWay } from '../../systems/ironkv/index.js';
+import { askStatus } from '../../systems/ironkv/client/client.js';
+import { movesUnderWay } from '../../systems/ironkv/index.js';
 import { isCampaign, sized } from '../campaign-size.js';
 import { Bench, type Ended, type Running } from '../cli/command-line.js';
 

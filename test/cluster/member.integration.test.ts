@@ -53,12 +53,39 @@ describe('ironkeel member', () => {
     ]);
     const left = await (a as Running).ended;
     expect([left.code, left.stderr]).toEqual([0, expect.stringContaining('removed from the cluster')]);
+    expect((await member(config, 'replace', 'a', 'c')).code).toBe(0);
     expect(await ask('incr', 'x')).toContain('2');
     expect(idsIn(await member(config, 'remove', 'b'))).toEqual([['c', 'member']]);
     expect(await ask('incr', 'x')).toContain('3');
     const last = await member(config, 'remove', 'c');
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('c is the last member of the cluster')]);
   });
+
+  it.runIf(isCampaign)(
+    'keeps a healthy member until its replacement has caught up, and finishes when it is repeated',
+    async () => {
+      const config = await clusterOf(2, 3);
+      const [a] = await bench.serveAll(config, ['a', 'b']);
+      // This process answers at the address of c, and never finds the others.
+      const elsewhere = readFileSync(config, 'utf8').replace(/(id: [ab], address: "127\.0\.0\.)1/g, '$12');
+      const lonely = bench.startNode(bench.file('lonely.yaml', elsewhere), 'c');
+      await lonely.printed('"event":"waiting"');
+      const late = await member(config, 'replace', 'a', 'c', '--timeout', '1500');
+      expect([late.code, late.stderr]).toEqual([4, expect.stringContaining('a is still a member. Repeat the command')]);
+      expect(idsIn(late).slice(0, 2)).toEqual([
+        ['a', 'member'],
+        ['b', 'member'],
+      ]);
+      lonely.child.kill('SIGKILL');
+      await lonely.ended;
+      await isReady(bench.startNode(config, 'c'));
+      expect(idsIn(await member(config, 'replace', 'a', 'c'))).toEqual([
+        ['b', 'member'],
+        ['c', 'member'],
+      ]);
+      expect((await (a as Running).ended).code).toBe(0);
+    },
+  );
 
   it('refuses invalid changes in one sentence, and changes nothing', async () => {
     const config = await clusterOf(2, 4);

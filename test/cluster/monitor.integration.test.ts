@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { serve } from '../../src/cluster/server/embedded/serve.js';
 import { packageRoot } from '../../src/platform/package-root.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, logLines, type Running, type RunOptions } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 
@@ -101,7 +102,7 @@ it('stops a leader before a wrong answer, keeps it stopped, and lets it copy the
   expect((await monitors())[0]).toEqual({ mode: 'stop', since: expect.anything(), refusals: 0 });
 });
 
-it('logs a refusal although the disk hangs when the node marks its directory', async () => {
+it.runIf(isCampaign)('logs a refusal although the disk hangs when the node marks its directory', async () => {
   const hanging = bench.file(
     'hanging.cjs',
     `const fs = require('node:fs');
@@ -172,28 +173,31 @@ it('serves again after a false alarm, and reports the steps that no monitor has 
   expect(stdout).toContain('a: monitored since step 1 of start 3; it adopted its state there, because the monitor');
 });
 
-it('adopts the state that a node wrote without a monitor, and then keeps its own across restarts', async () => {
-  config = await bench.cluster(1);
-  const off = await ready(start('a', ['--monitor', 'off']));
-  await client('set', 'key', 'value');
-  expect(await monitors()).toEqual([{ mode: 'off', refusals: 0 }]);
-  await end([off], 'SIGTERM');
-  for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
-    const node = await ready(start('a'));
-    expect(await client('set', 'key', signal)).toBe('OK');
-    expect(await monitors()).toEqual([{ ...fromFirstStep, since: { start: 2, step: 1 }, adopted: 'unmonitored' }]);
-    await end([node], signal);
-  }
-});
+it.runIf(isCampaign)(
+  'adopts the state that a node wrote without a monitor, and then keeps its own across restarts',
+  async () => {
+    config = await bench.cluster(1);
+    const off = await ready(start('a', ['--monitor', 'off']));
+    await client('set', 'key', 'value');
+    expect(await monitors()).toEqual([{ mode: 'off', refusals: 0 }]);
+    await end([off], 'SIGTERM');
+    for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
+      const node = await ready(start('a'));
+      expect(await client('set', 'key', signal)).toBe('OK');
+      expect(await monitors()).toEqual([{ ...fromFirstStep, since: { start: 2, step: 1 }, adopted: 'unmonitored' }]);
+      await end([node], signal);
+    }
+  },
+);
 
-it('also checks a node that runs the protocol without host code', async () => {
+it.runIf(isCampaign)('also checks a node that runs the protocol without host code', async () => {
   const node = await leaderOfTwo(['--run', 'protocol']);
   const [violation] = eventsIn(await refusing(node), 'violation');
   expect(violation).toMatchObject({ code: 'MONITOR_REFUSED' });
   expect(existsSync(String(violation?.trace))).toBe(true);
 });
 
-it('lets an audit find a step that a node took without its monitor', async () => {
+it.runIf(isCampaign)('lets an audit find a step that a node took without its monitor', async () => {
   const journal = join(bench.folder, 'journal');
   const node = await leaderOfTwo(['--monitor', 'off', '--journal', journal]);
   // The first reads may wait for a batch, as in `refusing`.

@@ -4,6 +4,7 @@ import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { KvClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -49,7 +50,7 @@ describe('a client of a cluster that was bootstrapped again', () => {
     });
   });
 
-  it('continues with IronKV', async () => {
+  it.runIf(isCampaign)('continues with IronKV', async () => {
     const config = await bench.cluster(1, 'system: ironkv\n');
     await beginsAnew(config, async (node) => {
       const opened = await KvStoreClient.open({ cluster: 'test', hosts: [endPoint(node)] });

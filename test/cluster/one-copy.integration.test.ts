@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { markDiverged } from '../../src/node/storage/divergence.js';
-import { campaignOnly, isCampaign } from '../campaign-size.js';
+import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 import { OperatedCluster, type Store } from './operated-cluster.js';
@@ -17,7 +17,7 @@ afterEach(() => bench.clean());
 
 const secret = 'card-4111-1111-1111-1111';
 
-it.for(['ironrsm' as const, ...campaignOnly('raft', 'groups')])(
+it.runIf(isCampaign).for(['ironrsm' as const, 'raft', 'groups'])(
   'a backup of %s has the data once, and a later member of the restored cluster never sees deleted data',
   { timeout: 300_000 },
   async (store) => {
@@ -55,7 +55,7 @@ it.for(['ironrsm' as const, ...campaignOnly('raft', 'groups')])(
 /** A running cluster of one node that was restored with `count` at 41, and its backup. */
 const restoredAlone = async (store: Store) => {
   const old = await new OperatedCluster(bench, 'old', store).list('a');
-  const node = await (await old.start('a').serving()).switched();
+  const node = await old.start('a').serving();
   expect(await node.ask('SET', 'count', '41')).toBe('+OK');
   const backup = join(bench.folder, 'backup');
   expect(await old.run('snapshot', 'save', backup)).toMatchObject({ code: 0 });
@@ -121,7 +121,7 @@ it('a WAL that was cut short is saved and restored only with --accept-loss, and 
   expect(await restore('--accept-loss')).toMatchObject({ code: 0, stdout: lacks });
 });
 
-it('a restore leaves out a diverged replica although it is the most advanced', async () => {
+it.runIf(isCampaign)('a restore leaves out a diverged replica although it is the most advanced', async () => {
   const old = await new OperatedCluster(bench, 'old', 'raft').list('abc');
   const nodes = await Promise.all([...'abc'].map((id) => old.start(id).serving()));
   const [a, b, c] = [...'abc'].map((id) => join(bench.folder, `${id}.snapshot`)) as [string, string, string];

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { reserveFileName } from '../../src/node/storage/init-mark.js';
 import type { Bench, Ended, RunOptions } from '../cli/command-line.js';
 import { DurableClusters } from './durable-clusters.js';
 import { patiently, StoreNode } from './store-node.js';
@@ -112,7 +113,9 @@ export class OperatedCluster {
 
   filesOf(id: string): Readonly<Record<string, string>> {
     return Object.fromEntries(
-      readdirSync(this.pathOf(id)).map((file) => [file, readFileSync(this.pathOf(id, file), 'latin1')]),
+      readdirSync(this.pathOf(id))
+        .filter((file) => file !== reserveFileName)
+        .map((file) => [file, readFileSync(this.pathOf(id, file), 'latin1')]),
     );
   }
 

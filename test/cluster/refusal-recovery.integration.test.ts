@@ -106,7 +106,7 @@ it('continues on a corrected build beside a majority, with the monitor that it h
   expect(await monitorOf(stopped)).toEqual({ mode: 'stop', since: { start: 1, step: 1 }, refusals: 0 });
 });
 
-it('restores a new cluster on a corrected build, without a majority', async () => {
+it.runIf(isCampaign)('restores a new cluster on a corrected build, without a majority', async () => {
   await clusters.add('new', 1, store);
   await clusters.restoreAll('new', 'a', await clusters.save('old', `a${stopped}`));
   running.push(...(await clusters.serve('new', 'a')));

@@ -47,7 +47,7 @@ it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos')])(
   },
 );
 
-it.each(isCampaign ? ['groups', 'hosts'] : ['groups'])(
+it.runIf(isCampaign).each(['groups', 'hosts'])(
   'shards that need two %s are restored to two, which must agree on the placement',
   { timeout: 240_000 },
   async (kind) => {

@@ -2,9 +2,8 @@
 import { renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
-import { Bench, type RunOptions } from '../cli/command-line.js';
+import { Bench } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 import { expectRefused, OperatedCluster, type Store } from './operated-cluster.js';
 import { patiently, type StoreNode } from './store-node.js';
@@ -19,16 +18,16 @@ afterEach(() => bench.clean());
 const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`);
 const lengthOf = (i: number): number => 4000 + i;
 
-const save = async (old: OperatedCluster, name: string, build?: RunOptions): Promise<string> => {
+const save = async (old: OperatedCluster, name: string): Promise<string> => {
   const backup = join(bench.folder, name);
   const words = ['snapshot', 'save', '--data-dir', old.pathOf('a'), backup];
-  expect(await (build ? bench.startWith(build, words).ended : bench.run(...words))).toMatchObject({ code: 0 });
+  expect(await bench.run(...words)).toMatchObject({ code: 0 });
   return backup;
 };
 
-const oldCluster = async (store: Store, build?: RunOptions): Promise<OperatedCluster> => {
+const oldCluster = async (store: Store): Promise<OperatedCluster> => {
   const old = await new OperatedCluster(bench, 'old', store).list('a');
-  const node = await old.start('a', [], build).serving();
+  const node = await old.start('a').serving();
   await node.switched();
   const replies = await node.askAll(keys.map((key, i) => ['SET', key, 'v'.repeat(lengthOf(i))]));
   expect(replies).toEqual(keys.map(() => '+OK'));
@@ -40,46 +39,6 @@ const expectAllKeys = async (node: StoreNode): Promise<void> => {
   const lengths = (): Promise<readonly string[]> => node.askAll(keys.map((key) => ['STRLEN', key]));
   await expect.poll(lengths, patiently).toEqual(keys.map((_, i) => `:${lengthOf(i)}`));
 };
-
-it
-  .runIf(isCampaign)
-  .for([
-    ['ironrsm', '0.4.0'] as const,
-    ['raft', '0.4.0'],
-    ['groups', '0.4.0'],
-    ['ironrsm', '0.2.0'],
-    ['groups', '0.3.0'],
-  ])(
-  'a cluster of %s that %s restored is upgraded, and then replaces every disk',
-  { timeout: 300_000 },
-  async ([store, release], { skip }) => {
-    const missing = whyNoBuild(releases[release]);
-    skip(missing !== undefined, missing);
-    const build = { program: earlierBuild(releases[release]).bin };
-    const backup = await save(await oldCluster(store, build), 'backup', build);
-    const cluster = await new OperatedCluster(bench, 'new', store).list('abc');
-    const ids = [...'abc'];
-    await Promise.all(ids.map((id) => cluster.restore(id, backup, [], build)));
-    const old = await Promise.all(ids.map((id) => cluster.start(id, [], build).serving()));
-    expect(await old[0]?.ask('SET', 'later', '41')).toBe('+OK');
-    await end(
-      old.map(({ process }) => process),
-      'SIGTERM',
-    );
-    const nodes = await Promise.all(ids.map((id) => cluster.ready(id)));
-    rmSync(backup);
-    for (const [i, id] of ids.entries()) {
-      await nodes[i]?.kill();
-      cluster.wipe(id);
-      nodes[i] = await cluster.ready(id, ['--join']);
-    }
-    const last = await (nodes[2] as StoreNode).serving();
-    await expectAllKeys(last);
-    expect(await last.ask('INCR', 'later')).toBe(':42');
-    // Earlier releases did not record the old cluster's name.
-    if (release === '0.4.0') expect(await last.ask('SENTINEL', 'get-master-addr-by-name', 'old')).toBe('*2');
-  },
-);
 
 it.for([
   ['raft', 'with'] as const,

@@ -1,8 +1,9 @@
 /** What cannot be saved, checked or restored is refused in a sentence, and nothing is changed. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench, lastJson, logLines } from '../cli/command-line.js';
 import { counter, DurableClusters, end, ironkv } from './durable-clusters.js';
 import { addressesIn } from './kv-load.js';
@@ -46,8 +47,8 @@ const expectRefused = async (sentence: RegExp, ...args: readonly string[]): Prom
 };
 
 /** The names and bytes of the files in a folder. */
-const heldIn = (folder: string): ReadonlyMap<string, Buffer> =>
-  new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`)]));
+const heldIn = (folder: string): ReadonlyMap<string, string> =>
+  new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'latin1')]));
 
 describe('ironkeel snapshot save', () => {
   const save = (directory: string, file: string, sentence: RegExp) =>

@@ -1,8 +1,9 @@
 /** Snapshots of nodes that work, and clusters that begin from them: real processes, each step judged. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { counter, DurableClusters, end, ironkv } from './durable-clusters.js';

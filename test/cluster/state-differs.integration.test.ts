@@ -1,10 +1,13 @@
 /** A replica whose machine makes it answer otherwise than the others: real nodes, one of them with another counter. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
+import { beforeEffects } from '../service/releases.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -28,7 +31,7 @@ const start = async (odd: string): Promise<readonly Running[]> => {
   bench.file('odd.mjs', odd);
   const config = await bench.cluster(3, 'system: ironrsm\napplication: ./counter.mjs\n');
   const other = bench.file('other.yaml', readFileSync(config, 'utf8').replace('counter.mjs', 'odd.mjs'));
-  return [bench.startNode(config, 'a'), bench.startNode(config, 'b'), bench.startNode(other, 'c')];
+  return [config, config, other].map((file, i) => bench.startNode(file, 'abc'[i], ...beforeEffects));
 };
 
 describe('a replica with another version of the application', () => {
@@ -42,7 +45,7 @@ describe('a replica with another version of the application', () => {
 });
 
 describe('a replica whose counter diverges from the others', () => {
-  it('stops and names the batch after which it diverged, while the others continue', async () => {
+  it('stops and names the batch after which it diverged, while the others continue, and can rejoin', async () => {
     const nodes = await start(moduleOf({ by: 2 }));
     const odd = nodes[2] as Running;
     await Promise.all(nodes.map((node: Running) => node.printed('"event":"ready"')));
@@ -64,5 +67,6 @@ describe('a replica whose counter diverges from the others', () => {
     expect(JSON.stringify(logLines(stderr))).toMatch(/STATE_DIFFERS: after \d+ batches/);
     expect(await client.increment({ timeoutMs: 30_000 })).toEqual(E.right(count + 1));
     await opened.right.close();
+    await bench.startNode(join(bench.folder, 'cluster.yaml'), 'c').printed('"event":"ready"');
   });
 });

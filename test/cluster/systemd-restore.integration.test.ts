@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { end } from './durable-clusters.js';
 import { OperatedCluster } from './operated-cluster.js';
@@ -57,38 +57,41 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 describe.skipIf(!canImitate())('a restore as root (needs root and mount namespaces)', () => {
-  it.for(['used', ...campaignOnly('new')])("serves as the unit's user on a %s machine", async (machine) => {
-    expect(setting('DynamicUser')).toBe('yes');
-    const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('a');
-    const first = await old.start('a').serving();
-    expect(await first.ask('SET', 'key', 'kept')).toBe('+OK');
-    expect(await old.run('snapshot', 'save', join(bench.folder, 'backup'))).toMatchObject({ code: 0 });
-    await first.kill();
+  it.runIf(isCampaign).for(['used', ...campaignOnly('new')])(
+    "serves as the unit's user on a %s machine",
+    async (machine) => {
+      expect(setting('DynamicUser')).toBe('yes');
+      const old = await new OperatedCluster(bench, 'old', 'ironrsm').list('a');
+      const first = await old.start('a').serving();
+      expect(await first.ask('SET', 'key', 'kept')).toBe('+OK');
+      expect(await old.run('snapshot', 'save', join(bench.folder, 'backup'))).toMatchObject({ code: 0 });
+      await first.kill();
 
-    const cluster = await new OperatedCluster(bench, 'cluster', 'ironrsm').list('a');
-    const root = bench.folder;
-    const state = setting('StateDirectory');
-    const local = (text: string): string => text.replace(/\/var\/lib|%S|\/etc\/ironkeel/g, root);
-    const asRoot = (script: string) =>
-      execFileSync('sh', ['-ec', local(script).replace(/^ironkeel/m, ironkeel)], { cwd: root, stdio: 'pipe' });
-    const args = local(setting('ExecStart').replace(/ --key \S+| --metrics .*/g, ''))
-      .split(' ')
-      .slice(1);
-    const start = () =>
-      bench.startWith({ under: ['unshare', '--mount', 'sh', '-ec', sandbox(root, state), 'sh'] }, args);
-    chmodSync(root, 0o755);
-    if (machine === 'used') {
-      mkdirSync(join(root, 'private', state), { recursive: true });
-      chownSync(join(root, 'private', state), uid, uid);
-      asRoot(steps.replace(/^chown.*/m, ''));
-      expect(await start().ended).toMatchObject({ code: 2, stderr: expect.stringContaining(`${state}/data`) });
-      asRoot(`mv private/${state}/data unreadable`);
-    }
-    asRoot(steps);
-    const node = start();
-    await node.printed('"event":"ready"');
-    expect(await cluster.run('client', 'get', 'key')).toMatchObject({ stdout: 'kept\n' });
-    await end([node], 'SIGTERM');
-    expect(await node.ended).toMatchObject({ code: 0 });
-  });
+      const cluster = await new OperatedCluster(bench, 'cluster', 'ironrsm').list('a');
+      const root = bench.folder;
+      const state = setting('StateDirectory');
+      const local = (text: string): string => text.replace(/\/var\/lib|%S|\/etc\/ironkeel/g, root);
+      const asRoot = (script: string) =>
+        execFileSync('sh', ['-ec', local(script).replace(/^ironkeel/m, ironkeel)], { cwd: root, stdio: 'pipe' });
+      const args = local(setting('ExecStart').replace(/ --key \S+| --metrics .*/g, ''))
+        .split(' ')
+        .slice(1);
+      const start = () =>
+        bench.startWith({ under: ['unshare', '--mount', 'sh', '-ec', sandbox(root, state), 'sh'] }, args);
+      chmodSync(root, 0o755);
+      if (machine === 'used') {
+        mkdirSync(join(root, 'private', state), { recursive: true });
+        chownSync(join(root, 'private', state), uid, uid);
+        asRoot(steps.replace(/^chown.*/m, ''));
+        expect(await start().ended).toMatchObject({ code: 2, stderr: expect.stringContaining(`${state}/data`) });
+        asRoot(`mv private/${state}/data unreadable`);
+      }
+      asRoot(steps);
+      const node = start();
+      await node.printed('"event":"ready"');
+      expect(await cluster.run('client', 'get', 'key')).toMatchObject({ stdout: 'kept\n' });
+      await end([node], 'SIGTERM');
+      expect(await node.ended).toMatchObject({ code: 0 });
+    },
+  );
 });

@@ -37,7 +37,7 @@ it.each(engines)(
     };
     const status = async (): Promise<string> => (await bench.run('status', '--config', config)).stdout;
     const members = ids.map((id) => serve(id));
-    await Promise.all(members.map((node) => node.printed('"event":"quota"')));
+    await Promise.all(members.map((node) => node.printed('"event":"ready"')));
     const lost = members.pop() as Running;
     lost.child.kill('SIGKILL');
     await lost.ended;

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { StoreNode } from './store-node.js';
 
@@ -14,13 +14,13 @@ const stores = [
   ),
 ];
 
-it.for(stores)('%j reports no longer TTL after a reboot than before', async ({ group, ...store }) => {
+it.runIf(isCampaign).for(stores)('%j reports no longer TTL after a reboot than before', async ({ group, ...store }) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
   const [port] = await bench.ports(1);
   const nodes = [{ id: 'a', address: `127.0.0.1:${port}`, group }];
   bench.file('store.yaml', JSON.stringify({ cluster: 'store', ...store, nodes }));
-  const first = await (await new StoreNode(bench, 'store', 'a').serving()).switched();
+  const first = await new StoreNode(bench, 'store', 'a').serving();
   expect(await first.ask('SET', 'lock', 'mine', 'EX', '600')).toBe('+OK');
   // An idle store logs the time once a second.
   await sleep(800);

@@ -4,7 +4,7 @@ import { isCampaign } from '../campaign-size.js';
 import { deploy } from './example-deployment.js';
 import { hasNamespaces } from './private-network.js';
 
-it.skipIf(!hasNamespaces()).each(isCampaign ? ['ironkv', 'raft'] : ['ironkv'])(
+it.runIf(isCampaign).skipIf(!hasNamespaces()).each(['ironkv', 'raft'])(
   '%s with keys and host names serves a client that reaches only the followers (needs network namespaces)',
   { timeout: 240_000 },
   async (system) => {

@@ -93,6 +93,8 @@ describe('a durable node', () => {
     const nodes = await begin(config, ['a'], '');
     await client(config, 'set', 'k', 'kept');
     await kill(nodes);
+    // With its reserve, the node would start on a full disk.
+    rmSync(at('a', 'disk-reserve'));
     const script = `cd "$0"; mkdir disk; mount -t tmpfs -o size=2m x disk; cp -r a disk; ${spoil}
       "$@"; code=$?; cp -r disk/a after-a; exit $code`;
     const serve = ['serve', '--config', config, '--node', 'a', '--data-dir', at('disk', 'a')];

@@ -46,29 +46,12 @@ export default handlers({ name: 'bank', nodes: [1, 3], api, sendTo: 'first node'
 
 const depositing = (code: string): Edit => [["[add(s, who, amount), 'ok']", `[${code}, 'ok']`]];
 
-/** Undeclared edits, and what a refusal must name. Each of them changes a result of `Project.write`. */
-export const edits: Readonly<Record<string, readonly [Edit, RegExp]>> = {
-  fee: [depositing('add(s, who, amount - 1)'), /"deposit"/],
-  'swapped arguments': [[['payer: name, payee: name', 'payee: name, payer: name']], /"pay"/],
-  'imported rounding': [[['Math.floor', 'Math.ceil']], /"accrue"/],
-  'initial state': [[['reserve: 7', 'reserve: 8']], /initial state/],
-  'renamed field': [[['totals', 'balances']], /initial state|"deposit"/],
-  'dropped check': [[['of(s, payer) < amount', 'false']], /"pay"/],
-  'cleaned key': [depositing('add(s, who.toLowerCase(), amount)'), /"deposit"/],
-  'changed read': [[['=> of(s, who) }', '=> of(s, who) + s.reserve }']], /"balance"/],
-  'lower limit': [[['S.int(1, 100000)', 'S.int(1, 400)']], /"deposit"|"pay"/],
-  'removed request': [[['  accrue:', '  // accrue:']], /"accrue"/],
+export const edits: Readonly<Record<string, Edit>> = {
+  fee: depositing('add(s, who, amount - 1)'),
+  swapped: [['payer: name, payee: name', 'payee: name, payer: name']],
 };
 
-/** No sample has this amount. */
 export const rareEdit: Edit = depositing('add(s, who, amount === 77777 ? 1 : amount)');
-
-export const refactoring: Edit = [
-  [
-    '({ ...s, totals: s.totals.set(who, of(s, who) + n) })',
-    '({ reserve: s.reserve, totals: PersistentMap.of(s.totals).set(who, n + of(s, who)) }) // A copy.',
-  ],
-];
 
 export const handWrittenUpgrade: Edit = [
   ['/* more */', "upgrade: { apply: (s) => [{ ...s, fee: 1 }, 'ok'] },"],

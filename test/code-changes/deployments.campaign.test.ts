@@ -1,5 +1,5 @@
 /** A service on the packed package goes through a series of deployments under load. */
-import { readdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
@@ -73,7 +73,7 @@ class Load {
 it.each([
   ['raft', 1],
   ['ironrsm', 2],
-])('every reply of %s fits one sequence of switches (seed %i)', async (engine, seed) => {
+])('every reply of %s fits one sequence of deployments (seed %i)', async (engine, seed) => {
   const [bench, random, load] = [new Bench(), new Random(seed), new Load()];
   onTestFinished(() => bench.clean());
   const run = await install(bench);
@@ -107,12 +107,11 @@ it.each([
       releases.push(step === 'roll back' ? releases.at(-2) : { ...releases.at(-1), ...step });
       const old = dirname(module);
       module = await writeRelease(`${bench.folder}/release-${i}`, releases.at(-1));
+      load.range.latest++;
       await cluster.restart(first + second, module, random.pick(['SIGKILL', 'SIGKILL', 'SIGTERM']));
-      await eventually(async () => expect(await cluster.status()).toContain(`waits for ${last} to run`));
       await cluster.stop(last);
       rmSync(old, { recursive: true });
-      load.range.latest++;
-      // The last node sometimes comes back on a new machine, which never had the active build.
+      // The last node sometimes comes back on a new machine.
       const isReplaced = i % 5 === 0;
       if (isReplaced) rmSync(cluster.data(last), { recursive: true });
       await cluster.serve(last, module, ...(isReplaced ? ['--join'] : []));
@@ -121,7 +120,6 @@ it.each([
     load.range.earliest = load.range.latest;
     const { length } = load.calls;
     await eventually(() => expect(load.calls.length).toBeGreaterThan(length + 9));
-    expect(readdirSync(cluster.data(last)).filter((name) => name.startsWith('build-')).length).toBeLessThanOrEqual(3);
   }
   await load.stop();
   const client = await connect(cluster.config(module), { timeoutMs: 240_000 });

@@ -3,8 +3,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from '../service/releases.js';
@@ -39,10 +38,7 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     const cluster = await serviceCluster(bench, engine, 'test', ids);
     const first = wallet();
     const deposit = () => ask(cluster.config(first), 'deposit 5');
-    const deploy = async (module: string, event = 'serviceVersion') => {
-      await cluster.restart(ids, module);
-      await cluster.nodes[ids.at(-1)].printed(`"event":"${event}"`);
-    };
+    const deploy = (module: string) => cluster.restart(ids, module);
     await cluster.serve(ids, first);
     expect(await deposit()).toBe('5');
 
@@ -53,9 +49,14 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     });
     await cluster.serve('a', first);
 
-    await deploy(wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' }), 'serviceBlocked');
-    expect(cluster.nodes[ids.at(-1)].stderr).toMatch(/serviceBlocked.*invariant \W+empty\W+ does not hold/);
-    expect(await cluster.status()).toMatch(/invariant "empty" does not hold/);
+    await cluster.stop('a');
+    expect(
+      await cluster.start('a', wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' })).ended,
+    ).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('invariant "empty" does not hold'),
+    });
+    await cluster.serve('a', first);
     expect(await deposit()).toBe('10');
 
     const account = 'visits: old.visits + 1';
@@ -111,7 +112,7 @@ const ordersOn = async (form: string, size: number) => {
     await node.printed('"event":"ready"');
     return node;
   };
-  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 6 : 9}` };
+  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 6 : 10}` };
 };
 
 const forms = ['ironrsm', 'raft', 'raft(api)'];
@@ -119,34 +120,10 @@ const forms = ['ironrsm', 'raft', 'raft(api)'];
 it.each(sized(['raft'], forms))(
   '%s serves a harmless ignored write with a warning, and fails a lost one',
   async (form) => {
-    const { config, serve, active } = await ordersOn(form, 1);
+    const { config, serve } = await ordersOn(form, 1);
     const node = await serve('a');
-    await node.printed(active);
     await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
     expect([await ask(config, 'pay'), await ask(config, 'pay')]).toEqual(['7', '7']);
     await node.printed('pay writes to its frozen state');
   },
 );
-
-describe.each(['0.4.0', '0.5.0'] as const)('a harmless ignored write of a service of %s', (release) => {
-  it.runIf(isCampaign && whyNoBuild(releases[release]) === undefined).each(forms)(
-    'never starts to fail in an upgrade of %s, and works afterwards',
-    async (form) => {
-      const { config, serve, active } = await ordersOn(form, 3);
-      const old = await Promise.all(
-        [...'abc'].map((id) => serve(id, { program: earlierBuild(releases[release]).bin })),
-      );
-      if (release === '0.5.0') await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
-      const replies = [await ask(config, 'pay')];
-      for (const { child } of old) child.kill('SIGKILL');
-      await Promise.all(old.map(({ ended }) => ended));
-      const nodes = await Promise.all([...'abc'].map((id) => serve(id)));
-      replies.push(await ask(config, 'pay'));
-      while (!nodes.every(({ stderr }) => stderr.includes(active))) replies.push(await ask(config, 'pay'));
-      expect([...new Set(replies)]).toEqual(['7']);
-      await eventually(async () => expect(await ask(config, 'close')).toContain('in place'));
-      expect(await ask(config, 'pay')).toBe('7');
-      for (const { child, stderr } of nodes) expect(child.exitCode, stderr).toBeNull();
-    },
-  );
-});

@@ -1,12 +1,12 @@
 /** Edits that keep a service's version, on one replica without nodes: changes of shape, invariants and NaN. */
 
 import { describe, expect, it } from 'vitest';
-import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { controlOf } from '../../src/replication/service/control.js';
+import { OrderedMap, PersistentMap, service } from '../../src/index.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { shapeMistake } from '../../src/services/edit-check.js';
 import { lostNumberMistake } from '../../src/services/lost-numbers.js';
+import { EvaluatingNode } from '../service/evaluating-node.js';
 
 const mapOf = (fields: object) => PersistentMap.of(Object.entries(fields));
 
@@ -21,50 +21,22 @@ const wallet = (init: unknown, change = (s) => s, more = {}) =>
     ...more,
   });
 
-/**
- * A replica at `protocolVersion`. The builds have the IDs 1, 2 and so on, and it has yet to log the first.
- * A service that is listed twice is unchanged code with a new ID.
- */
-const replica = (protocolVersion: number, ...apis) => {
-  const builds = apis.map((api, i) => ({ id: i + 1, latest: definitionOf(api), isSloppy: false }));
+/** A lone node that runs the first service. `start` deploys one by its number, from 1. */
+const replica = (...apis) => {
+  let deployments = 0;
   const self = {
-    app: serviceApplication(apis[0]),
-    value: undefined,
+    node: undefined,
     start: (id: number) => {
-      const { record } = self.app.serviceCode().deployment;
-      self.app = serviceApplication(apis[id - 1], builds[id - 1]);
-      self.value ??= self.app.upgraded(self.app.initial, protocolVersion);
-      const code = self.app.serviceCode();
-      code.stored = new Map(builds.map((build) => [build.id, E.right(build)]));
-      code.store = {
-        formerIds: new Set(
-          builds.filter(({ id: other }) => other < id && apis[other - 1] === apis[id - 1]).map((build) => build.id),
-        ),
-      };
-      Object.assign(code.deployment, { record, own: id }).start(code.activeIn(self.value), false);
+      const build = { id, sinceMs: ++deployments };
+      self.node = new EvaluatingNode(apis[id - 1], { from: self.node, build }).advance(500);
       return self;
     },
-    send: (line = 'change') => {
-      const { state, reply } = self.app.apply(self.value, Buffer.from(line), 0);
-      self.value = state;
-      return JSON.parse(Buffer.from(reply).toString());
-    },
-    control: () => controlOf(self.app, self.value, 0),
-    /** The reasons to refuse the start, and to hold back the switch. */
-    objections: () => [self.app.editObjection(self.value), self.control().switchMistake()],
-    switch: () => {
-      self.value = self.app.command(self.value, self.control().switchInput(), 0);
-      return self;
-    },
-    upgrade: () => {
-      self.value = self.app.upgraded(self.value, 6);
-      return self;
-    },
+    send: (line = 'change') => self.node.send(line),
+    /** Why the deployed code does not serve, or does not switch to its latest version. */
+    obstacle: () => self.node.service.status.obstacle,
   };
   return self.start(1);
 };
-
-const none = [undefined, undefined];
 
 it('the state says from protocol version 6 on that the exact rules hold', () => {
   const app = serviceApplication(wallet(0));
@@ -75,7 +47,7 @@ it('the state says from protocol version 6 on that the exact rules hold', () => 
 
 describe('a change of shape', () => {
   const mistake = (was: unknown, now: unknown, live: unknown) =>
-    shapeMistake(definitionOf(wallet(was)), definitionOf(wallet(now)), live);
+    shapeMistake({ init: was }, definitionOf(wallet(now)), live);
 
   it.each([
     ['a new field', { a: 0 }, { a: 0, b: 0 }, 'the field state.b, which the stored data lacks'],
@@ -102,21 +74,22 @@ describe('a change of shape', () => {
     ['null as the first value', { a: 0 }, { a: null }, { a: 3 }],
   ])('is not %s', (_, was, now, live) => expect(mistake(was, now, live)).toBeUndefined());
 
-  it.each([5, 6])('is refused at the start and at the switch under protocol %i, unless it has a version', (version) => {
+  it('is refused, unless it has a version', () => {
     const first = wallet({ a: 0 });
     const versioned = wallet({ a: 0, b: 0 }, undefined, { upgrade: { from: first, migrate: (s) => ({ ...s, b: 0 }) } });
-    const node = replica(version, first, wallet({ a: 0, b: 0 }), versioned).switch();
-    expect(node.start(2).objections()).toEqual(Array(2).fill(expect.stringContaining('state.b')));
-    expect([node.start(1).objections(), node.start(3).objections()]).toEqual([none, none]);
+    const node = replica(first, wallet({ a: 0, b: 0 }), versioned);
+    expect(node.start(2).obstacle()).toContain('state.b');
+    expect([node.start(1).obstacle(), node.start(3).obstacle()]).toEqual([undefined, undefined]);
+    expect(node.node.store.state).toEqual({ a: 0, b: 0 });
   });
 
   it('never prevents a rollback', () => {
     const lazy = wallet({ a: 0 }, (s) => ({ ...s, b: 1 }));
-    const node = replica(6, lazy, wallet({ a: 0, b: 0 }), wallet({ a: 1 })).switch();
+    const node = replica(lazy, wallet({ a: 0, b: 0 }), wallet({ a: 1 }));
     node.send();
-    expect(node.start(2).objections()).toEqual(none);
-    expect(node.switch().start(3).objections()[0]).toContain('no longer has');
-    expect(node.start(1).objections()).toEqual(none);
+    expect(node.start(2).obstacle()).toBeUndefined();
+    expect(node.start(3).obstacle()).toContain('no longer has');
+    expect(node.start(1).obstacle()).toBeUndefined();
   });
 });
 
@@ -124,14 +97,14 @@ describe('an invariant of new code', () => {
   const counting = (invariants: object, more = {}) =>
     wallet({ n: 0 }, ({ n }) => ({ n: n + 1 }), { invariants, ...more });
   const obstacle = (...apis) => {
-    const node = replica(6, ...apis).switch();
+    const node = replica(...apis);
     node.send();
-    return node.start(2).control().switchMistake();
+    return node.start(2).obstacle();
   };
   const isZero = { zero: ({ n }) => n === 0 };
 
-  it('holds back the switch if the stored data breaks it', () => {
-    const first = counting({ zero: () => true });
+  it('holds back an edit or a version if the stored data breaks it', () => {
+    const first = counting({});
     expect(obstacle(first, counting(isZero))).toContain('invariant "zero" does not hold');
     expect(obstacle(first, counting({ deep: (s) => s.a.b }))).toContain('invariant "deep" throws a TypeError');
     expect(obstacle(first, counting({ shown: ({ n }) => ({ secret: n }) }))).not.toContain('secret');
@@ -154,9 +127,9 @@ describe('an invariant of new code', () => {
 
   it('holds back neither a repair nor a rollback', () => {
     expect(obstacle(counting(isZero), counting(isZero))).toBeUndefined();
-    const node = replica(6, counting(isZero), counting({})).switch().start(2).switch();
+    const node = replica(counting(isZero), counting({})).start(2);
     node.send();
-    expect(node.start(1).objections()).toEqual(none);
+    expect(node.start(1).obstacle()).toBeUndefined();
   });
 });
 
@@ -185,41 +158,14 @@ describe('NaN', () => {
   const refused = { error: expect.stringContaining('change would store NaN in state.ann.visits') };
 
   it('fails a request and a timer after an edit, until a version is declared', () => {
-    const node = replica(6, plain, visiting, wallet(init, visit, { upgrade: { from: visiting } })).switch();
-    expect([node.start(2).switch().send(), node.send('later')]).toEqual([refused, 'ok']);
-    const swept = node.app.expiry.sweep(node.value, 9);
-    expect([swept.state, swept.timers.queue.size]).toEqual([init, 0]);
-    expect(node.start(3).switch().send()).toBe('ok');
+    const node = replica(plain, visiting, wallet(init, visit, { upgrade: { from: visiting } }));
+    expect([node.start(2).send(), node.send('later')]).toEqual([refused, 'ok']);
+    const { state, timers } = node.node.advance(100).store;
+    expect([state, timers.queue.size]).toEqual([init, 1]);
+    expect(node.start(3).send()).toBe('ok');
   });
 
-  it('fails after an edit that overtakes the first switch, and after a restore with other code', () => {
-    expect(replica(6, plain, visiting).start(2).switch().send()).toEqual(refused);
-    const node = replica(6, plain, visiting).switch();
-    const restored = replica(6, plain, visiting).start(2);
-    restored.value = node.app.restoredService(node.value).right;
-    expect(restored.switch().send()).toEqual(refused);
-  });
-
-  it('fails after an edit that comes with the upgrade from protocol 5', () => {
-    const apply = (s) => [visit(s), 'ok'];
-    const node = replica(
-      5,
-      plain,
-      service({ name: 'wallet', init, requests: { change: { apply }, n: { returns: S.nat, read: () => 0 } } }),
-    );
-    expect(node.switch().upgrade().start(2).switch().send()).toEqual(refused);
-  });
-
-  it('is stored by an unchanged service, also under a new ID, and by a log of protocol 5', () => {
-    expect(replica(6, visiting).switch().start(1).send()).toBe('ok');
-    expect(replica(5, visiting, visiting).switch().upgrade().start(2).switch().send()).toBe('ok');
-    expect(replica(5, plain, visiting).switch().start(2).switch().upgrade().switch().send()).toBe('ok');
-  });
-
-  it('fails after the first edit since an upgrade, which logs the build once more', () => {
-    const node = replica(5, plain, visiting).switch();
-    const isLogged = () => node.control().builds.isLogged;
-    expect([isLogged(), node.upgrade() && isLogged(), node.switch() && isLogged()]).toEqual([true, false, true]);
-    expect(node.start(2).switch().send()).toEqual(refused);
+  it('is stored by an unchanged service', () => {
+    expect(replica(visiting).start(1).send()).toBe('ok');
   });
 });

@@ -2,11 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { connect } from '../../src/index.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { eventually } from '../service/releases.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -40,44 +38,7 @@ export default service({ name: 'steps', init: 0, requests: {
   return { config, place, serve, ask };
 };
 
-it.runIf(isCampaign && whyNoBuild(releases['0.5.0']) === undefined).each([
-  ['ironrsm', '0.5.0'],
-  ['raft', '0.4.0'],
-])(
-  'a request that failed on %s under %s fails in the replay too, and works after the switch',
-  async (system, release) => {
-    const { serve, ask } = await counterOn(system);
-    const old = await serve('data', { program: earlierBuild(releases[release]).bin });
-    expect([await ask('add'), await ask('jump'), await ask('add')]).toEqual([
-      '1',
-      expect.stringContaining('TypeError'),
-      '2',
-    ]);
-    await old.kill();
-    await (await serve('data', {}, '--hold-version', '5')).kill();
-    await serve('data');
-    expect(await ask('add')).toBe('3');
-    await eventually(async () => expect(await ask('jump')).toBe('13'));
-  },
-);
-
-it.runIf(isCampaign && whyNoBuild(releases['0.6.0']) === undefined).each(['5', '6'])(
-  'a request that worked on wormpaxos under 0.6.0 at version %s works in the replay too',
-  async (version) => {
-    const { serve, ask } = await counterOn('wormpaxos');
-    const old = await serve('data', { program: earlierBuild(releases['0.6.0']).bin }, '--hold-version', version);
-    await old.node.printed('"event":"serviceVersion"');
-    expect(await ask('jump')).toBe('10');
-    await old.kill();
-    const held = await serve('data', {}, '--hold-version', version);
-    expect(await ask('jump')).toBe('20');
-    await held.kill();
-    await serve('data');
-    expect(await ask('jump')).toBe('30');
-  },
-);
-
-it('a cluster of this release never has such a copy, even after a restore', async () => {
+it.runIf(isCampaign)('a cluster of this release never has such a copy, even after a restore', async () => {
   const { config, place, serve, ask } = await counterOn('ironrsm');
   const first = await serve('data');
   expect(await ask('jump')).toBe('10');

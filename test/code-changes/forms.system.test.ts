@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { machineLimits } from '../../src/define/transformers/state-machine/limits.js';
-import { sampledCode } from '../../src/operations/builds/guard/sampled-code.js';
+import { describeCode } from '../../src/operations/builds/guard/loaded-code.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { machineOf } from '../../src/services/machine.js';
@@ -94,7 +94,7 @@ it('an ignored write that changes no result fails only under version 3', () => {
 });
 
 it('the trial for the quota reaches no file from version 3 on', async () => {
-  await sampledCode(userCode, constants);
+  await describeCode(userCode, constants);
   const reachesFile = (version: number): boolean => {
     writeFileSync(seen, '');
     expect(replyAt(version, 'input', client, { tag: 'input', seqno: 1, input: { tag: 'note' } })).toContain('OOM');

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { breaksWriteRule } from '../../src/protocol/purity/ignored-writes.js';
 import { freeze } from '../../src/protocol/purity/storable.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { definitionOf } from '../../src/services/definition.js';
 
 const lodash = createRequire(import.meta.url)('lodash');

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Bench } from '../cli/command-line.js';
 import { packed } from '../package/packed.js';
-import { eventually, serviceCluster } from '../service/releases.js';
+import { serviceCluster } from '../service/releases.js';
 import { unpack } from './recorded.js';
 
 const text = (step: number): string => `import { appendFileSync } from 'node:fs';
@@ -33,30 +33,17 @@ it('deploys an edit of a service that shares libraries, copies the environment a
     unpack(`${bench.folder}/release-${step}`, { 'service.mjs': text(step) });
     return `${bench.folder}/release-${step}/service.mjs`;
   });
-  const run = { program: `${home}/bin/ironkeel.js`, env: { POD_IP: '10.0.0.1', MODE: 'single' } };
+  const run = { program: `${home}/bin/ironkeel.js`, env: { MODE: 'single' } };
   const cluster = await serviceCluster(bench, 'ironrsm', 'test', 'ab', run);
   const bump = async () =>
     (await bench.startWith(run, ['client', '--config', cluster.config(next), '--timeout', '60000', 'bump']).ended)
       .stdout;
   await cluster.serve('ab', old);
   expect(await bump()).toContain('sum: 1');
-  expect(cluster.nodes.a.stderr).not.toContain('codeUnchecked');
 
-  await cluster.stop('a', 'SIGTERM');
-  run.env = { POD_IP: '10.0.0.2', MODE: 'double' };
-  expect(await cluster.start('a', next).ended).toMatchObject({
-    code: 2,
-    stderr: expect.stringMatching(/copies the environment, in which .*MODE.* changed/),
-  });
-  run.env = { POD_IP: '10.0.0.3', MODE: 'single' };
-  await cluster.stop('b', 'SIGTERM');
+  run.env = { MODE: 'double' };
   rmSync(dirname(old), { recursive: true });
-  // Only the stored copy of the first release can execute this request, because b does not have the edit yet.
-  unpack(`${bench.folder}/again`, { 'service.mjs': text(1) });
-  await Promise.all([cluster.serve('a', next), cluster.serve('b', `${bench.folder}/again/service.mjs`)]);
-  expect(await bump()).toContain('sum: 2');
-  await cluster.restart('b', next, 'SIGTERM');
-  await eventually(() => expect(cluster.nodes.a.stderr).toContain('"event":"serviceVersion"'));
-  expect(await bump()).toContain('sum: 12');
+  await cluster.restart('ab', next);
+  expect(await bump()).toContain('sum: 21');
   await cluster.stop('ab');
 });

@@ -14,7 +14,6 @@ const node = process.env.IRONKEEL_TEST_NODE ?? process.execPath;
 /** Replicas compare their states at most this often, so each round of calls gets a comparison. */
 const comparisonPeriodMs = 110;
 
-/** Two nodes are enough to run a stored copy beside the build itself. With three, the copies can be a majority. */
 export const ids = sized('ab', 'abc');
 
 export type Entry = 'serve' | 'embedded';
@@ -107,17 +106,6 @@ export class LibraryCluster {
 
   activate(image: Image): void {
     if (image !== this.active) this.#periods.push({ image, requests: [], replies: [] });
-  }
-
-  /** Waits until every node runs the code with which it was started. Returns the name of that build. */
-  async settled(): Promise<string> {
-    const builds = [...ids].map(async (id) => {
-      await this.nodes[id].printed('"event":"serviceVersion"');
-      return [...this.nodes[id].stderr.matchAll(/"event":"serviceVersion".*"build":"(\w+)"/g)].at(-1)?.[1];
-    });
-    const names = await this.#unlessStopped(Promise.all(builds));
-    expect([...new Set(names)]).toEqual([expect.any(String)]);
-    return names[0] as string;
   }
 
   /** Replaces a node by one with an empty data directory. */

@@ -1,10 +1,9 @@
-/** Records a service in a directory of its own, and replays it after that directory is gone. */
+/** Loads a service from a directory of its own, or from a stored build. */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { loadCopy } from '../../src/operations/builds/copy/stored-copy.js';
-import { recordBuild } from '../../src/operations/builds/recording/recorder.js';
+import { loadCopy } from '../../src/operations/builds/old-logs/stored-copy.js';
 import { serviceCodeOf } from '../../src/operations/builds/service-code.js';
 import { applicationApart } from '../../src/replication/applications.js';
 import { definitionOf } from '../../src/services/definition.js';
@@ -37,14 +36,16 @@ export const configured = async (files: Record<string, string>, entry = 'service
   if (loaded.left) throw new Error(loaded.left);
   const code = serviceCodeOf(loaded.right);
   const { origin, latest, id } = code.configured;
-  const record = () => recordBuild(origin.source, origin.captured, origin.surroundings, () => undefined);
-  return { directory, code, origin, id, record, ask: (x = '') => askIn(latest, x) };
+  return { directory, code, origin, id, ask: (x = '') => askIn(latest, x) };
 };
 
 /** A copy of `build` in a process whose environment has the changes `env`. */
 export const replayed = async (build, surroundings, env = {}) => {
   const stored = JSON.parse(JSON.stringify(build));
-  const copy = await loadCopy(stored, { surroundings: { ...surroundings, env: { ...surroundings.env, ...env } } });
+  const copy = await loadCopy(stored, {
+    surroundings: { ...surroundings, env: { ...surroundings.env, ...env } },
+    place: '/stored',
+  });
   if (copy.left) throw new Error(copy.left);
   const { exported, enclosure, inputs } = copy.right;
   return { inputs, ask: (x = '') => enclosure.around(() => askIn(definitionOf(exported), x)) };

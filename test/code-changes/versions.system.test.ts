@@ -1,4 +1,4 @@
-/** Fingerprints and requests across the versions of a service, without nodes. */
+/** Records and requests across the versions of a service, without nodes. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,11 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { handlers } from '../../src/define/transformers/index.js';
 import { E, messagesOf, S, service } from '../../src/index.js';
-import { type CodeRecord, readCodeFile, writeCodeFile } from '../../src/operations/builds/guard/code-file.js';
-import { LoadedCode } from '../../src/operations/builds/guard/loaded-code.js';
-import { unsampled } from '../../src/operations/builds/guard/sampled-code.js';
-import { subjectsOf } from '../../src/operations/builds/guard/subjects.js';
-import type { UserCode } from '../../src/refinement/user-code.js';
+import { readCodeFile, writeCodeFile } from '../../src/operations/builds/guard/code-file.js';
+import { changeFrom, describeCode } from '../../src/operations/builds/guard/loaded-code.js';
+import { runtimeAdvice } from '../../src/operations/builds/guard/runtime.js';
 import type { AnyService } from '../../src/services/api.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { explainedRefusal, loggedLine, loggedRequest, replyToWriter } from '../../src/services/logged-request.js';
@@ -30,12 +28,12 @@ const v1 = service({
   },
 });
 
-const v2 = (fee = 0, factor = 1): AnyService =>
+const v2 = (fee = 0): AnyService =>
   service({
     name: 'sum',
     version: 2,
     init: 0,
-    upgrade: { from: v1, migrate: (sum) => sum * factor },
+    upgrade: { from: v1, migrate: (sum) => sum },
     requests: {
       add: {
         args: { minus: n, plus: n, times: S.optional(n, 1) },
@@ -46,23 +44,16 @@ const v2 = (fee = 0, factor = 1): AnyService =>
     },
   });
 
-const sampled = <C>(code: UserCode<C, never, never>, constants: C): LoadedCode<C> =>
-  new LoadedCode(code, constants, {
-    ...unsampled,
-    subjects: subjectsOf(code, constants),
-    copies: subjectsOf(code, constants),
-  });
+const loaded = (api: AnyService) => describeCode({ machineOf: () => machineOf(api) }, null);
 
-const loaded = (api: AnyService): LoadedCode<null> => sampled({ machineOf: () => machineOf(api) }, null);
-
-const onHandlers = (fee: number, fields: { sum: typeof S.float; age: typeof n } = { sum: S.float, age: n }) => {
+const onHandlers = (fields: { sum: typeof S.float; age: typeof n } = { sum: S.float, age: n }) => {
   const { userCode = {} } = handlers({
     name: 'sum',
     nodes: [2, 2],
     api: v1,
     messages: messagesOf({ copy: fields }),
     init: () => 0,
-    onMessage: (_, { sum }) => sum - fee,
+    onMessage: (_, { sum }) => sum,
     onInput: (before, input, id, { reply, broadcast }) => {
       const [sum, result] = v1.apply(before, input);
       broadcast({ tag: 'copy', sum, age: 0 });
@@ -71,7 +62,7 @@ const onHandlers = (fee: number, fields: { sum: typeof S.float; age: typeof n } 
     },
   }).parts;
   const constants = { nodes: ['10.0.0.1:1', '10.0.0.2:1'].map(endPoint), parameters: {} };
-  return sampled(userCode, constants);
+  return describeCode(userCode, constants);
 };
 
 describe('a request', () => {
@@ -137,62 +128,23 @@ describe('a request', () => {
   });
 });
 
-describe('a fingerprint', () => {
-  it('binds a version and its migration once the version is active', () => {
-    const record = loaded(v2()).record([]);
-    for (const api of [v1, v2(1), v2(0, 2)]) expect(loaded(api).changeFrom(record, 1)).toBeUndefined();
-    expect(loaded(v2()).changeFrom(record, 2)).toBeUndefined();
-    expect(loaded(v2(1)).changeFrom(record, 2)?.words).toContain('in version 2, the request');
-    expect(loaded(v2(0, 2)).changeFrom(record, 2)?.words).toContain('migrate');
-  });
-
-  it('names both versions of Node.js if they differ', () => {
-    const record = loaded(v2()).record([]);
-    const adviceAfter = (runtime?: string) => loaded(v2(1)).changeFrom({ ...record, runtime }, 2)?.advice;
-    expect(adviceAfter('18.1.0')).toContain(`Node.js 18.1.0, and this is Node.js ${process.versions.node}`);
-    expect(adviceAfter(undefined)).toContain('If you have changed Node.js');
-    expect(adviceAfter(record.runtime)).not.toContain('Node.js');
-  });
-
-  it('covers handlers and their messages, and not only their service', () => {
-    const record = onHandlers(0).record([]);
-    expect(onHandlers(1).changeFrom(record, 0)?.words).toContain('has another result or effect');
-    expect(onHandlers(0, { age: n, sum: S.float }).changeFrom(record, 0)?.words).toContain('"sum" of "copy"');
-  });
-
-  it.each<[string, () => number]>([
-    ['throws', () => JSON.parse('')],
-    ['is random', () => Math.floor(Math.random() * 100)],
-    [
-      'never ends',
-      () => {
-        for (;;);
-      },
-    ],
-  ])('leaves out a request that %s, so that it can be repaired', (_, faulty) => {
-    const code = (read: () => number, step: number) =>
-      loaded(
-        service({
-          name: 'a',
-          init: 0,
-          requests: { up: { apply: (sum) => [sum + step, 'ok'] }, bad: { returns: n, read } },
-        }),
-      );
-    const record = code(faulty, 1).record([]);
-    expect(code(() => 7, 1).changeFrom(record, 0)).toBeUndefined();
-    expect(code(() => 7, 2).changeFrom(record, 0)?.words).toContain('"up"');
-  });
+it('the advice on a difference names both versions of Node.js', async () => {
+  const record = await loaded(v1);
+  const adviceAfter = (runtime?: string) => runtimeAdvice({ ...record, runtime });
+  expect(adviceAfter('18.1.0')).toContain(`Node.js 18.1.0, and this is Node.js ${process.versions.node}`);
+  expect(adviceAfter(undefined)).toContain('If you have changed Node.js');
+  expect(adviceAfter(record.runtime)).toBe('');
 });
 
 describe('code.json', () => {
   const fixture = (name: string): string => fileURLToPath(new URL(`./version-1/${name}`, import.meta.url));
 
-  it.each([
-    ['service', (fee: number) => loaded(v2(fee))],
-    ['handlers', onHandlers],
-  ])('of format version 1 still matches its %s', (name, code) => {
-    const record = E.toUnion(readCodeFile(fixture(name))) as CodeRecord;
-    expect([code(0).changeFrom(record, 2), code(1).changeFrom(record, 2)]).toEqual([undefined, expect.anything()]);
+  it('of format version 1 still matches its code, and shows a moved field', async () => {
+    const [ofService, ofHandlers] = ['service', 'handlers'].map((name) => readCodeFile(fixture(name)).right);
+    expect(changeFrom(ofService, await loaded(v2()), 'Move')).toBeUndefined();
+    expect(changeFrom(ofHandlers, await onHandlers(), 'Move')).toBeUndefined();
+    const swapped = await onHandlers({ age: n, sum: S.float });
+    expect(changeFrom(ofHandlers, swapped, undefined)?.words).toContain('"sum" of "copy"');
   });
 
   it('counts as missing if it is damaged, and is refused in a later format', () => {

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { eventually, serviceCluster } from '../service/releases.js';
+import { beforeEffects, eventually, serviceCluster } from '../service/releases.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-/** `differ` has a result for each machine, for an input that no sample has. `fire` misbehaves only after `arm`. */
+/** `differ` has a result for each machine. `fire` misbehaves only after `arm`. */
 const source = `import { S, service } from 'ironkeel';
 const at = process.argv.indexOf('--node');
 const machine = at < 0 ? 0 : process.argv[at + 1].charCodeAt(0);
@@ -27,7 +27,7 @@ export default service({ name: 'till', init: { sales: [], isArmed: false }, requ
 } });`;
 
 const tills = async (engine: string, parameters = '') => {
-  const cluster = await serviceCluster(bench, engine);
+  const cluster = await serviceCluster(bench, engine, 'test', 'abc', {}, beforeEffects);
   const [port] = await bench.ports(1);
   // The module's path ends its line of the configuration, so other settings can follow it.
   const module = `${bench.file('till.mjs', source)}\nadministrators: ["127.0.0.1:${port}"]\nparameters: { ${parameters} }`;
@@ -73,7 +73,7 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
   },
 );
 
-it.each(['raft', ...campaignOnly('ironrsm', 'wormpaxos', 'wormpaxos with rotating leadership')])(
+it.runIf(isCampaign).each(['raft', 'ironrsm', 'wormpaxos', 'wormpaxos with rotating leadership'])(
   'on %s, a member that is far behind ends a dispute, and an operator does if it is lost',
   async (name) => {
     const [engine, rotates] = name.split(' with ');

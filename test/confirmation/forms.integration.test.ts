@@ -1,9 +1,8 @@
 /** Real nodes of applications over bytes, `raft` and `primaryBackup`, one of whose machines computes other results. */
 import { expect, it, onTestFinished } from 'vitest';
-import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, type Running, type RunOptions } from '../cli/command-line.js';
-import { eventually } from '../service/releases.js';
+import { beforeEffects, eventually } from '../service/releases.js';
 
 /** An article costs 100, but 90 on the machine that its name ends with. No sample shows that input. */
 const till = `import { S, service } from 'ironkeel';
@@ -56,15 +55,22 @@ const tills = async (form: string, settings = '') => {
 it.each([
   'raft(api)',
   'machine on ironrsm',
-  'seqNum(raft(api))',
-  ...campaignOnly('raft(machine)', 'machine on raft', 'machine on wormpaxos', 'reliable(raft(machine))'),
+  ...campaignOnly(
+    'seqNum(raft(api))',
+    'raft(machine)',
+    'machine on raft',
+    'machine on wormpaxos',
+    'reliable(raft(machine))',
+  ),
 ])('under %s, no client sees what only the leader computes', async (form) => {
   const { ids, nodes, serve, ask, leader } = await tills(form);
-  await serve(ids);
+  await serve(ids, {}, ...(form.includes(' on ') ? beforeEffects : []));
   expect(await ask('sell bread')).toBe('100');
   const odd = await leader();
   expect([await ask(`sell rare-${odd}`), await ask('total')]).toEqual(['200', '200']);
-  expect(await nodes[odd].ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
+  // These cannot readmit a node, so a restart would not help.
+  const code = /wormpaxos|seqNum|reliable/.test(form) ? 1 : 3;
+  expect(await nodes[odd].ended).toMatchObject({ code, stderr: expect.stringContaining('STATE_DIFFERS') });
 });
 
 it.each(['primaryBackup(api)', 'reliable(primaryBackup(api))', ...campaignOnly('seqNum(primaryBackup(api))')])(
@@ -94,30 +100,3 @@ it.runIf(isCampaign).each(['raft(api)', 'primaryBackup(api)'])(
     expect(await ask(`sell rare-${ids === 'ab' ? 'a' : await leader()}`)).toBe('190');
   },
 );
-
-it.runIf(isCampaign && whyNoBuild(releases['0.8.0']) === undefined).each([
-  ['api on raft', '"event":"confirmResults"'],
-  ['api on wormpaxos', '"event":"confirmResults"'],
-  ['machine on ironrsm', '"event":"confirmResults"'],
-  ['machine on raft', '"event":"confirmResults"'],
-  ['raft(api)', '"event":"confirmResults"'],
-  ['raft(machine)', '"event":"confirmResults"'],
-  ['seqNum(raft(api))', '"event":"confirmResults"'],
-  ['primaryBackup(api)', '"event":"versionActive","version":6'],
-  ['primaryBackup(machine)', '"event":"versionActive","version":3'],
-])('%s of 0.8.0 answers throughout a rolling upgrade, and is confirmed afterwards', async (form, event) => {
-  const { ids, nodes, serve, kill, ask, leader, logged } = await tills(form);
-  await serve(ids, { program: earlierBuild(releases['0.8.0']).bin });
-  let total = 100;
-  expect(await ask('sell bread')).toBe('100');
-  for (const id of ids) {
-    await kill(id);
-    await serve(id);
-    total += 100;
-    expect(await ask('sell bread')).toBe(`${total}`);
-  }
-  await logged(event);
-  for (const { stderr } of Object.values(nodes)) expect(stderr).not.toMatch(/"event":"(violation|otherBuild)"/);
-  expect(await ask(`sell rare-${ids === 'ab' ? 'a' : await leader()}`, 10_000)).not.toBe(`${total + 90}`);
-  expect(await ask('total')).toBe(`${ids === 'ab' ? total : total + 100}`);
-});

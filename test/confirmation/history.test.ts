@@ -5,8 +5,8 @@ import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { differenceDigest } from '../../src/protocol/maps/difference-digest.js';
 import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { equalValues } from '../../src/refinement/values/index.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { majorityVerdictOn } from '../../src/replication/host/verdict.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
 import { historyCommand, withReply } from '../../src/replication/service/history.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'toString');
@@ -178,10 +178,10 @@ it('the periodic comparison stops a replica of such a cluster only for a majorit
     majorityVerdictOn(
       '0',
       { replicas: ['0', '1', '2'], quorum: 2 },
-      new Map(digests.map((digest, i) => [`${i}`, { digest }])),
+      new Map(digests.map((digest, i) => [`${i}`, digest])),
     );
   expect([verdict(1, 2, 2), verdict(1, 2, 3), verdict(1, 2), verdict(1, 1, 2)]).toEqual([
-    { different: 2 },
+    2,
     undefined,
     undefined,
     undefined,

@@ -1,4 +1,4 @@
-/** Simulated clusters in which replicas compute other replies and other states. */
+/** Simulated clusters in which replicas compute other replies and other states, under protocol version 9. */
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
@@ -10,7 +10,7 @@ import { Tally } from '../../src/node/confirmation/tally.js';
 import { failedText, oneHistory } from '../../src/replication/checks/simulation/ledger.js';
 import { settingIn } from '../../src/replication/service/history.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
-import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
+import { firstFound, firstReaching, goodRuns, runOf } from '../transformers/runs.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -41,8 +41,8 @@ it.each([
     const reached = await goodRuns(await diverging(engine), sized([3, 10, 18, 24], 50), faultNames, options);
     expect(reached['outvoted replica stops']).toBeGreaterThan(0);
     expect(reached['replica skips a call']).toBeGreaterThan(0);
-    expect(reached['replica rolls back']).toBeGreaterThan(0);
     expect(reached['acknowledged result']).toBeGreaterThan(20);
+    await firstReaching(await diverging(engine), 'replica rolls back', ['delay'], { steps: 600, nodes });
   },
 );
 
@@ -74,7 +74,7 @@ describe('the runs fail', () => {
     expect(found).toMatchObject({ rule: 'no acknowledged result is lost or changed' });
   });
 
-  it('if results are never confirmed', async () => {
+  it.runIf(isCampaign)('if results are never confirmed', async () => {
     vi.spyOn(Tally.prototype, 'count').mockImplementation(() => undefined);
     const found = await firstViolation(await diverging('ironrsm'), 50);
     expect(found).toMatchObject({ code: 'NO_PROGRESS' });
@@ -95,20 +95,20 @@ describe('the runs fail', () => {
 it.runIf(isCampaign)("a run of a user's service fails if its results are never confirmed", async () => {
   vi.spyOn(Tally.prototype, 'count').mockImplementation(() => undefined);
   const system = await healthy('ironrsm', '../../examples/jobs/jobs-v2.ts');
-  expect(await firstFound(system, ['reboot'], { steps: 100, reboots: true })).toMatchObject({ code: 'NO_PROGRESS' });
+  expect(await firstFound(system, ['reboot'], { steps: 100, reboots: true, holdVersion: 9 })).toMatchObject({
+    code: 'NO_PROGRESS',
+  });
 });
 
-it.each([
+it.runIf(isCampaign).each([
   ['ironrsm', '../../examples/jobs/jobs-v2.ts'],
-  ...campaignOnly(
-    ['ironrsm', '../../examples/seats.ts'],
-    ['raft', '../../examples/jobs/jobs-v2.ts'],
-    ['wormpaxos', '../../examples/seats.ts'],
-  ),
+  ['ironrsm', '../../examples/seats.ts'],
+  ['raft', '../../examples/jobs/jobs-v2.ts'],
+  ['wormpaxos', '../../examples/seats.ts'],
 ])('on %s, the healthy service %s is neither stopped nor stalled', { timeout: 1_800_000 }, async (engine, module) => {
   const marks = vi.spyOn(HeldResults.prototype, 'mark');
   const system = await healthy(engine, module);
-  const options = { steps: 600, reboots: true, drawChecks: true, parameters: { confirmResults: 1 } };
+  const options = { steps: 600, reboots: true, drawChecks: true, holdVersion: 9, parameters: { confirmResults: 1 } };
   await goodRuns(system, sized(3, 50), faultNames, options);
   expect(marks).toHaveBeenCalled();
 });

@@ -9,7 +9,7 @@ import { E } from '../../src/spec/prelude.js';
 import { freePorts } from '../../src/tools/processes/free-ports.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 
 const patience = { timeout: 60_000 };
 
@@ -72,14 +72,20 @@ const expectKeysRevoked = async (options: Pick<ProcessClusterOptions, 'system' |
   return { cluster, run, nodeWrites, pathOf };
 };
 
-test('wormpaxos, whose members are fixed, revokes the keys of a client and an administrator', async () => {
-  await expectKeysRevoked({ system: 'wormpaxos', application: 'kv' });
-});
+test.runIf(isCampaign)(
+  'wormpaxos, whose members are fixed, revokes the keys of a client and an administrator',
+  async () => {
+    await expectKeysRevoked({ system: 'wormpaxos', application: 'kv' });
+  },
+);
 
 test.each([
   ['raft', { system: 'raft', application: 'kv' }],
-  ['a group', { system: 'ironkv', groups: ['g1', 'g1'] }],
-  ...campaignOnly(['ironrsm', { system: 'ironrsm', application: 'kv' }], ['ironkv', { system: 'ironkv' }]),
+  ...campaignOnly(
+    ['a group', { system: 'ironkv', groups: ['g1', 'g1'] }],
+    ['ironrsm', { system: 'ironrsm', application: 'kv' }],
+    ['ironkv', { system: 'ironkv' }],
+  ),
 ])('%s revokes the keys of a client, an administrator and a removed node', async (_, options) => {
   const { cluster, run, nodeWrites, pathOf } = await expectKeysRevoked(options);
   await run('ops', 'member', 'remove', 'r2');
@@ -90,7 +96,7 @@ test.each([
   await run('ops', 'snapshot', 'save', pathOf('backup'));
 });
 
-test('groups without administrators gain one, and a new member replays its commands', async () => {
+test.runIf(isCampaign)('groups without administrators gain one, and a new member replays its commands', async () => {
   const { cluster, config, reload, administrators } = await start({
     system: 'ironkv',
     nodes: 2,

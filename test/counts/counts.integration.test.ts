@@ -1,6 +1,7 @@
 /** The costs of users' commands stay as `table.tsv` records them. `npm run counts:record` updates it. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { explored, protocolStates, runs } from './runs.js';
 import { changeOf, differences, readTable, writeTable } from './table.js';
@@ -25,7 +26,12 @@ it.skipIf(isRecording)('the table has every run for the version of Node that the
   expect(new Set(recorded), `Run npm run counts:record on Node ${required}.`).toEqual(new Set(Object.keys(runs)));
 });
 
-it.skipIf(!hasFigures && !isRecording).each(Object.keys(runs))('the cost of %s is as recorded', async (run) => {
+/** CI counts one run for each kind of work. */
+const further =
+  /^(explore handlers|explore a PlusCal|prove|simulate (raft|wormpaxos|ironkv)|kv on raft|memory of (ironkv|etcd))/;
+const counted = Object.keys(runs).flatMap((run) => (isRecording || !further.test(run) ? [run] : campaignOnly(run)));
+
+it.skipIf(!hasFigures && !isRecording).each(counted)('the cost of %s is as recorded', async (run) => {
   const measured = (await runs[run]?.(bench, run)) ?? [];
   const recorded = recordedFor(run);
   expect(measured).not.toEqual([]);

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
-import { patiently } from './client.js';
 import { connect, gatewaysForTest, portOf } from './processes.js';
 
 test.each(['ironrsm', ...campaignOnly('raft')])(
@@ -10,7 +9,6 @@ test.each(['ironrsm', ...campaignOnly('raft')])(
   async (system) => {
     const cluster = await gatewaysForTest({ system, nodes: 1 });
     const [node, count] = [cluster.node('r1'), sized(3000, 100_000)];
-    await expect.poll(() => node.log().some(({ event }) => event === 'versionActive'), patiently).toBe(true);
     const client = await connect(portOf(node));
     for (let from = 0; from < count; from += 100) {
       const success = Array.from({ length: 100 }, (_, i) => ({ requestPut: { key: `k${from + i}` } }));

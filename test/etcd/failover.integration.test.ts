@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { portOf as udpPortOf } from '../../src/spec/endpoint.js';
 import type { NodeProcess } from '../../src/tools/processes/node-process.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { expectHealthy } from '../quota/processes.js';
 import { patiently, type Reply, type TestClient } from './client.js';
 import { connect, gatewaysForTest, ironkeel, portOf, scratch } from './processes.js';
@@ -156,7 +156,7 @@ test.each(['ironrsm', ...campaignOnly('raft')])(
   },
 );
 
-test('history and leases survive a reboot and a restore into the other engine', async () => {
+test.runIf(isCampaign)('history and leases survive a reboot and a restore into the other engine', async () => {
   const old = await gatewaysForTest({ nodes: 1 });
   const [snapshot, dataDir] = [join(scratch(), 'r1.snapshot'), old.dataDirOf(old.node('r1')) ?? ''];
   let client = await connect(portOf(old.node('r1')));

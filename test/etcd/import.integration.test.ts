@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../src/platform/random.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { patiently, type TestClient } from './client.js';
 import { connect, etcdctl, gatewaysForTest, isInstalled, portOf, startEtcd, tcpPorts } from './processes.js';
@@ -87,7 +87,7 @@ test.skipIf(!isInstalled('etcd') || !isInstalled('etcdctl')).each(sized(['ironrs
   180_000,
 );
 
-test.skipIf(!isInstalled('etcdctl'))(
+test.runIf(isCampaign).skipIf(!isInstalled('etcdctl'))(
   "etcd's clients get exact revisions from an import into Raft, whose revision is the date and survives a kill",
   async () => {
     const bench = newBench();

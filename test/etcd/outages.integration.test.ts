@@ -3,7 +3,6 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { portOf as udpPortOf } from '../../src/spec/endpoint.js';
 import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { campaignOnly } from '../campaign-size.js';
@@ -30,9 +29,6 @@ test.each([['ironrsm', 'host'] as const, ...campaignOnly(['raft', 'host'] as con
       const { error, kvs = [] } = await client.call('KV/Range', { key: 'k', revision });
       return error ?? kvs.length;
     };
-    await expect
-      .poll(() => old.node('r1').log(), patiently)
-      .toContainEqual(expect.objectContaining({ event: 'versionActive', version: protocolVersion }));
     await client.call('Lease/LeaseGrant', { ID: 7, TTL: 3 });
     await client.call('KV/Put', { key: 'k', lease: 7 });
     await old.node('r1').end('SIGKILL');

@@ -63,18 +63,20 @@ test('flags that are unsafe or do not fit are refused', async () => {
   ).rejects.toThrow('--etcd requires "application: etcd"');
 });
 
-test('a full store raises NOSPACE, and takes writes again after a compaction', async () => {
+test('a full store raises NOSPACE, and takes writes again after a deletion', async () => {
   const port = portOf((await gatewaysForTest({ nodes: 1, memoryBytesMax: 2 ** 20 })).node('r1'));
   const client = await connect(port);
-  const put = () => client.call('KV/Put', { key: 'k', value: Buffer.alloc(300_000) });
+  const value = Buffer.alloc(300_000);
+  for (let n = 0; n < 12; n++) expect(await client.call('KV/Put', { key: 'k', value })).not.toHaveProperty('error');
+  let keys = 0;
+  const put = () => client.call('KV/Put', { key: `k${keys++}`, value });
   await expect.poll(put, patiently).toEqual({ error: '8 etcdserver: mvcc: database space exceeded' });
   expect(await client.call('Maintenance/Alarm')).toMatchObject({ alarms: [{ alarm: 1 }] });
   expect(await (await fetch(`http://127.0.0.1:${port}/health`)).json()).toEqual({
     health: 'false',
     reason: 'ALARM NOSPACE',
   });
-  const { header } = await client.call('KV/DeleteRange', { key: 'k' });
-  await client.call('KV/Compact', { revision: header?.revision });
+  await client.call('KV/DeleteRange', { key: 'k', rangeEnd: 'l' });
   expect(await put()).not.toHaveProperty('error');
   expect(await client.call('Maintenance/Alarm')).not.toHaveProperty('alarms');
   await client.call('Maintenance/Alarm', { action: 1, alarm: 1 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { patiently, TestClient } from './client.js';
 import { post } from './json-client.js';
 import { gatewaysForTest, ironkeel, tcpPorts } from './processes.js';
@@ -42,7 +42,7 @@ test('a node without a quorum answers probes, holds calls back, and logs ready o
   expect(await post(port, 'kv/range', { key: btoa('refused') })).not.toHaveProperty('kvs');
 });
 
-test.each(['ironrsm', ...campaignOnly('raft')])(
+test.runIf(isCampaign).each(['ironrsm', 'raft'])(
   'on %s, no write fails through rolling restarts, a rejoin and a replacement',
   async (system) => {
     const { cluster, ports } = await onFixedPorts(4, { system, joined: 1, administrators: 1 });

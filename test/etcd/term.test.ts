@@ -5,11 +5,8 @@ import { chunksOf } from '../../src/etcd/api/slices.js';
 import { ClusterInfo } from '../../src/etcd/server/cluster.js';
 import { type HealthParts, healthFrom } from '../../src/replication/refinement/health.js';
 
-test.each([
-  [5, [2, 3, 4, 5]],
-  [4, [2, 2, 2, 3]],
-])('under protocol version %d, four leaders in turn have the terms %j', (version, terms) => {
-  const membership = { version, members: [...'abc'].map((address) => ({ address })), awaited: null, former: [] };
+test('four leaders in turn have rising terms', () => {
+  const membership = { members: [...'abc'].map((address) => ({ address })), awaited: null, former: [] };
   const view = { seqno: 1, proposer: 0 };
   const parts = { membership, view, leadsInTurn: true } as unknown as HealthParts;
   const info = new ClusterInfo({ cluster: 'c', me: 'a', nameOf: String, health: () => healthFrom(parts) });
@@ -18,5 +15,5 @@ test.each([
     info.stepped();
     return headerOnly.decode(Buffer.concat(chunksOf(info.withHeader({ revision: 1, body: [] })))).header?.term;
   };
-  expect([0, 1, 2, 3].map(termOfLeader)).toEqual(terms);
+  expect([0, 1, 2, 3].map(termOfLeader)).toEqual([2, 3, 4, 5]);
 });

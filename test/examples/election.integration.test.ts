@@ -68,7 +68,7 @@ it('real nodes elect in rising terms, and stay monitored across a crash', async 
   expect(lastJson(stdout).rows).toMatchObject([{ monitor }, { monitor }, { monitor }]);
 });
 
-it('a real node stops instead of announcing a win with one vote', async () => {
+it.runIf(isCampaign)('a real node stops instead of announcing a win with one vote', async () => {
   const config = await bench.cluster(3, `system: ${copyWith('minority')}\n`);
   const nodes = await serve(config);
   const client = elect(config);

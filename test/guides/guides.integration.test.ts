@@ -63,7 +63,11 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
 };
 
 const leftToCampaigns: Readonly<Record<string, string>> = {
-  'evolving a service': 'test/service/versions',
+  'evolving a service': 'test/service/embedded',
+  'Lua scripts': 'test/redis/lua',
+  'repairing and replacing a node': 'test/cluster/disk-damage and test/cluster/lost-directory',
+  "recovering a user's system": 'test/cluster/refusal-recovery',
+  'running IronKV': 'test/cli/kv',
   'proving a protocol': 'test/proofs and test/guides/register',
   'giving a protocol a monitor': 'test/proofs/skeleton',
   'changing credentials': 'test/cli/credential',

@@ -7,7 +7,7 @@ import { eventLoop } from '../../src/network/event-loop.js';
 import { KeyOrder } from '../../src/redis/sharded/key-order.js';
 import { Outages } from '../../systems/ironkv/client/outages.js';
 import { ReadRuns } from '../../systems/ironkv/client/read-runs.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { runOnLink } from '../checks/simulator/link-runs.js';
 import { watchGatewayPaths } from './gateway-paths.js';
 
@@ -46,7 +46,7 @@ const firstViolation = async (steps: number, isEnough = (_: RunResult) => false)
 describe('the Redis model on groups', () => {
   const wrongReply = { code: 'NOT_LINEARIZABLE', rule: expect.stringContaining('the Redis model gives every reply') };
 
-  it('explains every path of the gateway, through moves and failovers', async () => {
+  it.runIf(isCampaign)('explains every path of the gateway, through moves and failovers', async () => {
     const paths = watchGatewayPaths();
     const byKey = "reply compared with Redis's model: order kept only per key";
     let unreached = [...Object.keys(paths), byKey, 'inner move completed', 'leader changed'];

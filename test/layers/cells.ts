@@ -18,7 +18,6 @@ import {
   joinSchemas,
   networks,
   O,
-  type ObjectMessage,
   onceEach,
   type Packet,
   PersistentMap,
@@ -33,6 +32,7 @@ import {
   type TypeOf,
   table,
 } from '../../src/index.js';
+import type { ObjectMessage } from '../../src/refinement/objects/object.js';
 
 /** 0 stands for an empty cell, and for a write whose result is unknown. */
 interface Cell {

@@ -3,15 +3,15 @@ import {
   type ActionTypes,
   bootSource,
   type ClusterDescription,
-  type Datum,
   E,
   type EndPoint,
-  HostJudge,
   type HostOf,
   type Packet,
   PhasedStepIo,
   type SystemDefinition,
 } from '../../src/index.js';
+import type { Datum } from '../../src/network/inbox.js';
+import { HostJudge } from '../../src/refinement/host/host-judge.js';
 
 interface Member<T extends ActionTypes> {
   readonly host: HostOf<T>;

@@ -11,7 +11,7 @@ import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simul
 
 const ignore = (): undefined => undefined;
 
-const settings = {
+export const settings = {
   definition: ironrsmSimulation.definition,
   steering: { autoJoin: true },
   start: 'full',

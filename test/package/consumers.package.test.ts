@@ -152,16 +152,19 @@ it.runIf(isCampaign)('an application of 30 lines: on three replicas, and simulat
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('\n0 violations') });
 });
 
-it("a test replays a model's trace against an implementation, and fails if the implementation diverges", async () => {
-  const replay = programsIn('docs/exploration.md').find((program) => program.includes('witnesses')) ?? '';
-  file('replay.test.ts', replay);
-  expect(await outside.run('npx vitest run replay', 'mine')).toMatchObject({ code: 0 });
-  file('replay.test.ts', replay.replace("things.push('book')", "things[0] = 'book'"));
-  const wrong = await outside.run('npx vitest run replay', 'mine');
-  expect(wrong).toMatchObject({ code: 1, said: expect.stringContaining('length of 2 but got 1') });
-});
+it.runIf(isCampaign)(
+  "a test replays a model's trace against an implementation, and fails if the implementation diverges",
+  async () => {
+    const replay = programsIn('docs/exploration.md').find((program) => program.includes('witnesses')) ?? '';
+    file('replay.test.ts', replay);
+    expect(await outside.run('npx vitest run replay', 'mine')).toMatchObject({ code: 0 });
+    file('replay.test.ts', replay.replace("things.push('book')", "things[0] = 'book'"));
+    const wrong = await outside.run('npx vitest run replay', 'mine');
+    expect(wrong).toMatchObject({ code: 1, said: expect.stringContaining('length of 2 but got 1') });
+  },
+);
 
-it('a shrunk trace is written as a test, which fails until the model is fixed', async () => {
+it.runIf(isCampaign)('a shrunk trace is written as a test, which fails until the model is fixed', async () => {
   const right = installed('examples/petersons-lock.ts');
   file('lock.ts', right.replace('turn: other', 'turn: i'));
   expect(await outside.run('npx ironkeel explore ./lock.ts --random 100 --traces kept', 'mine')).toMatchObject({

@@ -101,7 +101,7 @@ export const expectReloads = async (outside: Outside, template: Template): Promi
     expect(await dev.read('Press r')).toMatch(/more.*stored data lacks.*A real deployment would need/s);
     dev.edit(shape[0], shape[2], shape[1]);
     await dev.read('Reloaded in');
-    dev.press('r');
+    await dev.reset();
     await dev.read('Reset in');
     await expectReply(calls[2]);
   } finally {

@@ -162,7 +162,7 @@ describe('the command line of the project', () => {
 });
 
 describe('a system that has only a store', () => {
-  it('gets a benchmark with the workloads of YCSB', async () => {
+  it.runIf(isCampaign)('gets a benchmark with the workloads of YCSB', async () => {
     writeFileSync(
       inProject('store.mjs'),
       `import { systemOf } from 'ironkeel';

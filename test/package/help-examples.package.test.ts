@@ -33,8 +33,9 @@ const findsViolation = / (simulate lockserv|explore lockserv|replay two-holders)
 /** These leave a cluster with which no other example would work. */
 const changesMembers = /^ironkeel (member (add|remove|replace)|group remove)$/;
 
-/** These take 10 to 40 s each, so only a campaign runs them. */
-const isLong = /^ironkeel( demo| dev| new| plants| bench| bench compare| campaign watch)?$/;
+/** These take many seconds each, or need a cluster of their own, so only a campaign runs them. */
+const isLong =
+  /^ironkeel( demo| dev| new| plants| check| bench.*| campaign.*| member (remove|replace)| group remove)?$/;
 
 /** One reader's directory and processes. A line that has run there already is skipped, because its effect remains. */
 class Reader {

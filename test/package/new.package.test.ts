@@ -57,7 +57,7 @@ describe('a new project', () => {
   });
 
   // templates.campaign.test.ts runs every template.
-  it.each(['pluscal'] as const)(
+  it.runIf(isCampaign).each(['pluscal'] as const)(
     'can have the template %s, whose three nodes answer through connect',
     async (template) => {
       await createBeside(outside, 'queue', template);

@@ -23,23 +23,15 @@ afterAll(() => {
   outside.clean();
 });
 
-/** The tutorial's simulations take minutes of CPU time, so CI runs them with fewer seeds than a campaign. */
-const shortened = (text: string): string =>
-  isCampaign
-    ? text
-    : text
-        .replace(/^npx ironkeel check .*/gm, '$& --seconds 3')
-        .replace(/\{ runs: \d+,/, '{ runs: 6, lightRuns: 0, scheduleRuns: 2,');
-
 /** Writes and patches the files of a section, and returns its commands. */
 const write = (heading: string): readonly string[] => {
   const lines: string[] = [];
   for (const block of tutorial.filter((one) => one.heading === heading)) {
     const file = fileOf(block);
-    if (file !== undefined) writeFileSync(join(folder(), file), `${shortened(block.text)}\n`);
+    if (file !== undefined) writeFileSync(join(folder(), file), `${block.text}\n`);
     if (file === 'cluster.yaml') outside.usePorts(join(folder(), file), ports);
     if (block.language === 'diff') undo = applyDiff(folder(), block.text);
-    if (block.language === '') lines.push(...shortened(block.text).split('\n'));
+    if (block.language === '') lines.push(...block.text.split('\n'));
   }
   return lines;
 };
@@ -53,20 +45,18 @@ const buying = (last: number) => async (): Promise<void> =>
 const fine = { code: 0 };
 const passed = { code: 0, said: expect.stringMatching(/^PASSED/) };
 
-/** CI only writes the section's files, because the tutorial's last section simulates them too. */
-const addLayer = async (heading: string): Promise<void> => {
-  if (isCampaign) expect(await follow(heading)).toMatchObject([passed]);
-  else write(heading);
-};
-
-it('leads from an empty directory to a replicated service, and then to all three layers', async () => {
+it('leads from an empty directory to a replicated service', async () => {
   for (const ended of await follow('Tutorial: write a system')) expect(ended).toMatchObject(fine);
   expect(await follow('Declare the service')).toEqual([]);
   expect(await follow('Replicate it')).toMatchObject([{ said: '2\n' }, fine, { code: 0, said: '5\n' }]);
-  await addLayer('Write the protocol');
+});
+
+// In CI, new.package.test.ts runs a project with all three layers.
+it.runIf(isCampaign)('goes on to all three layers', async () => {
+  expect(await follow('Write the protocol')).toMatchObject([passed]);
   expect(await follow('Find a bug')).toMatchObject([{ code: 1, said: expect.stringMatching(/^FAILED/) }]);
   undo();
-  await addLayer('Write the host');
+  expect(await follow('Write the host')).toMatchObject([passed]);
   expect(await follow('Run all three layers', buying(7))).toEqual([{ code: 0, said: '4\n' }]);
   for (const ended of await follow('Add tests')) expect(ended).toMatchObject(fine);
 });

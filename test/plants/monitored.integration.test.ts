@@ -18,8 +18,8 @@ const pipelined = {
 
 it.each([
   ['R21', views],
-  ['EA1', { nodes: 3, faults: ['restart'], strengths: { restart: 1 } }],
   ...campaignOnly<readonly [string, object]>(
+    ['EA1', { nodes: 3, faults: ['restart'], strengths: { restart: 1 } }],
     ['M1', losses],
     ['R15', { ...views, nodes: 4, withoutInvariants: ['any two quorums intersect'] }],
     ['EA4', { nodes: 3, faults: ['power'], slowSyncMsMax: 50 }],
@@ -56,15 +56,12 @@ const stricterRules = [
 
 it.each([
   ['ironkv', 'K2'],
-  ['ironkv', 'KV5'],
-  ['ironkv', 'KV6'],
   ['vard', 'V8'],
-  ['ironrsm', 'EA5'],
   ...campaignOnly<readonly [string, string]>(
-    ...['K1', 'K10', 'K22', 'K23', 'KV1'].map((id) => ['ironkv', id] as const),
+    ...['K1', 'K10', 'K22', 'K23', 'KV1', 'KV5', 'KV6'].map((id) => ['ironkv', id] as const),
     ...['V1', 'V6', 'V16'].map((id) => ['vard', id] as const),
     ...['VE1', 'VE2', 'VE3', 'VE4', 'VE5', 'VE6', 'VE7', 'VE8', 'VE9'].map((id) => ['raft', id] as const),
-    ...['EA2', 'EA6', 'EA7'].map((id) => ['ironrsm', id] as const),
+    ...['EA2', 'EA5', 'EA6', 'EA7'].map((id) => ['ironrsm', id] as const),
     ['ironkv-replicated', 'G1'],
   ),
 ])('the monitor of %s refuses the plant %s', async (name, id) => {

@@ -53,16 +53,19 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().both?.digest).not.toBe(recorded.both?.digest);
 });
 
-it('ignores the hunt with --defaults, reports the CPU time, and fails if the limit comes first', async () => {
-  edit('plants.ts', 'runs: ', "faults: ['no such fault'], runs: ");
-  edit('plants.ts', "replace: ''", `replace: "this.highest++; io.touch('highest');"`);
-  const { code, json } = await plants('--defaults', '--cpu-limit', '1');
-  expect(code).toBe(1);
-  expect(json.rows).toMatchObject([
-    { id: 'host', caughtBy: 'nothing', asExpected: false },
-    { id: 'both', tier: 'light', runs: 1, asExpected: true, cpuSeconds: expect.any(Number) },
-  ]);
-});
+it.runIf(isCampaign)(
+  'ignores the hunt with --defaults, reports the CPU time, and fails if the limit comes first',
+  async () => {
+    edit('plants.ts', 'runs: ', "faults: ['no such fault'], runs: ");
+    edit('plants.ts', "replace: ''", `replace: "this.highest++; io.touch('highest');"`);
+    const { code, json } = await plants('--defaults', '--cpu-limit', '1');
+    expect(code).toBe(1);
+    expect(json.rows).toMatchObject([
+      { id: 'host', caughtBy: 'nothing', asExpected: false },
+      { id: 'both', tier: 'light', runs: 1, asExpected: true, cpuSeconds: expect.any(Number) },
+    ]);
+  },
+);
 
 it.runIf(isCampaign)('records and replays a light run for a mixed hunt', async () => {
   edit('plants.ts', 'runs: ', 'mixed: true, runs: 100 + ');

@@ -19,7 +19,7 @@ it.each(Object.entries(trueClaims))('proves that %s', async (_, claim) => {
   expect((await attempt(claim)).result).toBe('proved');
 });
 
-const claims = Object.entries(falseClaims).filter((_, i) => sized(i % 3 === 1, true));
+const claims = Object.entries(falseClaims).filter((_, i) => sized(i % 6 === 1, true));
 
 it.each(claims)('does not prove that %s', async (_, claim) => {
   const { result, reason, text } = await attempt(claim);

@@ -16,7 +16,7 @@ const violatedBy = async (twins: Twins, isTrue: boolean): Promise<string[]> => {
   return (await checkTla(path, { configText, deadlock: false })).violations.map(({ rule }) => rule);
 };
 
-const share = Object.entries(livenessTwins).filter((_, i) => sized(i % 5 === 0, true));
+const share = Object.entries(livenessTwins).filter((_, i) => sized(i % 10 === 0, true));
 
 it.each(share)('does not assume that %s', async (_, twins) => {
   if (twins.because === undefined)

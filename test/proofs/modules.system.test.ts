@@ -29,6 +29,7 @@ const theorems = [
   'Execution',
   'Replicated',
   'Verdict',
+  'Chain',
   'LivePaxos',
   'LiveViews',
   'LiveHandover',

@@ -22,18 +22,18 @@ const theorems: readonly Theorem[] = [
       ...campaignOnly<Mutation>(['the guard of Receive', tla`m \in wire /\ Accept`, 'Accept']),
     ],
   ],
-  [
-    'LiveHandover',
-    'ironkv',
-    [
-      ['delivery in order', 'n <= received[s][d] + 1', 'TRUE'],
-      ...campaignOnly<Mutation>(['fair retransmission', 'WF_all(Transmit', 'SF_acks(Transmit']),
-    ],
-  ],
-  ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
   // In CI, monitors.integration.test.ts checks that the monitor is current, and modules.system.test.ts proves
   // the lock's.
   ...campaignOnly<Theorem>(
+    [
+      'LiveHandover',
+      'ironkv',
+      [
+        ['delivery in order', 'n <= received[s][d] + 1', 'TRUE'],
+        ['fair retransmission', 'WF_all(Transmit', 'SF_acks(Transmit'],
+      ],
+    ],
+    ['LivePaxos', 'ironrsm', [['a stable leader', 'maxBal[a] <= B', 'TRUE']]],
     ['Replica', 'ironrsm', []],
     ['Crashes', 'ironrsm', [['the end of the ballot', 'Retire(n)', 'UNCHANGED <<lead, promised, recovered>>']]],
     ['Host', 'ironkv', []],
@@ -59,6 +59,8 @@ const theorems: readonly Theorem[] = [
       ['the votes of silent members', tla`/\ \A Q \in Quorums : IsSplit`, tla`/\ \E Q \in Quorums : IsSplit`],
     ),
   ],
+  // chain.integration.test.ts breaks it.
+  ['Chain', 'ironrsm', []],
   [
     'Replicated',
     'ironrsm',

@@ -9,7 +9,7 @@ import { hiddenWriteOf } from '../../src/protocol/purity/hidden-writes.js';
 import { inMode } from '../../src/protocol/purity/mode.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';

@@ -82,6 +82,8 @@ describe('an ordered map', () => {
         expect(map.size).toBe(model.size);
         expect([...map.entriesFrom(from)]).toEqual(ascending(model).filter(([key]) => key >= from));
         expect([...map.keysFrom(from)]).toEqual([...map.keys()].filter((key) => key >= from));
+        expect([...map.entriesBefore(from)]).toEqual([...map].filter(([key]) => key < from).reverse());
+        expect([...map.keysBefore()]).toEqual([...map.keys()].reverse());
         for (const key of [from, ...model.keys()]) expect(map.get(key)).toBe(model.get(key));
       }),
       { numRuns: sized(100, 300) },

@@ -10,10 +10,13 @@ import { readSnapshot, writeSnapshot, writeVerifiable } from '../../src/node/sto
 import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { SequenceMap } from '../../src/protocol/maps/sequence-map.js';
 import { copied, equalValues } from '../../src/refinement/values/index.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { protocolVersion } from '../../src/replication/shared/requests.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
+import { effectsVersion } from '../../src/replication/shared/requests.js';
 import { sized } from '../campaign-size.js';
 import { observe } from './observe.js';
+
+/** The last version in which replicas execute requests. encoded-patch.test.ts covers the states of later ones. */
+const protocolVersion = effectsVersion - 1;
 
 const directory = mkdtempSync(join(tmpdir(), 'ironkeel-reload-'));
 const path = join(directory, 'state');

@@ -7,7 +7,7 @@ import { asReloaded, storedAfter } from '../../src/protocol/purity/reloaded.js';
 import { joinPiece, pieceOf } from '../../src/protocol/values/pieces.js';
 import { fromPlain, plainText, toPlain } from '../../src/protocol/values/plain.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { definitionOf } from '../../src/services/definition.js';

@@ -5,7 +5,7 @@ import { stateMachineParts } from '../../src/define/transformers/state-machine/p
 import { messagesOf, service } from '../../src/index.js';
 import { actionsOf, protocolOf } from '../../src/protocol/actions.js';
 import { withResultHistory } from '../../src/replication/confirmed-application.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { endPoint } from '../../src/spec/endpoint.js';

@@ -4,6 +4,7 @@ import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
 import { redis } from '../../src/vitest/contract/redis.js';
+import { isCampaign } from '../campaign-size.js';
 import { expectHealthy, patiently, refuses, startStore } from './processes.js';
 import { asIn512MiB } from './resident.js';
 
@@ -45,7 +46,7 @@ it.each([
   expectHealthy(cluster.nodes);
 });
 
-it('raises the default quota only with protocol version 6, which ends rollbacks', async () => {
+it.runIf(isCampaign)('raises the default quota only with protocol version 6, which ends rollbacks', async () => {
   const cluster = await startStore({
     system: 'raft',
     application: 'kv',

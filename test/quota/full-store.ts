@@ -14,7 +14,7 @@ import type { ProcessCluster } from '../../src/tools/processes/process-cluster.j
 import { TestClient } from '../etcd/client.js';
 import { ironkeel, portOf, scratch } from '../etcd/processes.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
-import { expectHealthy, patiently, startStore } from './processes.js';
+import { expectHealthy, startStore } from './processes.js';
 import { peakMebibytes } from './resident.js';
 
 const keyOf = (n: number): string => `key:${String(n).padStart(16, '0')}`;
@@ -121,7 +121,6 @@ const stoppedAndFull = async (run: FullStore) => {
       `--import=data:text/javascript,process.constrainedMemory=()=>${mebibytes}*2**20`,
     ],
   });
-  await expect.poll(() => cluster.nodes.every((node) => eventOf(node, 'quota')), patiently).toBe(true);
   const count = stores[application].keysIn(eventOf(cluster.node('r1'), 'quota').limitBytes, valueFor(run));
   await Promise.all(cluster.nodes.map((node) => node.end('SIGTERM')));
   const filled = stores[application].filler(count, valueFor(run), run.hasTtls);

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { isFlagFree } from '../../src/cli/commands/serve/garbage.js';
 import { patiently, startStore } from './processes.js';
 import { asUnderParentLimit } from './resident.js';
 
@@ -98,6 +99,20 @@ it.for([
   const execArgv = [...asUnderParentLimit(limit), `--import=data:text/javascript,${encodeURIComponent(logFlags)}`];
   const { nodes } = await startStore({ system: 'ironkv', nodes: 1, execArgv });
   await expect.poll(() => nodes[0].log().map(({ event }) => event), patiently).toContain(flag);
+});
+
+// On another V8, a node silently leaves these flags alone. Check their effects there, and then update `isFlagFree`.
+it('this V8 has every flag that a node sets at run time', async () => {
+  const { stdout } = await promisify(execFile)(process.execPath, ['--v8-options']);
+  const flags = [
+    'concurrent-array-buffer-sweeping',
+    'external-memory-accounted-in-global-limit',
+    'heap-growing-percent',
+    'memory-saver-mode',
+    'semi-space-growth-factor',
+    'stress-incremental-marking',
+  ];
+  expect(flags.filter((flag) => !isFlagFree(flag) || !stdout.includes(`  --${flag} (`))).toEqual([]);
 });
 
 it('V8 shrinks the heap on request, in an incremental collection', async () => {

@@ -4,6 +4,7 @@ import { maxMemoryOption } from '../../src/cli/commands/serve/max-memory.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { eqOf, guardOf, schema, withOptional } from '../../src/network/codec/schema.js';
 import { MemoryQuota } from '../../src/node/memory-quota.js';
+import { asVolumeLimit } from '../../src/node/storage/volume-limit.js';
 import { memoryBudget } from '../../src/operations/config/memory-limit.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
@@ -80,12 +81,12 @@ it.each([
 /**
  * The quota after a newly started leader has run for a while. Like the real ones, the store counts only under a quota.
  */
-const settled = (limit: number, used: number, before?: number, isDefault = true): number => {
+const settled = (limit: number, used: number, before?: number, isDefault = true, volume?: number): number => {
   let quota = before;
   const node = new MemoryQuota({
     me: endPoint('127.0.0.1:1'),
     birth: 1,
-    limit: { bytes: limit * MiB, isDefault },
+    limit: { bytes: limit * MiB, isDefault, volumeBytes: volume && asVolumeLimit(volume * MiB) },
     health: () => ({ memory: quota === undefined ? {} : { limitBytes: quota * MiB, usedBytes: used * MiB } }),
     send: () => undefined,
     offer: (bytes) => {
@@ -110,6 +111,13 @@ it('does not raise the default quota of a store that has filled it', () => {
 it('lowers a quota to a smaller default only as far as the data allows, and to --max-memory always', () => {
   expect([settled(40, 10, 800), Math.floor(settled(40, 60, 800)), settled(40, 60, 70)]).toEqual([40, 90, 70]);
   expect([undefined, settled(40, 50)].map((before) => settled(40, 50, before, false))).toEqual([40, 40]);
+});
+
+it('keeps any quota within the volume, and restores it once the volume has room', () => {
+  for (const isDefault of [true, false]) expect(settled(40, 10, undefined, isDefault, 3)).toBeCloseTo(3);
+  expect(settled(40, 10, undefined, true, 60)).toBe(40);
+  const lowered = settled(40, 50, undefined, true, 60);
+  expect([lowered, settled(40, 50, lowered, true, 500)].map(Math.floor)).toEqual([60, 75]);
 });
 
 it('takes a size for --max-memory, and explains anything else', () => {

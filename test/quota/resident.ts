@@ -86,7 +86,6 @@ export const expectWithin512MiB = async (mix: Mix): Promise<number> => {
     client.close();
     for (const socket of target.sockets) socket.destroy();
   });
-  await expect.poll(events, patiently).toContain('quota');
   await expect
     .poll(() => client.ask('MSET', 'page', page, 'mine', ' '.repeat(8), 'count', '1000000'), patiently)
     .toBe('+OK');

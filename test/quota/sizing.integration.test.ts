@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { packedBytes } from '../../src/replication/shared/applications/kv-quota.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
-import { expectHealthy, patiently, startStore } from './processes.js';
+import { expectHealthy, startStore } from './processes.js';
 import { peakMebibytes } from './resident.js';
 
 const guide = readFileSync(new URL('../../docs/guides/deploy.md', import.meta.url), 'utf8');
@@ -27,7 +27,6 @@ it.runIf(process.platform === 'linux')("the guide's container holds its keys, an
       `--import=data:text/javascript,process.constrainedMemory=()=>${container}*2**20`,
     ],
   });
-  await expect.poll(() => nodes[0].log().map(({ event }) => event), patiently).toContain('quota');
   const client = new PipelinedClient(nodes[0].respPort);
   onTestFinished(() => client.close());
   const pairOf = (n: number) => [String(n).padStart(keyBytes, '0'), 'v'.repeat(valueBytes)];

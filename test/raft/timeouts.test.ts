@@ -10,7 +10,16 @@ const peer = endPoint('10.0.0.2:7000');
 const serverAs = (role: string, leader: EndPoint | null) => {
   const disk = { syncMs: 1 };
   const io = { syncMs: () => disk.syncMs };
-  const server = { now: 0, role, leader, heardMs: 0, busyUntilMs: 0, parameters: defaultsIn(coreParameterTable), io };
+  const server = {
+    now: 0,
+    role,
+    leader,
+    lead: null,
+    heardMs: 0,
+    busyUntilMs: 0,
+    parameters: defaultsIn(coreParameterTable),
+    io,
+  };
   const timeouts = new Timeouts(server);
   /** How long a timer of 500 ms runs if it starts now. */
   const measure = (): number => {

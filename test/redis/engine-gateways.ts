@@ -18,7 +18,6 @@ export const engineGateways = {
     const config = await bench.cluster(1, 'system: raft\napplication: kv\n');
     const node = await bench.serve(config, 'a', '--resp', '0', '--hold-version', String(version));
     const port = Number(logLines(node.stderr).find(({ event }) => event === 'ready')?.resp);
-    if (version > 1) await node.printed('"event":"versionActive"');
     const client = new PipelinedClient(port);
     await expect
       .poll(async () => (await client.send([['DBSIZE']])).join(), { timeout: 60_000 })

@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { ironkeel } from '../etcd/processes.js';
 import { engineGateways } from './engine-gateways.js';
 import { command, RawClient } from './raw-client.js';
@@ -60,7 +60,7 @@ it.each([
   expect(masters).toHaveLength(2);
 });
 
-it('a node that is removed from its group sends its clients away before it stops', async () => {
+it.runIf(isCampaign)('a node that is removed from its group sends its clients away before it stops', async () => {
   const cluster = await ProcessCluster.start({
     name: 'test',
     system: 'ironkv-replicated',

@@ -8,8 +8,7 @@ import { command, RawClient } from './raw-client.js';
 
 test.each([
   { system: 'ironrsm', application: 'kv' },
-  { system: 'ironkv-replicated', groups: ['g', 'g'] },
-  ...campaignOnly({ system: 'raft', application: 'kv' }),
+  ...campaignOnly({ system: 'ironkv-replicated', groups: ['g', 'g'] }, { system: 'raft', application: 'kv' }),
 ])('a restarted node of $system logs ready only once its gateway executes commands', async (options) => {
   const ports = await tcpPorts(2);
   const serveFlags = (index: number): readonly string[] => ['--resp', String(ports[index])];

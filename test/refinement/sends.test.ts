@@ -1,7 +1,7 @@
 /** The comparison of what the protocol sends with what a host released: as multisets, by value. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { sendsDiffer } from '../../src/refinement/host/sends.js';
+import { indexOfSent, sendsDiffer } from '../../src/refinement/host/sends.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
 
@@ -67,5 +67,25 @@ describe('two lists of packets', () => {
     const [first, second] = ends as [(typeof ends)[number], (typeof ends)[number]];
     expect(sendsDiffer([to(first), to(second)], [to(first), to(first)])).toBeDefined();
     expect(sendsDiffer([to(first), to(second)], [to(second), to(first)])).toBeUndefined();
+  });
+});
+
+describe("the search for a host's packet among the protocol's", () => {
+  it('finds the first equal one, and reports only that pair', async () => {
+    await fc.assert(
+      fc.property(fc.array(packet), packet, (sent, wanted) => {
+        const pairs: unknown[] = [];
+        const index = indexOfSent(sent, copy(wanted), (...pair) => pairs.push(pair));
+        expect(index).toBe(sent.map(text).indexOf(text(wanted)));
+        expect(pairs).toEqual(index < 0 ? [] : [[sent[index], wanted]]);
+      }),
+    );
+  });
+
+  it('reads no more of another packet than its first difference', () => {
+    const [source] = ends as [(typeof ends)[number]];
+    const unread = Object.defineProperty({}, 'field', { enumerable: true, get: () => expect.unreachable() });
+    const own = (word: string): Packet<object> => ({ source, target: source, message: { word, rest: unread } });
+    expect(indexOfSent([own('a'), own('b')], own('c'))).toBe(-1);
   });
 });

@@ -51,7 +51,7 @@ it.each(['raft', 'wormpaxos'])(
   '%s refuses the data directory of IronRSM in one sentence, and leaves it unchanged',
   async (engine) => {
     const directory = clusters.folderOf('first', 'a');
-    const held = () => readdirSync(directory).map((name) => [name, readFileSync(`${directory}/${name}`)]);
+    const held = () => readdirSync(directory).map((name) => [name, readFileSync(`${directory}/${name}`, 'latin1')]);
     const before = held();
     const flags = ['--config', withEngine('first', engine), '--node', 'a', '--data-dir', directory];
     const { code, stderr } = await bench.start('serve', ...flags).ended;

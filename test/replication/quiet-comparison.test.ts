@@ -26,7 +26,7 @@ class Replicas {
       const sizes = { digestEntriesMax: Infinity, comparisonsMax: 64 };
       const cluster = { me, replicas, others: replicas.filter((other) => other !== me), quorum: 2, sizes };
       const quiet = { isBuiltIn, nowMs: () => this.nowMs };
-      return new Comparison(cluster as unknown as Cluster, undefined, undefined, historyOf, quiet);
+      return new Comparison(cluster as unknown as Cluster, undefined, historyOf, quiet);
     });
   }
 

@@ -9,7 +9,8 @@ import { ComponentComparison } from '../../src/refinement/host/component-compari
 import type { Transition } from '../../src/refinement/host/transition.js';
 import type { ServiceRoles } from '../../src/replication/host/service-host.js';
 import type { ServiceReplica } from '../../src/replication/protocol/state.js';
-import { defaultServiceParameters, firstLimits, sessionsCodec } from '../../src/replication/shared/index.js';
+import { firstLimits } from '../../src/replication/shared/configuration.js';
+import { defaultServiceParameters, sessionsCodec } from '../../src/replication/shared/index.js';
 import { hasLongReply, sessionParts, sliceOfParts } from '../../src/replication/shared/session-parts.js';
 import { Snapshots } from '../../systems/raft/host/snapshots.js';
 import type { WithRaft } from '../../systems/raft/protocol/core.js';

@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { Bench } from '../cli/command-line.js';
 import { DurableClusters, end } from '../cluster/durable-clusters.js';
+import { beforeEffects } from '../service/releases.js';
 
 const forgetful = `export default {
   name: 'forgetful',
@@ -19,8 +20,7 @@ it('a replaced node logs each wrong copy with its sender, and stops without beco
   bench.file('forgetful.mjs', forgetful);
   await clusters.add('wrong', 3, 'system: ironrsm\napplication: ./forgetful.mjs\nparameters: { retainOpsMax: 1 }\n');
   const config = clusters.configOf('wrong');
-  const nodes = await clusters.serve('wrong', 'abc');
-  await Promise.all(nodes.map((node) => node.printed('"event":"versionActive"')));
+  const nodes = await clusters.serve('wrong', 'abc', ...beforeEffects);
   await end(nodes.slice(2), 'SIGKILL');
   const directory = clusters.folderOf('wrong', 'c');
   rmSync(directory, { recursive: true });

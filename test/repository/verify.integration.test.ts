@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 
 const script = join(import.meta.dirname, '../../scripts/verify.mjs');
 let cwd: string;
@@ -34,7 +35,7 @@ it('runs a test that imports a changed file indirectly, and lists the others', (
   expect(readFileSync(join(cwd, '.ironkeel/verify-left-out.txt'), 'utf8')).toBe('test/leases.integration.test.ts\n');
 });
 
-it('fails if a test fails that is named like a new file', () => {
+it.runIf(isCampaign)('fails if a test fails that is named like a new file', () => {
   write('src/lease.ts');
   expect(verify()).toMatchObject({ status: 1, stdout: expect.stringMatching(/^failed +test.leases/m) });
 });

@@ -12,7 +12,7 @@ import { operationCodec } from '../../src/replication/shared/applications/kv-com
 import { joined, type ServiceMessage } from '../../src/replication/shared/messages.js';
 import { watchMessageIn } from '../../src/services/watch/messages.js';
 import { E } from '../../src/spec/prelude.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { loadProgram, pathOf, withDescendants } from '../cli/command-tree.js';
 import { patiently, SecuredNode } from './secured-node.js';
 
@@ -39,9 +39,9 @@ const commandRows: Readonly<Record<string, readonly [Cluster, string, 'all' | 'b
 
 /**
  * `client` sends the operations below, `dashboard` the requests of `status`, and the page of `dev` both. `serve` takes
- * only a node's key.
+ * only a node's key, and test/events/cluster tries `events`.
  */
-const otherCommands = ['client', 'dashboard', 'dev', 'serve'];
+const otherCommands = ['client', 'dashboard', 'dev', 'events', 'serve'];
 
 it('the table has a row for every command that takes a key', async () => {
   const withKey = withDescendants(await loadProgram()).filter(({ options }) =>
@@ -139,7 +139,7 @@ it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
   },
 );
 
-it('IronKV enforces the limits, also for admin commands', { timeout: 120_000 }, async () => {
+it.runIf(isCampaign)('IronKV enforces the limits, also for admin commands', { timeout: 120_000 }, async () => {
   const node = new SecuredNode();
   await node.generate('--system', 'ironkv');
   await node.credential('add key reader --only read');

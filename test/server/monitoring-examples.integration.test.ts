@@ -38,10 +38,10 @@ beforeAll(async () => {
   const replica = replicated.start('serve', '--config', config, '--node', 'a', ...flags);
   replicated.startNode(config, 'b');
   const host = await sharded.serve(await sharded.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
-  const seats = fileURLToPath(new URL('../../examples/seats.ts', import.meta.url));
-  const ofSeats = await ofService.cluster(1, `system: ironrsm\napplication: ${seats}\n`);
-  const service = await ofService.serve(ofSeats, 'a', '--metrics', '0');
-  await ofService.run('client', '--config', ofSeats, 'list');
+  const ledger = fileURLToPath(new URL('../../examples/ledger/ledger.ts', import.meta.url));
+  const ofLedger = await ofService.cluster(1, `system: ironrsm\napplication: ${ledger}\n`);
+  const service = await ofService.serve(ofLedger, 'a', '--metrics', '0');
+  await ofService.run('client', '--config', ofLedger, 'balance', 'ann');
   await replica.printed('"event":"ready"');
   while (!(await scrape(replica)).includes('\nironkeel_peer_up{')) await sleep(100);
   while (!(await scrape(host)).includes('\nironkeel_store_quota_bytes')) await sleep(100);
@@ -53,7 +53,7 @@ afterAll(() => Promise.all(benches.map((bench) => bench.clean())));
 
 /** The selectors of a query that match no series. Prometheus itself adds `up`, `ALERTS` and the label `instance`. */
 const unmatchedIn = (query: string): readonly string[] => {
-  const bare = query.replace(/ (by|on) \([^)]*\) |\[[^\]]*\]|\b(and|or|unless|offset \w+)\b/g, '');
+  const bare = query.replace(/ (by|on|ignoring) \([^)]*\) |\[[^\]]*\]|\b(and|or|unless|group_left|offset \w+)\b/g, '');
   const selectors = [...bare.matchAll(/\b(ALERTS|[a-z_]\w*)\b(?!\()(?:\{([^}]*)\})?/g)].filter(
     ([, name]) => name !== 'up' && name !== 'ALERTS',
   );

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { connect } from '../../src/index.js';
 import { Bench, logLines } from '../cli/command-line.js';
+import { beforeEffects } from '../service/releases.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -44,7 +45,13 @@ it.each([
   ],
 ])('%s is logged with its place, and without keys or values', async (_, event, place, module) => {
   const config = await bench.cluster(1, `system: ironrsm\napplication: ${bench.file('vault.mjs', module)}\n`);
-  const node = await bench.serve(config, 'a', '--trace-dir', bench.folder);
+  const node = await bench.serve(
+    config,
+    'a',
+    '--trace-dir',
+    bench.folder,
+    ...(event === 'violation' ? beforeEffects : []),
+  );
   const connection = await connect(config, { timeoutMs: 30_000 });
   // Concurrent requests share a batch, which takes the fast path.
   for (let round = 0; round < 20 && !node.stderr.includes(`"event":"${event}"`); round++)

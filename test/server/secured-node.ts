@@ -41,7 +41,7 @@ export class SecuredNode {
   }
 
   /** Starts the node, and returns the port of its gateway. */
-  async serve(gateway?: 'resp' | 'etcd'): Promise<number> {
+  async serve(gateway?: 'resp' | 'etcd' | 'http'): Promise<number> {
     const tls = ['-cert', '-key'].flatMap((part) => [`--${gateway}${part}`, this.at(`a${part}.pem`)]);
     const flags = [
       ...(gateway === undefined ? [] : [`--${gateway}`, '0', ...tls]),

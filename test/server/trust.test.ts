@@ -69,5 +69,5 @@ it.skipIf(process.platform === 'win32')(
 it('--trust-network=PORTS adds to the ports of an earlier flag, and refuses other names', () => {
   expect(trustedPortsIn('resp,etcd', ['nodes'])).toEqual(['nodes', 'resp', 'etcd']);
   expect(trustedPortsIn('resp', true)).toBe(true);
-  expect(() => trustedPortsIn('redis', undefined)).toThrow('takes nodes, resp or etcd');
+  expect(() => trustedPortsIn('redis', undefined)).toThrow('takes nodes, resp, etcd or http');
 });

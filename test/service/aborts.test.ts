@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { HistoryRecorder } from '../../src/checks/linearizability/recorder.js';
 import { judgeRecordedBy } from '../../src/checks/linearizability/run-history.js';
+import { modelOf } from '../../src/define/clients/service-model.js';
 import { S } from '../../src/network/codec/fields.js';
 import { definitionOf } from '../../src/services/definition.js';
-import { modelOf } from '../../src/services/model.js';
 import { service } from '../../src/services/service.js';
 
 const orders = (aborts: unknown, linearizable = true) =>

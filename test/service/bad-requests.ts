@@ -21,6 +21,8 @@ export const bugs = {
   abort: "'x'.repeat(2 ** 28).split('');",
   // It uses no CPU time, like a request on a busy machine.
   blocked: 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);',
+  // The call returns, and the event loop never runs again.
+  leftover: '(async () => { for (;;) await 0; })();',
   slow: burn(200),
   slower: burn(2000),
   none: '',

@@ -22,9 +22,15 @@ describe('the meter of a call', () => {
     return { now, meter };
   };
 
-  it('counts only CPU time', () => {
+  it('ends a call that waits for long without using the CPU', () => {
+    const { meter } = metered(100);
+    const verdicts = Array.from({ length: 750 }, () => meter.exceeded());
+    expect(verdicts.indexOf('time')).toBe(749);
+  });
+
+  it('otherwise counts only CPU time', () => {
     const { now, meter } = metered(100);
-    for (let looks = 0; looks < 10_000; looks++) expect(meter.exceeded()).toBeUndefined();
+    for (let looks = 0; looks < 700; looks++) expect(meter.exceeded()).toBeUndefined();
     now.cpuMs += 1001;
     expect(meter.exceeded()).toBe('time');
   });

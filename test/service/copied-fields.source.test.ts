@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { servicePhase } from '../../src/cli/commands/check/service-phase.js';
 import { PersistentMap, S, service } from '../../src/index.js';
 import * as limits from '../../src/refinement/ends-within.js';
+import { definitionOf } from '../../src/services/definition.js';
 
 // The search gives up after some seconds, which a busy machine must not decide.
 const { endsWithin } = limits;
@@ -14,7 +15,7 @@ const id = S.text(16);
 
 const warningsOf = (init: unknown, apply: (state, args) => unknown): readonly string[] | undefined => {
   const api = service({ name: 'shop', init, requests: { add: { args: { shelf: S.int(1, 2), id }, apply } } });
-  return servicePhase(api, 'check', 1, 0).warnings;
+  return servicePhase(definitionOf(api), 'check', 1, 0).warnings;
 };
 
 test.for([

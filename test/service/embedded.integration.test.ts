@@ -7,7 +7,7 @@ import { connect, E, type EmbeddedNode, serve, watch } from '../../src/index.js'
 import { newKeyFile } from '../../src/operations/config/key-file.js';
 import { watchMessageIn } from '../../src/services/watch/messages.js';
 import { WatchClient } from '../../src/services/watch/watch-client.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import api, { timed } from './gauge.js';
 
@@ -110,7 +110,7 @@ describe('watch', () => {
     },
   );
 
-  it.each(['ironrsm', ...sized([], ['raft'])])(
+  it.runIf(isCampaign).each(['ironrsm', ...sized([], ['raft'])])(
     'follows %s with keys to a member that its configuration lacks',
     async (system) => {
       const keyFile = (name: string): string => join(bench.folder, `${name}.key`);

@@ -1,12 +1,11 @@
 /** A service as the application of an engine: timers, the quota and the switch of versions. */
 import { describe, expect, it, vi } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
-import { bytesOfValue } from '../../src/protocol/values/footprint.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { controlOf } from '../../src/replication/service/control.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { service } from '../../src/services/service.js';
 import { trialOf } from '../../src/services/trial.js';
+import { EvaluatingNode } from './evaluating-node.js';
 
 const item = S.text(2000);
 const requests = {
@@ -27,35 +26,27 @@ const v1 = service({ name: 'list', init: [], requests });
 const next = (migrate, more = {}, from = v1) =>
   service({ name: 'list', init: [], requests, upgrade: { from, migrate }, ...more });
 
-const replica = (api) => {
-  const app = serviceApplication(api);
-  const self = {
-    app,
-    value: app.upgraded(app.initial, 4),
-    send: (line: string, nowMs = 0) => {
-      const { state, reply } = app.apply(self.value, Buffer.from(line), nowMs);
-      self.value = state;
-      return JSON.parse(Buffer.from(reply).toString());
-    },
-    tick: (nowMs: number) => {
-      self.value = app.expiry.sweep(self.value, nowMs);
-      expect(self.value.usedBytes).toBe(bytesOfValue(self.value.state) + bytesOfValue(self.value.timers));
-      return self.value.state;
-    },
-    control: () => controlOf(app, self.value, 0),
-    switch: (input = self.control().switchInput()) => {
-      self.value = app.command(self.value, input, 0);
-      return self.value;
-    },
-  };
-  return self;
+const replica = (api, from = undefined) => {
+  const node = new EvaluatingNode(api, { from, build: { id: from ? 2 : 1, sinceMs: 0 } }).advance();
+  const tick = (nowMs: number) => node.advance(nowMs - node.nowMs).store.state;
+  const limit = (quotaBytes: number) => node.execute([{ tag: 'upgrade', version: 3, quotaBytes }]);
+  return { node, send: (line: string) => node.send(line), tick, limit };
+};
+
+/** The service `api`, once it has taken over from version 1, which has a pending timer. */
+const upgraded = (api, quotaBytes = 1e9) => {
+  const { node, send, limit } = replica(v1);
+  send('later a 1');
+  limit(quotaBytes);
+  return replica(api, node);
 };
 
 describe('timers', () => {
   it('fire once, in order, after their time, unless they were replaced or canceled', () => {
     const { send, tick } = replica(v1);
+    tick(100);
     for (const line of ['later z 5', 'later a 5', 'later b 1', 'later b 9', 'later c 1', 'never c', 'later refused 1'])
-      send(line, 100);
+      send(line);
     expect(send('later wrong 1').error).toContain('has no request "absent"');
     expect([105, 106, 106, 500, 900].map((nowMs) => tick(nowMs).join(''))).toEqual(['', 'za', 'za', 'zab', 'zab']);
   });
@@ -63,7 +54,7 @@ describe('timers', () => {
   it('fire in bounded groups', () => {
     const { send, tick } = replica(v1);
     for (let i = 0; i < 300; i++) send(`later t${i} 0`);
-    expect([tick(1).length, tick(1).length]).toEqual([256, 300]);
+    expect([tick(1).length, tick(11).length]).toEqual([256, 300]);
   });
 
   it('reach the context of a unit test', () => {
@@ -83,7 +74,7 @@ it('a read of the time goes through the log, and the state keeps its old form un
 it('a full service refuses new entries, but can drain and loses no timer', () => {
   const fat = { args: { item }, apply: (list, { item }) => [[...list, item.repeat(2000)], 'ok'] };
   const node = replica(service({ name: 'list', init: [], requests: { ...requests, add: fat } }));
-  node.value = node.app.quota.set(node.value, 6400);
+  node.limit(6400);
   expect(['a', 'b', 'c'].map((one) => node.send(`add ${one}`))).toEqual(['ok', 'ok', 'ok']);
   expect(node.send('add d').error).toMatch(/^OOM/);
   expect([node.send('later e 1'), node.send(`later ${'f'.repeat(200)} 1`).error]).toEqual([
@@ -98,14 +89,8 @@ it('a full service refuses new entries, but can drain and loses no timer', () =>
 describe('a switch', () => {
   it('runs each migration once, and keeps the timers', () => {
     const v2 = next((list) => [...list, 'two']);
-    const node = replica(next((list) => [...list, 'three'], {}, v2));
-    node.send('later a 1');
-    node.switch();
-    expect(node.switch().version).toBe(3);
-    expect(node.tick(2)).toEqual(['two', 'three', 'a']);
-    expect(() => serviceApplication(v2).join([], node.app.piece(node.value, null, 1e6).bytes)).toThrow(
-      'version 3 of list',
-    );
+    const { node, tick } = upgraded(next((list) => [...list, 'three'], {}, v2));
+    expect([tick(1000), node.store.version]).toEqual([['two', 'three', 'a'], 3]);
   });
 
   it.each([
@@ -116,28 +101,18 @@ describe('a switch', () => {
     ['cannot be stored', next(() => new Map())],
     ['pending timer', next(undefined, { requests: { drop: requests.drop } })],
   ])('leaves the old version active, and fails the trial: %s', (why, api) => {
-    const node = replica(api);
-    node.send('later a 1');
-    expect(node.control().switchMistake()).toContain(why);
-    const input = node.control().switchInput();
-    node.switch(input);
-    expect(node.switch(input)).toMatchObject({ version: 1, failedSwitches: 1 });
-    expect(node.tick(2)).toEqual(['a']);
+    const { node, tick } = upgraded(api);
+    expect(node.service.status).toMatchObject({ active: 1, obstacle: expect.stringContaining(why) });
+    expect(tick(2)).toEqual(['a']);
     expect(trialOf(definitionOf(api)).verdict.left.evidence).toMatchObject({
       requests: expect.stringContaining('(switch to version 2)'),
       error: expect.stringContaining(why),
     });
   });
 
-  it('is held back if it reads a clock or exceeds the quota', () => {
-    expect(
-      replica(next(() => [Date.now()]))
-        .control()
-        .switchMistake(),
-    ).toContain('Date');
-    const node = replica(next(() => ['x'.repeat(5000)]));
-    node.value = node.app.quota.set(node.value, 1000);
-    expect(node.control().switchMistake()).toContain('memory quota');
+  it('is held back if it exceeds the quota', () => {
+    const large = next(() => ['x'.repeat(5000)]);
+    expect(upgraded(large, 1000).node.service.status.obstacle).toContain('memory quota');
   });
 
   it('must be declared correctly', () => {

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { clusterOf, patiently } from './forms.js';
 
 it.each([['raft', 1], ...campaignOnly(['primaryBackup', 2], ['handlers', 1])] as const)(
@@ -30,54 +30,57 @@ it.each([['raft', 1], ...campaignOnly(['primaryBackup', 2], ['handlers', 1])] as
   },
 );
 
-it('raft(api) stops a replica that differs, refills it in pieces, and moves its data to an engine', async () => {
-  const { bench, module, config, dataOf, serve, kill, ask, nodes } = await clusterOf(
-    'raft',
-    3,
-    'parameters: { retainOpsMax: 1 }\n',
-  );
-  await Promise.all([serve('ab'), serve('c', ['--check', 'off'], { env: { SITE: 'other' } })]);
-  for (const line of ['add 300000', 'add 300000', 'mark 4711']) expect(await ask(line)).toBe('ok');
-  expect(await nodes.get('c')?.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('STATE_DIFFERS') });
-  rmSync(dataOf('c'), { recursive: true });
-  await serve('c', ['--join']);
-  await kill('a');
-  expect(await ask('add 1')).toBe('ok');
-  const backup = join(bench.folder, 'backup');
-  await serve('a');
-  expect(await bench.run('snapshot', 'save', '--config', config, backup)).toMatchObject({ code: 0 });
-  for (const { stderr } of nodes.values()) expect(stderr).not.toContain('"event":"violation"');
-  await kill('abc');
-
-  const restore = async (lines: string, ...flags: string[]) => {
-    bench.file(
-      'cluster.yaml',
-      readFileSync(await bench.cluster(1, lines), 'utf8').replace('cluster: test', 'cluster: new'),
+it.runIf(isCampaign)(
+  'raft(api) stops a replica that differs, refills it in pieces, and moves its data to an engine',
+  async () => {
+    const { bench, module, config, dataOf, serve, kill, ask, nodes } = await clusterOf(
+      'raft',
+      3,
+      'parameters: { retainOpsMax: 1 }\n',
     );
-    rmSync(dataOf('a'), { recursive: true, force: true });
-    return bench.run(
-      'snapshot',
-      'restore',
-      '--config',
-      config,
-      '--node=a',
-      '--data-dir',
-      dataOf('a'),
-      ...flags,
-      backup,
-    );
-  };
-  const onEngine = (engine: string): string => `system: ${engine}\napplication: ${module}#api\n`;
-  expect((await restore(onEngine('ironrsm'))).stderr).toContain('Pass its module with --system');
-  expect((await restore('system: raft\napplication: kv\n', '--system', module)).stderr).toContain(
-    'application pages 1',
-  );
-  for (const lines of [onEngine('ironrsm'), `system: ${module}\n`])
-    expect((await restore(lines, '--system', module, '--max-memory', '64KiB')).stderr).toContain('does not fit');
-  for (const lines of [onEngine('ironrsm'), ...sized([], [onEngine('raft'), `system: ${module}\n`])]) {
-    expect(await restore(lines, '--system', module)).toMatchObject({ code: 0, stderr: '' });
-    await serve('a');
-    expect([await ask('add 1'), await ask('size')]).toEqual(['ok', '5']);
+    await Promise.all([serve('ab'), serve('c', ['--check', 'off'], { env: { SITE: 'other' } })]);
+    for (const line of ['add 300000', 'add 300000', 'mark 4711']) expect(await ask(line)).toBe('ok');
+    expect(await nodes.get('c')?.ended).toMatchObject({ code: 3, stderr: expect.stringContaining('STATE_DIFFERS') });
+    rmSync(dataOf('c'), { recursive: true });
+    await serve('c', ['--join']);
     await kill('a');
-  }
-});
+    expect(await ask('add 1')).toBe('ok');
+    const backup = join(bench.folder, 'backup');
+    await serve('a');
+    expect(await bench.run('snapshot', 'save', '--config', config, backup)).toMatchObject({ code: 0 });
+    for (const { stderr } of nodes.values()) expect(stderr).not.toContain('"event":"violation"');
+    await kill('abc');
+
+    const restore = async (lines: string, ...flags: string[]) => {
+      bench.file(
+        'cluster.yaml',
+        readFileSync(await bench.cluster(1, lines), 'utf8').replace('cluster: test', 'cluster: new'),
+      );
+      rmSync(dataOf('a'), { recursive: true, force: true });
+      return bench.run(
+        'snapshot',
+        'restore',
+        '--config',
+        config,
+        '--node=a',
+        '--data-dir',
+        dataOf('a'),
+        ...flags,
+        backup,
+      );
+    };
+    const onEngine = (engine: string): string => `system: ${engine}\napplication: ${module}#api\n`;
+    expect((await restore(onEngine('ironrsm'))).stderr).toContain('Pass its module with --system');
+    expect((await restore('system: raft\napplication: kv\n', '--system', module)).stderr).toContain(
+      'application pages 1',
+    );
+    for (const lines of [onEngine('ironrsm'), `system: ${module}\n`])
+      expect((await restore(lines, '--system', module, '--max-memory', '64KiB')).stderr).toContain('does not fit');
+    for (const lines of [onEngine('ironrsm'), ...sized([], [onEngine('raft'), `system: ${module}\n`])]) {
+      expect(await restore(lines, '--system', module)).toMatchObject({ code: 0, stderr: '' });
+      await serve('a');
+      expect([await ask('add 1'), await ask('size')]).toEqual(['ok', '5']);
+      await kill('a');
+    }
+  },
+);

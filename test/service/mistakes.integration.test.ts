@@ -9,25 +9,29 @@ const notify = async (text) => { throw new Error('no mail for ' + text); };
 const mistakes = {
   rejected: (list) => (notify('ann@example.org'), [...list, 1]),
   timeout: (list) => (setTimeout(() => list.push(0), 1), [...list, 2]),
+  exits: (list) => (notify('bob').catch(() => process.exit(1)), list),
   swallowed: (list) => (E.tryCatch(() => list.push(0), String), list),
   dated: (list) => [...list, Date.now()],
 };
 export const api = service({ name: 'list', init: [], requests: {
   add: { args: { how: S.text(16) }, apply: (list, { how }) => [Object.hasOwn(mistakes, how) ? mistakes[how](list) : list, 'ok'] },
-  all: { returns: S.list(S.nat, 9), read: (list) => list },
+  all: { returns: S.list(S.int(0, 2 ** 50), 9), read: (list) => list },
 } });`;
 
-it('a node survives a rejection, a throwing callback, a hidden write and a clock, also in its replay', async () => {
+it('a node survives a rejection, a callback that throws or exits, and a hidden write, and keeps what a clock gave', async () => {
   const { serve, kill, ask, nodes } = await clusterOf('application on ironrsm', 1, '', source);
   await serve('a');
   expect([await ask('add rejected'), await ask('add timeout')]).toEqual(['ok', 'ok']);
+  expect(await ask('add exits')).toBe('ok');
   expect(await ask('add swallowed')).toContain('in place');
-  expect(await ask('add dated')).toContain('add is not deterministic');
+  expect(await ask('add dated')).toBe('ok');
+  const all = await ask('all');
+  expect(all).toMatch(/^\[1,2,\d{13}\]$/);
   await expect.poll(() => nodes.get('a').stderr, patiently).toMatch(/add started asynchronous work.*pages\.mjs/);
   expect(nodes.get('a').stderr).not.toContain('ann@example.org');
   await kill('a');
   await serve('a');
-  expect(await ask('all')).toBe('[1,2]');
+  expect(await ask('all')).toBe(all);
 });
 
 it("the process's own errors still end it, also after a call was terminated", async () => {

@@ -6,9 +6,9 @@ import { E, OrderedMap, PersistentMap, S, service } from '../../src/index.js';
 import { wrapService } from '../../src/operations/builds/wrap-service.js';
 import { reportingWrites } from '../../src/protocol/purity/in-place.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { controlOf } from '../../src/replication/service/control.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
+import { failedTimers } from '../../src/replication/service/timers.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { inheritanceAdvice } from '../../src/services/inherited-invariants.js';
 import { executeMigration } from '../../src/services/migration.js';
@@ -141,8 +141,8 @@ it('a write that is not deterministic enters the history of results, and such a 
 it('a timer that is not deterministic is kept, and the others of its tick fire', () => {
   const after = app.expiry.sweep(app.apply(confirmed, Buffer.from('plan'), 0).state, 10);
   expect(after.state).toEqual([1, 3]);
-  expect(controlOf(app, after, 10).failedTimers()).toEqual([
-    { request: 'note', cause: 'nondeterministic', failures: 1, retryInMs: 60_000 },
+  expect(failedTimers(after.timers)).toMatchObject([
+    { request: { tag: 'note' }, cause: 'nondeterministic', count: 1, dueMs: 60_010 },
   ]);
 });
 

@@ -1,18 +1,24 @@
 /** The decisions about calls that do not return, with a limiter that aborts on an exception. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
-import { firstVerdictMs, Rehearsals } from '../../src/node/rehearsals.js';
-import { requestScreen, requestStackSlots } from '../../src/node/request-screen.js';
+import { firstVerdictMs } from '../../src/node/rehearsals.js';
+import { forgetBytes } from '../../src/protocol/purity/storable.js';
+import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { bytesOfValue } from '../../src/protocol/values/footprint.js';
 import { joinPiece, pieceOf } from '../../src/protocol/values/pieces.js';
 import { abortCauses } from '../../src/refinement/call-limiter.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { controlOf } from '../../src/replication/service/control.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
-import { joined, protocolVersion } from '../../src/replication/shared/requests.js';
+import { screenRequests } from '../../src/replication/service/request-screen.js';
+import { failedTimers } from '../../src/replication/service/timers.js';
+import { joined, reloadsVersion } from '../../src/replication/shared/requests.js';
 import { service } from '../../src/services/service.js';
 import { E } from '../../src/spec/prelude.js';
 import { OutsideRecording } from '../../src/spec/stop-node.js';
+
+// A module or bytes from another file would give each call an extra run.
+beforeEach(() => forgetUserCode());
+beforeEach(() => forgetBytes());
 
 let runs = 0;
 let isHung = false;
@@ -48,7 +54,7 @@ const requests = {
 const v1 = service({ name: 'sum', init, requests });
 const upgradeBy = (migrate) => service({ name: 'sum', init, requests, upgrade: { from: v1, migrate } });
 
-const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) => {
+const nodeOf = ({ api = v1, version = reloadsVersion, cause = 'time' } = {}) => {
   const app = serviceApplication(api);
   const runsAtRenewals: number[] = [];
   const limiter = {
@@ -71,19 +77,32 @@ const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) =>
     nowMs: 0,
     value: app.upgraded(app.initial, version),
     leads: true,
-    delaysRequests: false,
     hasCrashedInLog: false,
   };
   const { deployment } = app.serviceCode();
   deployment.limiter = limiter;
-  const rehearser = new Rehearsals(limiter, () => self.nowMs);
-  const control = () => controlOf(app, self.value, self.nowMs);
+  const failed = () =>
+    failedTimers(self.value.timers).map(({ request, cause, count, dueMs }) => ({
+      request: request.tag,
+      cause,
+      failures: count,
+      retryInMs: dueMs - self.nowMs,
+    }));
   const log = (input) => {
     self.value = app.command(self.value, input, self.nowMs);
   };
-  control().screenTicks(rehearser, log);
-  const rollout = Object.assign(self, { stackSlots: requestStackSlots() });
-  const screen = requestScreen({ service: control, offer: log }, rollout, rehearser);
+  const ports = {
+    me: 'a',
+    limiter,
+    timers: { nowMs: () => self.nowMs },
+    health: () => ({ leader: { address: self.leads ? 'a' : 'b' } }),
+    pass: ({ message }) => log(message),
+    afterStep: (callback) => callback(),
+  };
+  const screen = screenRequests(app.serviceCode(), ports, () => ({
+    app: self.value,
+    applicationMs: self.nowMs,
+  })).admits;
   let seqno = 0;
   const admits = (...lines: string[]) =>
     screen({ tag: 'request', token: 1, seqno: ++seqno, value: joined(lines.map((line) => Buffer.from(line))) });
@@ -99,8 +118,11 @@ const nodeOf = ({ api = v1, version = protocolVersion, cause = 'time' } = {}) =>
     expect(self.value.usedBytes).toBe(bytesOfValue(self.value.state) + bytesOfValue(self.value.timers));
     return true;
   };
-  return Object.assign(self, { app, deployment, runsAtRenewals, control, log, admits, apply, tick });
+  return Object.assign(self, { app, deployment, runsAtRenewals, failed, log, admits, apply, tick });
 };
+
+/** As the log of an earlier release holds it. */
+const switchToVersion2 = { command: 'switch', values: [2, 0] };
 
 const runsOf = (work: () => void): number => {
   const before = runs;
@@ -166,19 +188,19 @@ describe('a timer that is aborted', () => {
 
   it('is kept, listed, and tried again at growing intervals until the data is fixed', () => {
     const node = failed();
-    expect(node.control().failedTimers()).toEqual([{ request: 'add', cause: 'time', failures: 1, retryInMs: 60_000 }]);
+    expect(node.failed()).toEqual([{ request: 'add', cause: 'time', failures: 1, retryInMs: 60_000 }]);
     expect([node.tick(61_003), node.tick(61_004)]).toEqual([false, true]);
-    expect(node.control().failedTimers()).toMatchObject([{ failures: 2, retryInMs: 120_000 }]);
+    expect(node.failed()).toMatchObject([{ failures: 2, retryInMs: 120_000 }]);
     node.apply('divideBy 1');
     node.tick(181_005);
-    expect([node.value.state.sum, node.control().failedTimers(), node.value.overflows]).toEqual([7301, [], []]);
+    expect([node.value.state.sum, node.failed(), node.value.overflows]).toEqual([7301, [], []]);
   });
 
   it('runs at once after a switch', () => {
     const node = failed({ api: upgradeBy((s) => ({ ...s, divisor: 1 })) });
-    node.log(node.control().switchInput());
+    node.log(switchToVersion2);
     node.tick(1003);
-    expect([node.value.state.sum, node.control().failedTimers()]).toEqual([7301, []]);
+    expect([node.value.state.sum, node.failed()]).toEqual([7301, []]);
   });
 
   it.each(['never', 'later 1 1000'])('is no longer listed after %s', (line) => {
@@ -196,7 +218,7 @@ describe('a timer that is aborted', () => {
       after = piece.next;
     }
     copy.nowMs = node.nowMs;
-    expect(copy.control().failedTimers()).toEqual(node.control().failedTimers());
+    expect(copy.failed()).toEqual(node.failed());
   });
 
   it('is found before its request enters the log, if a tick in flight could fire it', () => {
@@ -204,7 +226,7 @@ describe('a timer that is aborted', () => {
     expect([node.admits('later 7301 0'), node.admits('later 7301 0')]).toEqual([false, true]);
     expect(node.apply('later 7301 0')).toBe('ok');
     expect(runsOf(() => (node.value = node.app.expiry.sweep(node.value, 1)))).toBe(0);
-    expect(node.control().failedTimers()).toHaveLength(1);
+    expect(node.failed()).toHaveLength(1);
   });
 
   it('holds up the ticks under the last protocol version, whose replicas would run it', () => {
@@ -225,13 +247,6 @@ it('a timer that reads outside the recording stays out of the log, and stops the
   expect(() => node.tick(31_002)).toThrow(
     new OutsideRecording('a timer has waited 30 s for the switch, because asks for a file'),
   );
-});
-
-it('a migration that is aborted blocks the switch, and is not repeated at each check', () => {
-  const node = nodeOf({ api: upgradeBy((s) => ({ ...s, sum: divided(s.sum, s.divisor) })) });
-  for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
-  const check = () => expect(node.control().switchMistake()).toContain('migrate used more CPU time');
-  expect([runsOf(check) > 0, runsOf(check)]).toEqual([true, 0]);
 });
 
 describe('in the log', () => {
@@ -264,25 +279,20 @@ describe('in the log', () => {
     expect(runsOf(() => expect(node.admits('add 7301')).toBe(true))).toBe(0);
   });
 
-  it('a migration has more time for a larger state, as in its rehearsal', () => {
+  it('a migration has more time for a larger state', () => {
     const node = nodeOf();
     node.value = { ...node.value, usedBytes: 80 * 2 ** 20 };
     node.deployment.limiter.run = ({ scale }) => scale;
     expect(node.app.containment.limits(node.value).run(call('migration'), undefined)).toBe(44);
   });
 
-  it('an aborted migration counts as an attempt, and blocks the next', () => {
+  it('an aborted migration counts as an attempt, and is not repeated', () => {
     const node = nodeOf({ api: upgradeBy((s) => ({ ...s, sum: divided(s.sum, s.divisor) })) });
-    expect(node.control().switchMistake()).toBeUndefined();
-    const input = node.control().switchInput();
+    const input = switchToVersion2;
     for (const line of ['divideBy 1', 'add 7301', 'divideBy 0']) node.apply(line);
     expect(completes(node, 'migration', () => node.app.command(node.value, input, 0))).toBe(false);
     node.value = node.app.containment.skippedCommand(node.value, input);
-    const duplicate = () => {
-      node.log(input);
-      expect(node.control().switchMistake()).toContain('migrate used more CPU time');
-    };
-    expect([runsOf(duplicate), node.control().failedSwitches, node.control().active]).toEqual([0, 1, 1]);
+    expect([runsOf(() => node.log(input)), node.value.failedSwitches, node.value.version]).toEqual([0, 1, 1]);
   });
 
   it('a replay has no limits', () => {

@@ -1,12 +1,11 @@
 /** A durable cluster whose nodes run different releases of one service. */
 import { expect, onTestFailed, vi } from 'vitest';
-import { openClientSocket } from '../../src/client/session-port.js';
-import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';
-import { CodeQuery } from '../../src/operations/builds/guard/exchange.js';
-import { serviceWireName } from '../../src/replication/shared/messages.js';
 import { type Bench, lastJson, type Running, type RunOptions } from '../cli/command-line.js';
 
 export const eventually = <A>(check: () => A | Promise<A>) => vi.waitFor(check, { timeout: 240_000, interval: 100 });
+
+/** Until protocol version 10, each replica runs a service's requests, and the replicas confirm their results. */
+export const beforeEffects = ['--hold-version', '9'];
 
 export const serviceCluster = async (
   bench: Bench,
@@ -14,6 +13,7 @@ export const serviceCluster = async (
   name = 'test',
   ids = 'abc',
   run: RunOptions = {},
+  usualFlags: readonly string[] = [],
 ) => {
   const ports = await bench.ports(ids.length);
   const members = ports.map((port, i) => `  - { id: ${ids[i]}, address: "127.0.0.1:${port}" }\n`).join('');
@@ -30,7 +30,14 @@ export const serviceCluster = async (
   const data = (id: string) => `${bench.folder}/${name}-${id}`;
   const place = (id: string, module: string) => ['--config', config(module), '--node', id, '--data-dir', data(id)];
   const start = (id: string, module: string, ...flags: string[]) => {
-    nodes[id] = bench.startWith(run, ['serve', ...place(id, module), '--trace-dir', bench.folder, ...flags]);
+    nodes[id] = bench.startWith(run, [
+      'serve',
+      ...place(id, module),
+      '--trace-dir',
+      bench.folder,
+      ...usualFlags,
+      ...flags,
+    ]);
     return nodes[id];
   };
   const serve = (some: string, module: string, ...flags: string[]) =>
@@ -56,22 +63,5 @@ export const serviceCluster = async (
     eventually(async () =>
       expect((await rows()).map(({ service }) => service?.active)).toEqual([...ids].map(() => version)),
     );
-  /** The number of switches that the node has executed. */
-  const switches = async (id: string) => {
-    const { right: socket } = await openClientSocket(serviceWireName, bootstrapCodec, { cluster: name });
-    const answer = Promise.withResolvers();
-    const query = new CodeQuery(socket, [`127.0.0.1:${ports[ids.indexOf(id)]}`], 'record', answer.resolve);
-    socket.onAside((source, bytes) => query.receive(source, bytes));
-    const description = await Promise.race([answer.promise, nodes[id].ended]);
-    query.stop();
-    await socket.close();
-    return description?.active?.switches;
-  };
-  /**
-   * Replicas drop their log at a switch, so one that stops before the first needs a copy of the state. The event
-   * `serviceVersion` does not show that switch, because a new cluster runs its first build before it.
-   */
-  const passesFirstSwitch = (some: string) =>
-    Promise.all([...some].map((id) => eventually(async () => expect(await switches(id)).toBeGreaterThan(0))));
-  return { nodes, config, data, place, start, serve, stop, restart, status, rows, leader, reaches, passesFirstSwitch };
+  return { nodes, config, data, place, start, serve, stop, restart, status, rows, leader, reaches };
 };

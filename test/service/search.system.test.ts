@@ -101,7 +101,9 @@ it('a request that does not end stops the search', () => {
 });
 
 it("the suite and the simulator lead with the user's rule", () => {
-  expect(serviceCase(meter, 1, 20_000).run).toThrow(/^the rule "the sum is exact" is broken.*\n {2}requests: add/);
+  expect(serviceCase(definitionOf(meter), 1, 20_000).run).toThrow(
+    /^the rule "the sum is exact" is broken.*\n {2}requests: add/,
+  );
   const broken = new BrokenRule({ code: 'INVARIANT', rule: 'small', evidence: {} });
   expect(violationHeadline(thrown(broken))).toMatch(/^the rule "small"/);
   expect(violationHeadline(thrown(new Error('a step failed', { cause: broken })))).toMatch(/^the rule "small"/);

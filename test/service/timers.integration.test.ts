@@ -10,6 +10,8 @@ import { isCampaign, sized } from '../campaign-size.js';
 import { firstFound, goodRuns, runOf } from '../transformers/runs.js';
 
 const short = { steps: 200, nodes: 3 };
+/** Until protocol version 10, every replica fires the timers itself, at a tick. */
+const reexecuted = { ...short, holdVersion: 9 };
 const jobs = fileURLToPath(new URL('../../examples/jobs/jobs-v2.ts', import.meta.url));
 const system = await ironrsm.simulated(fileURLToPath(new URL('alarms.mjs', import.meta.url)));
 
@@ -31,7 +33,7 @@ it.each(sized([ironrsm], [ironrsm, wormpaxos]))(
   async (engine) => {
     expect(
       Object.keys(
-        await goodRuns(await engine.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(200, 1000) }),
+        await goodRuns(await engine.simulated(jobs), sized(1, 60), sized([], faultNames), { steps: sized(400, 1000) }),
       ),
     ).toEqual(expect.arrayContaining(['timer fired', 'switch to version 2 of the service']));
   },
@@ -50,12 +52,12 @@ it.each([
     withApplication(({ apply }) => ({ apply: (app, line, nowMs) => apply(app, line, nowMs + 1) })),
   ],
 ])('a timer that %s is reported', async (_, faulty) => {
-  expect((await firstFound(faulty, [], short))?.rule).toContain('fires each timer once');
+  expect((await firstFound(faulty, [], reexecuted))?.rule).toContain('once and at the right time');
 });
 
 it('a leader that never ticks is reported', async () => {
   const faulty = withApplication(({ expiry }) => ({ expiry: { ...expiry, isPending: () => false } }));
-  expect(JSON.stringify(await firstFound(faulty, [], short))).toContain('to fire');
+  expect(JSON.stringify(await firstFound(faulty, [], reexecuted))).toContain('to fire');
 });
 
 it('a log whose time outruns real time is reported', async () => {
@@ -91,7 +93,7 @@ it.runIf(isCampaign)('a replica that overlooks the timers of a recovered state i
     };
   });
   // The runs of these seeds have lone timers. Other clients would soon schedule a timer that hides the fault.
-  const run = runOf(4, ['restart'], { ...short, tier: 'light', strengths: { restart: 1 } });
+  const run = runOf(4, ['restart'], { ...reexecuted, tier: 'light', strengths: { restart: 1 } });
   expect((await simulate(system, run)).found).toBeUndefined();
   const waits = async (seed: number): Promise<boolean> =>
     JSON.stringify((await simulate(faulty, { ...run, seed })).found ?? null).includes('to fire');

@@ -1,6 +1,6 @@
 /** Real nodes whose code stores a Buffer, or catches the error of a write to its state in an imported helper. */
 import { expect, it, onTestFinished } from 'vitest';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { clusterOf } from './forms.js';
 
@@ -42,15 +42,18 @@ it.each([['api', 'system: ironrsm\napplication: '], ...campaignOnly(['raft(api)'
   },
 );
 
-it('a node whose build is unchanged does not blame an edit for a WAL that it cannot replay', async () => {
-  const source = `export const api = service({ name: 'marks', init: 0, requests: {
+it.runIf(isCampaign)(
+  'a node whose code is unchanged does not blame an edit for a WAL that it cannot replay',
+  async () => {
+    const source = `export const api = service({ name: 'marks', init: 0, requests: {
   mark: { args: { n: S.nat }, apply: (_, { n }) => [n === 4711 ? process.pid : n, 'ok'] },
 } });`;
-  const { bench, config, dataOf, serve, kill, ask } = await clusterOf('application on ironrsm', 1, '', source);
-  await serve('a');
-  expect([await ask('mark 4711'), await ask('mark 1')]).toEqual(['ok', 'ok']);
-  await kill('a');
-  const { stderr } = await bench.start('serve', '--node', 'a', '--config', config, '--data-dir', dataOf('a')).ended;
-  expect(stderr).toMatch(/"mark.?" depends on something that a restart does not keep.*The build \w+ is unchanged/);
-  expect(stderr).not.toContain('has changed');
-});
+    const { bench, config, dataOf, serve, kill, ask } = await clusterOf('raft', 1, '', source);
+    await serve('a');
+    expect([await ask('mark 4711'), await ask('mark 1')]).toEqual(['ok', 'ok']);
+    await kill('a');
+    const { stderr } = await bench.start('serve', '--node', 'a', '--config', config, '--data-dir', dataOf('a')).ended;
+    expect(stderr).toMatch(/"mark.?" depends on something that a restart does not keep.*The code is unchanged/);
+    expect(stderr).not.toContain('has changed');
+  },
+);

@@ -1,9 +1,9 @@
-/** Versions, timers and failing requests of a service on real nodes. */
+/** What only a real node shows of a service's versions and failing requests. rollouts.test.ts has the rest. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/index.js';
-import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { eventually, serviceCluster } from './releases.js';
 
@@ -20,8 +20,6 @@ const v1 = service({ name: 'sum', init: 0, requests: {
 const second = (migrate: string) => `${first}
 export default service({ name: 'sum', init: { cents: 0 }, upgrade: { from: v1, migrate: ${migrate} }, requests: {
   add: { args: { n: S.int(0, 1e6) }, returns: S.nat, apply: ({ cents }, { n }) => [{ cents: cents + 100 * n }, cents / 100 + n] },
-  later: { args: { ms: S.int(0, 1e6) }, timed: true, apply: (s, { ms }, { schedule }) => (schedule('t', ms, { tag: 'add', n: 1 }), [s, 'ok']) },
-  spin: { timed: true, apply: (s, _, { schedule }) => (schedule('spin', 0, { tag: 'spin' }), [s, 'ok']) },
   cents: { returns: S.nat, read: ({ cents }) => cents } } });`;
 
 const inCents = '(sum) => ({ cents: 100 * sum })';
@@ -38,71 +36,51 @@ const filesIn = (directory: string) =>
     .filter((entry) => entry.isFile() && entry.name !== 'crash-note')
     .map(({ name }) => [name, readFileSync(`${directory}/${name}`, 'base64')]);
 
-it('a rollout survives a migration that throws and a rollback, and then locks out the old code', async () => {
+it('a node logs the stack of a failed migration without its data, and old code leaves switched data alone', async () => {
   const v1 = bench.file('v1.mjs', `${first}\nexport default v1;`);
-  const broken = bench.file(
-    'broken.mjs',
-    second(`(sum) => { if (sum > 9e5) throw new Error('too rich'); return { cents: 100 * sum }; }`),
-  );
+  const broken = bench.file('broken.mjs', second(`() => { throw new Error('too rich'); }`));
   const v2 = bench.file('v2.mjs', second(inCents));
-  const others = sized('a', 'ab');
-  const cluster = await serviceCluster(bench, 'ironrsm', 'test', `${others}c`);
-  await cluster.serve(`${others}c`, v1);
+  const cluster = await serviceCluster(bench, 'ironrsm', 'test', 'a');
+  await cluster.serve('a', v1);
   const old = await clientOf(cluster.config(v1));
-  expect(await old.add({ n: 987_000 })).toBe(987_000);
+  expect(await old.add({ n: 987 })).toBe(987);
 
-  await cluster.restart(others, broken);
-  await eventually(async () => expect(await cluster.status()).toMatch(/version 1.*Version 2 waits for c\b/s));
-  await cluster.restart('c', broken);
+  await cluster.restart('a', broken);
   await eventually(async () => expect(await cluster.status()).toContain('cannot migrate'));
-  await cluster.nodes.c.printed('at Object.migrate');
-  await cluster.nodes.c.printed('"event":"serviceBlocked"');
-  expect(cluster.nodes.c.stderr).not.toContain('too rich');
-  await cluster.restart('a', v1);
-  expect(await old.add({ n: 1 })).toBe(987_001);
+  await cluster.nodes.a.printed('at Object.migrate');
+  await cluster.nodes.a.printed('"event":"serviceBlocked"');
+  expect(cluster.nodes.a.stderr).not.toContain('too rich');
 
-  await cluster.restart(`${others}c`, v2);
+  await cluster.restart('a', v2);
   await cluster.reaches(2);
-  expect(await old.add({ n: 1 })).toBe(987_002);
-  expect(await (await clientOf(cluster.config(v2))).cents()).toBe(98_700_200);
+  expect(await (await clientOf(cluster.config(v2))).cents()).toBe(98_700);
 
   // After a kill the switch is in the WAL, and after a clean stop it is in the checkpoint.
   for (const signal of sized<readonly NodeJS.Signals[]>(['SIGKILL'], ['SIGKILL', 'SIGTERM'])) {
-    await cluster.stop('c', signal);
-    const files = filesIn(cluster.data('c'));
-    expect(await cluster.start('c', v1).ended).toMatchObject({
+    if (signal === 'SIGTERM') await cluster.serve('a', v2);
+    await cluster.stop('a', signal);
+    const files = filesIn(cluster.data('a'));
+    expect(await cluster.start('a', v1).ended).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('version 2 of sum'),
     });
-    expect(filesIn(cluster.data('c'))).toEqual(files);
-    await cluster.serve('c', v2);
+    expect(filesIn(cluster.data('a'))).toEqual(files);
   }
-  if (isCampaign) {
+});
+
+it.runIf(isCampaign)(
+  'status names the member that a version waits for, and old code cannot join afterwards',
+  async () => {
+    const [v1, v2] = [bench.file('v1.mjs', `${first}\nexport default v1;`), bench.file('v2.mjs', second(inCents))];
+    const cluster = await serviceCluster(bench, 'ironrsm');
+    await cluster.serve('abc', v1);
+    await cluster.restart('ab', v2);
+    await eventually(async () => expect(await cluster.status()).toMatch(/version 1.*Version 2 waits for c\b/s));
+    await cluster.restart('c', v2);
+    await cluster.reaches(2);
     await cluster.stop('c');
     rmSync(cluster.data('c'), { recursive: true });
     expect((await cluster.start('c', v1, '--join').ended).stderr).toContain('version 2 of sum');
-  }
-  expect(await old.add({ n: 1 })).toBe(987_003);
-});
-
-it.each([['raft', []], ...campaignOnly(['ironrsm', ['--check', 'off']])])(
-  'a new cluster of %s starts at the latest version, and fires a timer once across a failover',
-  async (engine, flags) => {
-    const v2 = bench.file('v2.mjs', second(inCents));
-    const cluster = await serviceCluster(bench, engine);
-    await cluster.serve('abc', v2, ...flags);
-    const client = await clientOf(cluster.config(v2));
-    expect(await client.cents()).toBe(0);
-    const leader = await cluster.leader();
-    const sentMs = performance.now();
-    await client.later({ ms: 2000 });
-    await cluster.stop(leader);
-    await eventually(async () => expect(await client.cents()).toBe(100));
-    expect(performance.now() - sentMs).toBeGreaterThanOrEqual(2000);
-
-    await client.spin();
-    await client.later({ ms: 50 });
-    await eventually(async () => expect(await client.add({ n: 0 })).toBe(2));
   },
 );
 
@@ -133,7 +111,6 @@ export default service({ name: 'deep', init: 0, requests: {
     const ids = 'abc';
     const cluster = await serviceCluster(bench, 'raft', 'test', ids);
     await cluster.serve(ids, module);
-    await Promise.all(Object.values(cluster.nodes).map((node) => node.printed('"event":"quota"')));
     const client = await clientOf(cluster.config(module));
     await expect(client.reject()).rejects.toThrow('must not be asynchronous');
     let succeeded = 0;

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
 import { watchedIn } from '../../src/replication/watched.js';
 
 const key = S.text(8);

@@ -6,7 +6,7 @@ import { simulate } from '../../src/checks/simulator/simulator.js';
 import { WatchClient } from '../../src/services/watch/watch-client.js';
 import { ironrsm } from '../../systems/ironrsm/system.js';
 import { isCampaign } from '../campaign-size.js';
-import { goodRuns, runOf } from '../transformers/runs.js';
+import { firstReaching, goodRuns } from '../transformers/runs.js';
 
 const gauge = fileURLToPath(new URL('./gauge.ts', import.meta.url));
 
@@ -14,11 +14,9 @@ afterEach(() => vi.restoreAllMocks());
 
 it('a run passes with watchers, and fails if they miss their notifications', async () => {
   const system = await ironrsm.simulated(gauge);
-  // This seed has watchers, and checks liveness.
-  const run = runOf(7, ['loss'], { tier: 'light', steps: 150, nodes: 3, systemOptions: { changes: false } });
-  const { found, reached } = await simulate(system, run);
-  expect(found).toBeUndefined();
-  expect(reached['watcher woken']).toBeGreaterThan(0);
+  // Every third light run checks liveness.
+  const options = { tier: 'light', steps: 150, nodes: 3, systemOptions: { changes: false } } as const;
+  const run = await firstReaching(system, 'watcher woken', ['loss'], options, 3);
   vi.spyOn(WatchClient.prototype, 'receive').mockReturnValue();
   vi.spyOn(WatchClient.prototype, 'renew').mockReturnValue();
   expect((await simulate(system, run)).found).toMatchObject({ rule: 'a watcher is notified of a new result' });

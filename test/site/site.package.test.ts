@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { Bench, type Ended } from '../cli/command-line.js';
-import { addressOf, axeViolations, chromiumPath, Pages } from '../web/browser.js';
+import { addressOf, axeViolations, chromiumPath, Pages, patiently } from '../web/browser.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const program = join(root, 'site/main.ts');
@@ -119,6 +119,32 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
     await page.waitForURL((url) => !url.pathname.endsWith('/docs/index.html'));
     expect(await page.locator('main').textContent()).toContain('OVER_BUDGET');
     expect(await overflow()).toBe(0);
-    expect(await pages.closePages()).toEqual([]);
+
+    await page.goto(`${address}docs/services.html`);
+    const outline = page.getByRole('navigation', { name: 'On this page' });
+    await page.getByRole('button', { name: 'Contents' }).click();
+    expect(await axeViolations(page)).toEqual([]);
+    await outline.getByRole('link', { name: 'Time and timers' }).click();
+    await page.waitForURL('**#time-and-timers');
+    expect([await outline.isVisible(), await overflow()]).toEqual([false, 0]);
+
+    await page.getByRole('button', { name: 'Search' }).click();
+    for (const [query, path] of [
+      ['rotate a password', 'guides/change-credentials'],
+      ['how to back up a cluster', 'guides/backup-and-restore'],
+      ['timer guarantees', 'services'],
+    ] as const) {
+      await page.locator('dialog input').fill(query);
+      await expect
+        .poll(() => page.locator('dialog a').first().getAttribute('href'), patiently)
+        .toContain(`docs/${path}.html`);
+    }
+    expect(pages.takeProblems()).toEqual([]);
+
+    expect((await page.goto(`${address}docs/no/such-page.html`))?.status()).toBe(404);
+    await page.getByRole('link', { name: 'Open the index' }).click();
+    await page.waitForURL('**/docs/index.html');
+    // The browser itself logs the status.
+    expect((await pages.closePages()).filter((problem) => !problem.includes('404'))).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { DurableNode, type DurableParts } from '../../src/node/storage/durable-n
 import { NodeStore } from '../../src/node/storage/node-store.js';
 import { currentReplay } from '../../src/node/storage/replay.js';
 import { Random } from '../../src/platform/random.js';
-import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
+import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 import { sized } from '../campaign-size.js';
 
 const right = <A>(result: E.Either<unknown, A>): A => {

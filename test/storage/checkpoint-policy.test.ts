@@ -46,3 +46,16 @@ test('a checkpoint outpaces overwrites even if the disk has room', () => {
     4,
   );
 });
+
+test.each([16, 32, 200, 5000])('on a volume of %i MiB, a checkpoint is due while it still fits', (roomMiB) => {
+  const roomBytes = roomMiB * mib;
+  for (const share of [0, 0.1, 0.2, 0.3]) {
+    const since = { stateBytes: share * roomBytes, recordBytes: 0, checkpointMs: 0, workMs: 0, roomBytes };
+    while (!isCheckpointDue(since, Infinity)) since.recordBytes += 16 * 1024;
+    const nextBytes = since.stateBytes + (8 / 3) * since.recordBytes;
+    expect(since.stateBytes + since.recordBytes + nextBytes + nextBytes / checkpointPace(since)).toBeLessThan(
+      roomBytes,
+    );
+    expect(mayAwaitTransfer({ ...since, recordBytes: roomBytes / 2 }, recordBytesDefault)).toBe(false);
+  }
+});

@@ -1,4 +1,4 @@
-/** Without the package koffi, a data directory is still locked, or the node refuses it. */
+/** A data directory is locked, or the node refuses it. */
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { DirectoryLock } from '../../src/node/storage/directory-lock.js';
@@ -10,21 +10,14 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-const missing = (): never => {
-  throw new Error('koffi is not installed');
-};
-
-it('a lock without koffi and a lock with it exclude each other', () => {
-  for (const [first, second] of [
-    [new DirectoryLock(missing), new DirectoryLock()],
-    [new DirectoryLock(), new DirectoryLock(missing)],
-    [new DirectoryLock(missing), new DirectoryLock(missing)],
-  ] as const) {
-    const outcomes = [first.take(bench.folder), second.take(bench.folder)];
-    first.release();
-    second.release();
-    expect(outcomes).toEqual(['taken', 'held']);
-  }
+it('a lock excludes another until it is released', () => {
+  const [first, second] = [new DirectoryLock(), new DirectoryLock()];
+  const outcomes = [first.take(bench.folder), second.take(bench.folder)];
+  first.release();
+  second.release();
+  outcomes.push(second.take(bench.folder));
+  second.release();
+  expect(outcomes).toEqual(['taken', 'held', 'taken']);
 });
 
 it('a node that cannot lock starts only with --accept-unlocked', async () => {
@@ -36,7 +29,7 @@ it('a node that cannot lock starts only with --accept-unlocked', async () => {
   );
   const place = ['--data-dir', join(bench.folder, 'a'), '--trace-dir', bench.folder];
   const words = ['serve', '--config', await bench.cluster(1), '--node', 'a', ...place];
-  const bare = { execArgv: ['--require', hook], env: { PATH: bench.folder } };
+  const bare = { execArgv: ['--require', hook] };
   const refused = { code: 2, stderr: expect.stringMatching(/cannot be locked.*--accept-unlocked/) };
   expect(await bench.startWith(bare, words).ended).toMatchObject(refused);
   const node = bench.startWith(bare, [...words, '--accept-unlocked']);

@@ -7,7 +7,7 @@ import { NodeStore } from '../../src/node/storage/node-store.js';
 import { currentReplay } from '../../src/node/storage/replay.js';
 import { noteWalExtent } from '../../src/node/storage/wal-extent.js';
 import { Random } from '../../src/platform/random.js';
-import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
+import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 
 type Kept = DurableNode<HostTypes>;
 type Changes = Partial<DurableParts<HostTypes>>;

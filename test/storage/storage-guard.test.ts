@@ -7,7 +7,7 @@ import type { DurableParts } from '../../src/node/storage/durable-node.js';
 import { readMarks } from '../../src/node/storage/mark-file.js';
 import { messageOf, type StorageProblem } from '../../src/node/storage/storage-problem.js';
 import { Random } from '../../src/platform/random.js';
-import { ironrsmDefinition } from '../../systems/ironrsm/index.js';
+import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 
 const definition = ironrsmDefinition as unknown as SystemDefinition<HostTypes>;
 const nodes = ['a', 'b', 'c'].map((id, i) => ({ id, address: endPoint(`10.0.0.${i + 1}:1`) }));

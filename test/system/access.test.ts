@@ -1,9 +1,13 @@
 /** Revocation of keys on a simulated network, and the aliases of administrators. */
-import { expect, test } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import type { KeyRing } from '../../src/network/encryption/key-ring.js';
 import { MemberKeys, removalGraceMs } from '../../src/network/encryption/member-keys.js';
 import { aliasTable } from '../../src/operations/admin/access/alias-table.js';
 import { RemovalWatch } from '../../src/operations/admin/access/removal-watch.js';
+import { removedNodesFile } from '../../src/operations/admin/access/removed-nodes-file.js';
 import { maySeeUserData } from '../../src/operations/admin/reports/report-server.js';
 import type { NodeHealth } from '../../src/refinement/health.js';
 import { administratorAliases } from '../../src/spec/administrator-aliases.js';
@@ -86,6 +90,7 @@ test.each([
       new RemovalWatch({
         me,
         founders: [a, b, c],
+        listed: () => [a, b, c],
         keys,
         health: () => ({ ...health, owed: 0, figures: {} }),
         nowMs: () => 0,
@@ -100,6 +105,59 @@ test.each([
   expect(acceptsAtC(keys, c)).toBe(false);
   for (let i = 0; i < 2; i++) watches.get(a)?.look();
   expect(acceptsAtC(keys, c)).toBe(isAccepted);
+});
+
+/** Node a is one group, and b another. The node c has joined the group of b at some time. */
+const twoGroups = () => {
+  const watches = new Map<EndPoint, RemovalWatch>();
+  const start = (me: EndPoint, health: Partial<NodeHealth>, directory?: string) => {
+    const keys = new MemberKeys(ringWith(c));
+    const watch = new RemovalWatch({
+      me,
+      founders: [a, b],
+      listed: () => [a, b, c],
+      keys,
+      health: () => ({ members: [me], removed: [], clusterNodes: [a, b], ...health, owed: 0, figures: {} }),
+      nowMs: () => 0,
+      send: (to, message) => watches.get(to)?.receive(me, message),
+    });
+    watches.set(me, watch);
+    if (directory !== undefined) watch.keepIn(removedNodesFile(directory));
+    watch.look();
+    return { watch, acceptsC: () => acceptsAtC(keys, c) };
+  };
+  return start;
+};
+
+test('the key of a node that another group has removed stays revoked after a restart, until it is added again', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-removed-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const start = twoGroups();
+  const health = { clusterNodes: [a, b, c] };
+  const { watch } = start(a, health, directory);
+  health.clusterNodes = [a, b];
+  watch.look();
+  expect(start(a, {}, directory).acceptsC()).toBe(false);
+  expect(start(a, { clusterNodes: [a, b, c] }, directory).acceptsC()).toBe(true);
+  expect(removedNodesFile(directory).recall()).toEqual([]);
+});
+
+test.each([
+  [[c], false],
+  [[], true],
+])('a node that has missed the removals %j asks the other group, and accepts c: %s', (removed, isAccepted) => {
+  const start = twoGroups();
+  start(b, { removed });
+  expect(start(a, {}).acceptsC()).toBe(isAccepted);
+});
+
+test('no report revokes the key of a member, and a node that is no member revokes nothing', () => {
+  const start = twoGroups();
+  const withMember = start(a, { clusterNodes: [a, b, c] });
+  withMember.watch.receive(b, { tag: 'removed', node: c });
+  const withOutsider = start(a, {});
+  withOutsider.watch.receive(c, { tag: 'removed', node: c });
+  expect([withMember.acceptsC(), withOutsider.acceptsC()]).toEqual([true, true]);
 });
 
 test('each added administrator has its own alias, and removed ones and forged aliases are blocked', () => {

@@ -16,11 +16,10 @@ interface Faults {
   readonly loses?: (message: CopyMessage) => boolean;
   /** The pauses in which the first node takes a step. */
   readonly brokenPauses?: number;
-  readonly isOld?: boolean;
 }
 
 /** Before each message, a client writes a counter to the two nodes in turn, until it meets a paused one. */
-const cluster = ({ loses = () => false, brokenPauses = 0, isOld = false }: Faults) => {
+const cluster = ({ loses = () => false, brokenPauses = 0 }: Faults) => {
   const root = mkdtempSync(join(tmpdir(), 'ironkeel-cut-'));
   const paused = [false, false];
   let writes = 0;
@@ -40,7 +39,7 @@ const cluster = ({ loses = () => false, brokenPauses = 0, isOld = false }: Fault
       sendAside: (_: unknown, bytes: Uint8Array) => receive(address, bytes),
       keyHeardFrom: () => undefined,
     };
-    const node = isOld ? undefined : { pause, log: () => undefined, isBusy: () => false };
+    const node = { pause, log: () => undefined, isBusy: () => false };
     return new CopyServer(transport, () => ({ nodes: [] }), join(root, `${i}`), node);
   });
   const socket = {
@@ -107,9 +106,7 @@ it('a cut leaves out a dead node, and no node pauses for it', async () => {
   expect([[...cut.tokens.keys()], [...cut.failures.keys()], pauses()]).toEqual([[addresses[0]], [addresses[1]], 1]);
 });
 
-it.each<[string, Faults]>([
-  ['of nodes that cannot pause', { isOld: true }],
-  ['if a node never stays paused', { brokenPauses: Infinity }],
-])('there is no cut %s', async (_, faults) => {
+it('there is no cut if a node never stays paused', async () => {
+  const faults = { brokenPauses: Infinity };
   expect(await cluster(faults).cut.make(addresses, false)).toEqual(E.left(expect.stringContaining('--accept-skew')));
 });

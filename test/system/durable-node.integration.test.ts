@@ -4,9 +4,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterConfig } from '../../src/operations/config/cluster-file.js';
 import { type ServedNode, serveNode, type TakenPart } from '../../src/operations/real-node/serve.js';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { CounterClient, ironrsmDefinition, parameterTable, RsmClient } from '../../systems/ironrsm/index.js';
+import { RsmClient } from '../../systems/ironrsm/index.js';
+import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
+import { parameterTable } from '../../systems/ironrsm/shared/configuration.js';
 import { Bench } from '../cli/command-line.js';
 
 let bench: Bench;
@@ -114,6 +117,7 @@ describe('a durable node that stopped', () => {
     expect(readdirSync(dataDir).sort()).toEqual([
       'a.4.000001.journal',
       'clock.json',
+      'disk-reserve',
       'high-water',
       'node.json',
       'peer-marks',

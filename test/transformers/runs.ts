@@ -37,6 +37,19 @@ export const goodRuns = async <T extends SystemTypes>(
   return sums;
 };
 
+/** The first of up to 40 runs that reaches `goal`. Those before it must pass too. */
+export const firstReaching = async <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  goal: string,
+  faults: readonly FaultName[],
+  more: Partial<RunOptions> = {},
+  stride = 1,
+): Promise<RunOptions> => {
+  for (let seed = 1; seed <= 40 * stride; seed += stride)
+    if ((await goodRuns(system, [seed], faults, more))[goal] > 0) return runOf(seed, faults, more);
+  throw new Error(`no run has reached "${goal}"`);
+};
+
 /** The first violation in up to 20 runs. */
 export const firstFound = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,

@@ -20,18 +20,19 @@ import { firstPlace, stateFile } from '../../src/node/storage/wal-recovery.js';
 import { readSnapshotsAt } from '../../src/operations/backup/backup-directory.js';
 import type { SnapshotFile } from '../../src/operations/backup/snapshot-file.js';
 import { readSnapshotFile } from '../../src/operations/backup/snapshots.js';
+import { CounterClient } from '../../src/replication/client/client.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
-import { CounterClient, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { sized } from '../campaign-size.js';
 import { expectedOf, inCi, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 import { RecoveredCluster } from './recovered-cluster.js';
 
 const clusters = rowsOf(({ clusters }) => clusters);
-/** CI recovers every data directory, and starts nodes on these. */
+/** CI recovers every data directory, and restores the snapshots of these. */
 const started = sized(inCi(clusters), clusters);
-/** Of the fixtures before 0.6.0, CI serves from those that a kill left, whose write-ahead logs are longer. */
+/** CI serves from the oldest fixtures, from one with monitors, and from those since 0.9.0. */
 const served = sized(
-  started.filter(({ release, name }) => !/^0\.[2-5]\./.test(release) || name.endsWith('killed')),
+  started.filter(({ release }) => release === '0.7.0-monitors' || !/^0\.[2-8]\./.test(release)),
   started,
 );
 const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null };

@@ -7,11 +7,9 @@ import { Load, mistakeIn } from '../../bench/restarts/load.js';
 import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { packageRoot } from '../../src/platform/package-root.js';
 import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
-import { KvStoreClient } from '../../systems/ironkv/index.js';
-import { campaignOnly, isCampaign } from '../campaign-size.js';
-import { must } from './fixtures.js';
+import { isCampaign } from '../campaign-size.js';
 
-it.skipIf(whyNoBuild(lastRelease) !== undefined)(
+it.runIf(isCampaign).skipIf(whyNoBuild(lastRelease) !== undefined)(
   'loses no write if the leader is killed before the switch, and after it with a stalled disk',
   async () => {
     const { bin } = earlierBuild(lastRelease);
@@ -48,7 +46,7 @@ it.skipIf(whyNoBuild(lastRelease) !== undefined)(
       for (const id of ['r2', 'r3']) await replace(id, { bin: undefined, holdVersion: undefined });
     }
     await replace('r1', { bin: undefined, holdVersion: undefined });
-    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([9, 9, 9]);
+    await expect.poll(() => cluster.nodes.map(({ id }) => logged(id, 'versionActive')?.version)).toEqual([10, 10, 10]);
     await load.answers(20);
 
     const stall = join(cluster.dataDirOf(cluster.node('r1')) as string, 'stall');
@@ -63,31 +61,23 @@ it.skipIf(whyNoBuild(lastRelease) !== undefined)(
     await load.close();
     expect([load.failures, mistakeIn(load.answered)]).toEqual([[], undefined]);
     await cluster.node('r1').end('SIGTERM');
-    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 9/);
+    await expect(cluster.restart(cluster.node('r1'), { bin, holdVersion: undefined })).rejects.toThrow(/version 10/);
   },
 );
 
-const groups = ['g1', 'g1', 'g1'];
-
-// In CI, rolling.integration.test.ts upgrades a group.
-it
-  .skipIf(whyNoBuild(lastRelease) !== undefined)
-  .each(campaignOnly(['raft', 9, { application: 'counter' }], ['ironkv-replicated', 6, { groups }]))(
-  '%s rolls back while its version is held, and loses no write with an early append',
-  async (system, version, more) => {
+it.runIf(isCampaign && whyNoBuild(lastRelease) === undefined)(
+  'Raft rolls back while its version is held, and loses no write with an early append',
+  async () => {
+    const version = 10;
     const { bin } = earlierBuild(lastRelease);
     const cluster = await ProcessCluster.start({
-      ...{ name: 'early', nodes: 3, system, check: 'inline', durable: true, bin, ...more },
+      ...{ name: 'early', nodes: 3, system: 'raft', application: 'counter', check: 'inline', durable: true, bin },
       within: `${packageRoot}/.ironkeel`,
       execArgv: ['--require', fileURLToPath(new URL('slow-syncs.cjs', import.meta.url))],
     });
     onTestFinished(async () => void (await cluster.stop()));
     const load = new Load(300_000);
-    if (system === 'raft') await load.open(cluster.name, cluster.replicas);
-    else {
-      const store = must(await KvStoreClient.open({ cluster: cluster.name, groups: { g1: cluster.replicas } }));
-      load.drive(store, () => store.increment(Buffer.from('counter'), 1, { timeoutMs: 300_000 }), 32);
-    }
+    await load.open(cluster.name, cluster.replicas);
     load.goOn(200);
     const logged = (id: string, event: string) =>
       cluster

@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { awaitKeyVersions, noticesSameValue } from '../../bench/upgrade/watch-probe.js';
 import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
+import { isCampaign } from '../campaign-size.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
 
 describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
@@ -33,7 +34,7 @@ describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
     expect(await awaitKeyVersions(again.respPort ?? 0)).toBe(true);
   });
 
-  it('keeps versions across a crash, and issues none of them again', async () => {
+  it.runIf(isCampaign)('keeps versions across a crash, and issues none of them again', async () => {
     // A gateway that loses its quorum closes its connections, so IronRSM needs a third replica.
     const cluster = await started({ nodes: system === 'ironrsm' ? 3 : 2, durable: true });
     const [owner, gateway] = cluster.nodes as readonly [NodeProcess, NodeProcess];

@@ -7,6 +7,7 @@ import { releases } from '../../bench/upgrade/earlier-build.js';
 import { commandsOf, programsOf, type Reply, repliesFile } from '../../bench/upgrade/user-program.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
+import { beforeEffects } from '../service/releases.js';
 import { jsonIn } from './fixtures.js';
 
 let bench: Bench;
@@ -27,23 +28,30 @@ const leftToCampaigns = [
   'service-on-raft',
   'field-types-on-raft',
   'kept-requests',
+  'application-logs-an-id',
+  'ignored-write-on-raft',
+  'confirmed-on-raft',
+  'recorded-on-wormpaxos',
 ];
 
 /** This program needs an upgrade step of the changelog. */
 const catching = programs.find(({ name }) => name === 'service-catches-a-write');
 
+/** This program expects a request with a random result to fail, which it does only while every replica runs it. */
+const flagsOf = (name: string): readonly string[] => (name === 'failing-request' ? beforeEffects : []);
+
 const rows = programs
   .filter((one) => one !== catching)
   .flatMap((one) => (leftToCampaigns.includes(one.name) ? campaignOnly(one) : [one]));
 
-it.each(rows)('$name replies as under $release, also after another kill', async ({ source, release }) => {
+it.each(rows)('$name replies as under $release, also after another kill', async ({ name, source, release }) => {
   unpack(source, bench.folder);
   const commands = commandsOf(bench.folder);
   const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));
   // CI repeats the kill only for the latest two releases.
   const isRecent = Object.keys(releases).slice(-2).includes(release);
   for (const expected of restarts.slice(0, sized(isRecent ? 2 : 1, Infinity))) {
-    const nodes = commands.nodes.map((args) => bench.start(...args));
+    const nodes = commands.nodes.map((args) => bench.start(...args, ...flagsOf(name)));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     const replies: Reply[] = [];
     for (const args of commands.requests) replies.push(await bench.run(...args));

@@ -13,8 +13,8 @@ import { tcpPorts } from '../etcd/processes.js';
 const patiently = { timeout: 120_000, interval: 100 };
 const moving = { administrators: 1, parameters: { delegateKeysMax: 8 } };
 /** The last release's protocol version of IronRSM and Raft. */
-const releasedVersion = 8;
-const releasedOfIronkv = 5;
+const releasedVersion = 9;
+const releasedOfIronkv = 6;
 
 const systems = [
   { name: 'IronRSM', settings: { system: 'ironrsm', application: 'kv', nodes: 3 }, holdVersion: releasedVersion },

@@ -5,7 +5,7 @@ import { rollingUpgrade, upgradedSystems } from '../../bench/upgrade/rolling-upg
 import { campaignOnly } from '../campaign-size.js';
 
 /** CI leaves out Raft, which the groups of IronKV run too. */
-const upgrades = [...upgradedSystems.filter((system) => system !== 'raft'), ...campaignOnly('raft' as const)];
+const upgrades = upgradedSystems.flatMap((system) => (system === 'ironrsm' ? [system] : campaignOnly(system)));
 
 export const itUpgrades = (operations: number, inFlight: number): void =>
   it.for(upgrades)(

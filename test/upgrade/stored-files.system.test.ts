@@ -3,20 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
+import { findJournals } from '../../src/checks/audit/index.js';
+import { readHistory } from '../../src/checks/linearizability/index.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
 import { loadCluster } from '../../src/cluster/registry/cluster-config.js';
 import { systemNamed } from '../../src/cluster/registry/systems.js';
 import { decoderFor } from '../../src/define/earlier-files.js';
-import {
-  codecOf,
-  E,
-  exportLines,
-  findJournals,
-  inspectFile,
-  readHistory,
-  readKeyFile,
-  toPlain,
-} from '../../src/index.js';
+import { codecOf, E, exportLines, inspectFile, readKeyFile, toPlain } from '../../src/index.js';
 import type { Codec } from '../../src/network/codec/codec.js';
 import { clusterIdOf, readFrame } from '../../src/network/frame.js';
 import { bootstrapCodec } from '../../src/node/bootstrap/messages.js';

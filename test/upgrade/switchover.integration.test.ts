@@ -199,7 +199,7 @@ describe('a member that is rolled back to a copy of its data directory from befo
 });
 
 describe('a node that was killed under version 1', () => {
-  it('starts under a version that refuses its steps, and its snapshots are migrated', async () => {
+  it.runIf(isCampaign)('starts under a version that refuses its steps, and its snapshots are migrated', async () => {
     await clusterOf(2);
     const [a, b] = await Promise.all([ready(start('v1', 'a')), ready(start('v1', 'b'))]);
     expect([await add(), await add()]).toEqual([1, 2]);

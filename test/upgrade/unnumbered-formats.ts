@@ -10,7 +10,6 @@ import { entryBytes } from '../../src/key-value/quota.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { encodeRelayMessage } from '../../src/network/relay/relay-messages.js';
 import { MemoryQuota } from '../../src/node/memory-quota.js';
-import { ServiceRollout } from '../../src/node/service-rollout.js';
 import { refusedFile } from '../../src/node/storage/set-aside.js';
 import { pageBytes } from '../../src/operations/admin/reports/report-messages.js';
 import { formerNameSettings, formerNamesFile, writeFormerNames } from '../../src/operations/backup/former-names.js';
@@ -19,8 +18,8 @@ import { readKeyFile } from '../../src/operations/config/key-file.js';
 import { writeIncarnation } from '../../src/operations/real-node/incarnation-file.js';
 import { bytesOfValue } from '../../src/protocol/values/footprint.js';
 import { adoptionCauses, resumed, storedOf, toAdopt, unstarted } from '../../src/refinement/monitor/history.js';
-import { serviceApplication } from '../../src/replication/service/application.js';
-import { controlOf } from '../../src/replication/service/control.js';
+import { serviceApplication } from '../../src/replication/effects/application.js';
+import { Peers } from '../../src/replication/effects/peers.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
 import { encodeWatchMessage, replyDigest } from '../../src/services/watch/messages.js';
 import { endPoint } from '../../src/spec/endpoint.js';
@@ -101,19 +100,9 @@ const quotas = () => ({
 
 const announcement = (): string => {
   const sent: Uint8Array[] = [];
-  const app = serviceApplication(first);
-  const rollout = new ServiceRollout({
-    me: a,
-    birth: 5,
-    run: 6,
-    stackSlots: 7,
-    service: () => controlOf(app, app.upgraded(app.initial, 4), 0),
-    acceptsInputs: () => true,
-    health: () => cluster,
-    send: (_target, message) => sent.push(message),
-    offer: () => undefined,
-  });
-  for (let tick = 0; tick < 10; tick++) rollout.tick();
+  const limiter = { lastCrash: { call: { key: 'key', name: 'name' }, cause: 'memory' } };
+  const ports = { me: a, birth: 5, build: { id: 6 }, limiter, sendAside: (_target, message) => sent.push(message) };
+  new Peers(ports, () => undefined).tick([b], true);
   return hex(sent[0]);
 };
 
@@ -133,7 +122,7 @@ const codeAnswers = (): string => {
 const encoded = (encode, messages): string => messages.map((one) => `${one.tag} ${hex(encode(one))}`).join('\n');
 
 const controlMessages = () => ({
-  rollout: announcement(),
+  evaluator: announcement(),
   code: codeAnswers(),
   watch: encoded(encodeWatchMessage, [
     { tag: 'subscribe', id: 1, part: 2, parts: 3, bytes },

@@ -1,9 +1,7 @@
-/** Release 0.8.0 reads WAL versions up to 7, and would replay a user's steps under other rules. */
+/** A build that reads WAL versions up to 7 would replay a user's steps under other rules. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { systemDisk } from '../../src/host/disk.js';
-import { durableBlocks } from '../../src/host/journal/durable-marks.js';
 import { Bench } from '../cli/command-line.js';
 
 const source = `import { actionsOf, defineSystem, protocolOf, S, service } from 'ironkeel';
@@ -16,7 +14,7 @@ const protocol = protocolOf('notes', (_, me) => ({ me, notes: {} }), {
 });
 export default defineSystem({ nodes: [1, 1], api, protocol, schema: api.messages, fixed: ['me'] });`;
 
-it("a user's protocol needs WAL version 8, unless its node has stopped cleanly with a state that 0.8.0 reads", async () => {
+it("a user's protocol needs WAL version 8", async () => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
   const config = await bench.cluster(1, `system: ${bench.file('notes.mjs', source)}\n`);
@@ -31,9 +29,4 @@ it("a user's protocol needs WAL version 8, unless its node has stopped cleanly w
     return files.map((name) => readFileSync(join(directory, name)).readUInt16BE(6));
   };
   expect(await versionsAfter('SIGKILL', 'put', 'false')).toEqual([8]);
-  expect(await versionsAfter('SIGTERM')).toEqual([7]);
-  expect(await versionsAfter('SIGTERM', 'put', 'true')).toEqual([8]);
-  // Without this mark, 0.8.0 would report damage instead of the version.
-  const last = readdirSync(directory).find((name) => name.endsWith('.journal')) as string;
-  expect(durableBlocks(systemDisk, join(directory, last), 0)).toBeDefined();
 });

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { Feed } from '../../src/cli/dashboard/feed.js';
 import { readableFor } from '../../src/replication/tools/readable.js';
 import { jsonReply } from '../../src/web/server.js';
+import { isCampaign } from '../campaign-size.js';
 import { patiently } from './browser.js';
 import { card, healthIs, region } from './dashboard-cases.js';
 import { FakeCluster, serveDashboard } from './fake-cluster.js';
@@ -36,7 +37,7 @@ export const feedCases = (fixture: Fixture): void => {
     expect(await region(page, 'Recent events').innerText()).toBe('Nothing has happened yet.');
   });
 
-  it('lists the events of nodes with different clocks in their real order', async () => {
+  it.runIf(isCampaign)('lists the events of nodes with different clocks in their real order', async () => {
     const cluster = new FakeCluster().add();
     const hourMs = 3_600_000;
     for (const [i, skewMs] of [5 * hourMs, 0, -30 * hourMs].entries()) {

@@ -5,6 +5,7 @@ import { chromiumPath, Pages } from './browser.js';
 import { callCases } from './call-cases.js';
 import { dashboardCases } from './dashboard-cases.js';
 import { feedCases } from './feed-cases.js';
+import { monitorCases } from './monitor-cases.js';
 import { navigationCases } from './navigation-cases.js';
 import { outageCases } from './outage-cases.js';
 import { specCases } from './spec-cases.js';
@@ -32,6 +33,7 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
   describe('the viewer', () => viewerCases(fixture));
   describe('the values in the viewer', () => valueCases(fixture));
   describe('for a stall, the viewer', () => stallCases(fixture));
+  describe("for a monitor's refusal, the viewer", () => monitorCases(fixture));
   describe('for a model checker, the viewer', () => specCases(fixture));
   describe('moving through a trace', () => navigationCases(fixture));
   describe('for every system, the viewer', () => systemCases(fixture));

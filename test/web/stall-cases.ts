@@ -4,20 +4,23 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { writeCounterexample } from '../../src/checks/counterexamples/counterexample.js';
-import { htmlOf } from '../../src/checks/counterexamples/export/html.js';
+import { htmlOf, viewableOf } from '../../src/checks/counterexamples/export/html.js';
 import { traceOf } from '../../src/cli/commands/simulate/violation-report.js';
-import { sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { must } from '../upgrade/fixtures.js';
+import beating from './beating-system.js';
 import { addressOf, axeViolations, patiently, screenshot } from './browser.js';
 import system from './stalling-system.js';
 import { type Fixture, openExported, selection } from './viewer-cases.js';
 
 const module = fileURLToPath(new URL('stalling-system.ts', import.meta.url));
+const beatingModule = fileURLToPath(new URL('beating-system.ts', import.meta.url));
+
+const lossyRun = { seed: 1, steps: 1000, faults: ['loss'], strengths: { loss: 1 }, nodes: undefined } as const;
 
 const stallOf = async () => {
   const counterexamples = await system.counterexamples();
-  const run = { seed: 1, steps: 1000, faults: ['loss'], strengths: { loss: 1 }, nodes: undefined } as const;
-  const { counterexample } = must(await counterexamples.make(run, { plant: undefined, shrink: undefined }));
+  const { counterexample } = must(await counterexamples.make(lossyRun, { plant: undefined, shrink: undefined }));
   // The terminal keeps only the end of the run.
   const execution = must(await counterexamples.show(counterexample));
   return { counterexample, execution, ...traceOf(execution) };
@@ -81,7 +84,43 @@ export const stallCases = (fixture: Fixture): void => {
     await expectSameSteps(page, steps);
   });
 
-  it('keeps the numbers of a run that it has only the end of', async () => {
+  it('gives each of many equal heartbeats its own sender, and keeps the step numbers in view', async () => {
+    const counterexamples = await beating.counterexamples();
+    const shrinking = { plant: undefined, shrink: undefined };
+    const { counterexample } = must(await counterexamples.make(lossyRun, shrinking));
+    const file = fixture.bench.file('beats.json', writeCounterexample(counterexample));
+    const facts = { source: 'beats.json', plant: undefined, seed: 1, traceHash: '0' };
+    const { arrows, labels } = viewableOf(must(await counterexamples.show(counterexample)), facts).view;
+    const beats = arrows.from.filter((from, i) => from >= 0 && labels[arrows.label[i] as number] === 'beat');
+    expect(beats.length).toBeGreaterThan(100);
+    expect(
+      Math.max(
+        ...Map.groupBy(beats, Number)
+          .values()
+          .map(({ length }) => length),
+      ),
+    ).toBe(2);
+
+    const page = await fixture.pages.open(
+      await addressOf(fixture.bench.start('view', file, '--system', beatingModule)),
+    );
+    await page.setViewportSize({ width: 1280, height: 720 });
+    expect(await page.locator('.arrow.lost.near text').allTextContents()).toContain('confirm (lost)');
+    await screenshot(page, 'beats', ['light', 1280, 720]);
+    expect((await page.getByRole('region', { name: 'Violation' }).boundingBox())?.height).toBeLessThan(720 / 4.5);
+    const diagram = page.getByRole('listbox');
+    const before = await selection(page);
+    await diagram.press('ArrowDown');
+    await expect.poll(() => selection(page), patiently).not.toBe(before);
+    await page.setViewportSize({ width: 400, height: 720 });
+    await diagram.evaluate((box) => box.scrollTo({ left: box.scrollWidth }));
+    await page.locator('.numbers rect').waitFor();
+    const [number, box] = await Promise.all([page.locator('.numbers .selected').boundingBox(), diagram.boundingBox()]);
+    expect(number?.x).toBeGreaterThanOrEqual(box?.x ?? Infinity);
+    await screenshot(page, 'beats-narrow', ['light', 400, 720]);
+  });
+
+  it.runIf(isCampaign)('keeps the numbers of a run that it has only the end of', async () => {
     const { trace, execution, shorten } = await sharedStall();
     const html = htmlOf(execution, {
       source: 'stall.json',
@@ -96,7 +135,7 @@ export const stallCases = (fixture: Fixture): void => {
     await expectSameSteps(page, steps);
   });
 
-  it("has the terminal's numbers for the stall of an injected bug", async () => {
+  it.runIf(isCampaign)("has the terminal's numbers for the stall of an injected bug", async () => {
     const file = join(fixture.bench.folder, 'stall.json');
     const flags = ['--plant', 'P3', '--seed', '1', '--runs', '10', ...sized(['--no-shrink'], []), '--out', file];
     const { stdout } = await fixture.bench.start('simulate', 'primary-backup', ...flags).ended;

@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { faultNames, onSpec } from '../../src/index.js';
-import { logLayer, wormlog } from '../../systems/wormlog/index.js';
+import { wormlog } from '../../systems/wormlog/index.js';
 import { logCluster } from '../../systems/wormlog/invariants.js';
+import { logLayer } from '../../systems/wormlog/layer.js';
 import type { Outcome, Request } from '../../systems/wormlog/shared.js';
 import { afterStep, type Log, rules, sharedLog } from '../../systems/wormlog/spec.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormLog', () => {
-  // In CI, test/contract/refinement-others.smoke.test.ts makes such runs.
+  // In CI, test/contract/refinement-others.system.test.ts makes such runs.
   it.each(campaignOnly('paxos', 'chain'))('is a shared log on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
     const reached = await goodRuns(await wormlog.simulated(), 300, faultNames, options);

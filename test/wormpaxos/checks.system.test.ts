@@ -4,7 +4,7 @@ import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { onSpec } from '../../src/index.js';
 import { wormpaxos, wormpaxosLayer } from '../../systems/wormpaxos/system.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns, runOf } from '../transformers/runs.js';
 
 it.each([...campaignOnly(['paxos', 'sticky']), ['chain', 'rotating']])(
@@ -14,6 +14,17 @@ it.each([...campaignOnly(['paxos', 'sticky']), ['chain', 'rotating']])(
     const reached = await goodRuns(await wormpaxos.simulated(), 2, faultNames, options);
     expect(reached['executed request']).toBeGreaterThan(0);
     expect(reached.trim).toBeGreaterThan(0);
+  },
+  240_000,
+);
+
+it.each(['sticky', 'rotating'])(
+  'serves its clients under all faults while it pads its segments, with %s leadership',
+  async (leadership) => {
+    const options = { steps: 200, nodes: 3, parameters: { segmentBytesMax: 40 }, systemOptions: { leadership } };
+    const reached = await goodRuns(await wormpaxos.simulated(), sized(2, 60), faultNames, options);
+    expect(reached.padding).toBeGreaterThan(0);
+    expect(reached['executed request']).toBeGreaterThan(0);
   },
   240_000,
 );

@@ -6,7 +6,12 @@ import { counter } from '../../src/replication/index.js';
 import { batchIn } from '../../src/replication/protocol/machine.js';
 import { applicationTime } from '../../src/replication/shared/requests.js';
 import { paxosProtocol, type Replica } from '../../systems/wormpaxos/protocol.js';
-import { defaultParameters, exactTtlVersion, type PaxosMessage } from '../../systems/wormpaxos/shared.js';
+import {
+  defaultParameters,
+  exactTtlVersion,
+  type PaxosMessage,
+  paddingVersion,
+} from '../../systems/wormpaxos/shared.js';
 
 const at = (host: number): EndPoint => endPoint(`10.0.0.${host}:7000`);
 const replicas = [at(1), at(2), at(3)];
@@ -15,7 +20,12 @@ const runMs = 4000;
 const tickMs = 5;
 
 /** Clients keep all replicas busy. A short `suspectMs` makes the replicas depose each other. */
-const run = (version: number, parameters: object, seed: number): { earlyMs: number; countedMs: number } => {
+const run = (
+  version: number,
+  parameters: object,
+  seed: number,
+  pads = false,
+): { earlyMs: number; countedMs: number; executed: number } => {
   const random = new Random(seed);
   const app = { ...counter, takesTime: true };
   const configuration = { replicas, app, parameters: { ...defaultParameters, ...parameters } };
@@ -44,12 +54,17 @@ const run = (version: number, parameters: object, seed: number): { earlyMs: numb
   };
   const attempt = (me: EndPoint, name: string, packet?: Packet<PaxosMessage>): boolean => {
     const before = states.get(me) as Replica;
-    const [step] = paxosProtocol.stepsFor(name, before, packet, nowMs + 1000 * replicas.indexOf(me));
+    const timeMs = nowMs + 1000 * replicas.indexOf(me);
+    const [step] =
+      name === 'padding'
+        ? [{ tag: 'write', timeMs, witness: 'padding' }]
+        : paxosProtocol.stepsFor(name, before, packet, timeMs);
     const next = step && O.toUndefined(paxosProtocol.step(before, step));
     if (next === undefined) return false;
     states.set(me, next.state);
     if (name === 'execute') noteExecution(before.executor.decided?.batch as Uint8Array, next.state);
-    for (const sent of next.sends) network.push({ packet: sent, dueMs: nowMs + (isSlow(sent) ? 200 : tickMs) });
+    const delayMs = name === 'padding' ? random.int(1, 4) * tickMs : tickMs;
+    for (const sent of next.sends) network.push({ packet: sent, dueMs: nowMs + (isSlow(sent) ? 200 : delayMs) });
     return true;
   };
   const deliver = (packet: Packet<PaxosMessage>): void => {
@@ -71,9 +86,10 @@ const run = (version: number, parameters: object, seed: number): { earlyMs: numb
     for (const { packet } of due) deliver(packet);
     const open = { tag: 'open', token: nowMs, ordered: false, opener: '' } as const;
     if (nowMs > 500 && random.chance(0.2)) deliver({ source: client, target: random.pick(replicas), message: open });
+    if (pads && nowMs > 1000) for (const me of [...replicas, ...replicas]) attempt(me, 'padding');
     for (const me of replicas) while (paxosProtocol.namesFor(undefined).some((name) => attempt(me, name)));
   }
-  return { earlyMs, countedMs };
+  return { earlyMs, countedMs, executed };
 };
 
 const seeds = [1, 2, 3, 4, 5, 6];
@@ -94,4 +110,11 @@ it.each([
 
 it.each([0, 1])('time still counts under load with leadership %i', (leadership) => {
   expect(run(exactTtlVersion, { leadership }, 1).countedMs).toBeGreaterThan(0.7 * runMs);
+});
+
+it('time counts while a replica pads, and never runs ahead', () => {
+  const { earlyMs, countedMs, executed } = run(paddingVersion, {}, 1, true);
+  expect(executed).toBeGreaterThan(run(paddingVersion, {}, 1).executed);
+  expect(earlyMs).toBe(0);
+  expect(countedMs).toBeGreaterThan(0.7 * runMs);
 });

@@ -6,7 +6,7 @@ import { E } from '../../src/index.js';
 import { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { addressOf, handOver, WormSpaceClient } from '../../systems/wormspace/index.js';
 import { service } from '../../systems/wormspace/tools/tools.js';
-import { campaignOnly, sized } from '../campaign-size.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
 const patienceMs = 120_000;
@@ -124,7 +124,7 @@ describe('one server', () => {
   });
 });
 
-it.each([...campaignOnly('paxos'), 'chain'])(
+it.runIf(isCampaign).each(['paxos', 'chain'])(
   '%s loses nothing while its servers are killed in turn',
   async (registers) => {
     const cluster = await start(3, { registers });

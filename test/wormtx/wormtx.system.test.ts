@@ -3,15 +3,16 @@ import { codecOf, defaultsIn, E, endPoint, faultNames, onSpec, PersistentMap } f
 import { Random } from '../../src/platform/random.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
 import { draw } from '../../systems/wormtx/checks/simulation.js';
-import { txLayer, wormtx } from '../../systems/wormtx/index.js';
+import { wormtx } from '../../systems/wormtx/index.js';
 import { txCluster } from '../../systems/wormtx/invariants.js';
 import { type Node, txProtocol } from '../../systems/wormtx/protocol.js';
 import { parameterTable, type Tx, txSchema } from '../../systems/wormtx/shared.js';
+import { txLayer } from '../../systems/wormtx/system.js';
 import { campaignOnly, sized } from '../campaign-size.js';
 import { explored, goodRuns } from '../transformers/runs.js';
 
 describe('WormTX', () => {
-  // In CI, test/contract/refinement-others.smoke.test.ts makes such runs.
+  // In CI, test/contract/refinement-others.system.test.ts makes such runs.
   it.each(campaignOnly('paxos', 'chain'))('commits atomically on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
     const reached = await goodRuns(await wormtx.simulated(), 300, faultNames, options);

@@ -12,11 +12,14 @@ import { bytes, count, milliseconds, timeOfDay } from './format.js';
 import { Group } from './group.js';
 import { type Act, Buttons, NodeCard } from './nodes.js';
 import { Shards } from './shards.js';
+import { Unsaved } from './unsaved.js';
 
 const tones = { healthy: 'good', degraded: 'warn', full: 'bad', unavailable: 'bad', inconsistent: 'bad' } as const;
 
-const headlineOf = (view: ClusterView, isStale: boolean): readonly [tone: string, text: string] =>
-  isStale ? ['warn', 'The state of the cluster is unknown'] : [tones[view.health], view.headline];
+const activities = {
+  reload: ['info', 'Reloading', 'The cluster is changing to the saved code.'],
+  reset: ['info', 'Resetting', 'The nodes are starting again without their data.'],
+} as const;
 
 const summaryOf = (view: ClusterView): string => {
   const { nodes, leader, mayBeUnavailable } = view;
@@ -28,10 +31,25 @@ const summaryOf = (view: ClusterView): string => {
     ...(leader === undefined ? [] : [`the leader is ${leader}`]),
     // A bug usually strikes every replica, and one sentence is enough for all of them.
     ...problemsBesideUnderstudies(view),
-    ...(understudies.length === 0 ? [] : [`the protocol has replaced faulty host code on ${understudies.join(', ')}`]),
+    ...(understudies.length === 0
+      ? []
+      : [
+          `the protocol has replaced faulty host code on ${understudies.join(', ')}`,
+          'a node runs its host code again once you restart it',
+        ]),
     ...(mayBeUnavailable ? ['this system does not report which nodes it needs to serve clients'] : []),
   ];
   return sentences.map((sentence) => `${capitalized(sentence)}.`).join(' ');
+};
+
+const healthOf = (
+  { view, development }: ClusterPanel,
+  isStale: boolean,
+): readonly [tone: string, headline: string, summary: string] => {
+  if (isStale)
+    return ['warn', 'The state of the cluster is unknown', `The figures below are from ${timeOfDay(view.timeMs)}.`];
+  const activity = development?.activity;
+  return activity === undefined ? [tones[view.health], view.headline, summaryOf(view)] : activities[activity];
 };
 
 const sumOf = (values: readonly (number | undefined)[]): number | undefined =>
@@ -125,8 +143,8 @@ interface ClusterProps {
 }
 
 export const Cluster = ({ panel, isStale, result, act }: ClusterProps): VNode => {
-  const { view, controls } = panel;
-  const [tone, health] = headlineOf(view, isStale);
+  const { view, controls, development } = panel;
+  const [tone, health, summary] = healthOf(panel, isStale);
   const controlsOf = (node: string | undefined) => controls?.filter((control) => control.node === node) ?? [];
   const cards = (nodes: ClusterView['nodes'], leader: string | undefined): VNode => (
     <div class="nodes">
@@ -141,11 +159,12 @@ export const Cluster = ({ panel, isStale, result, act }: ClusterProps): VNode =>
       <section class={`banner health ${tone}`} aria-label="Health">
         <div aria-live="polite">
           <h2>{health}</h2>
-          <p>{isStale ? `The figures below are from ${timeOfDay(view.timeMs)}.` : summaryOf(view)}</p>
+          <p>{summary}</p>
         </div>
-        <Buttons controls={controlsOf(undefined)} act={act} />
+        {development === undefined && <Buttons controls={controlsOf(undefined)} act={act} />}
       </section>
-      {panel.development && <Calls development={panel.development} />}
+      {development?.notice && <Unsaved notice={development.notice} reset={controlsOf(undefined)[0]} act={act} />}
+      {development && <Calls requests={development.requests} />}
       <Figures panel={panel} />
       <div class="columns">
         <div class="column">

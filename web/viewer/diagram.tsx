@@ -10,6 +10,9 @@ const gutter = 64;
 const headHeight = 44;
 const arrowsMax = 1_500;
 
+/** The arrows of the selected step. Each has a label, which must find a place between the others. */
+const nearArrowsMax = 24;
+
 /** Of more arrows that meet at one place, only those of the selected step are labelled. */
 const labelledTiersMax = 3;
 
@@ -47,7 +50,7 @@ const newPlace = (laneWidth: number): Place => {
 };
 
 /** An end that is hidden or not in the trace is drawn as a dashed stub, close to the other end. */
-const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode => {
+const arrowOf = (frame: Frame, index: number, tier: number, isNear: boolean, place: Place): VNode => {
   const { view, selected, rowHeight, rowOf, x, y } = frame;
   const of = (column: keyof TraceView['arrows']): number => view.arrows[column][index] as number;
   const [from, to] = [rowOf[of('from')] ?? -1, rowOf[of('to')] ?? -1];
@@ -56,7 +59,6 @@ const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode
   // A lost packet ends short of its target.
   const x2 = x(of('toLane')) - (isLost ? Math.sign(of('toLane') - of('fromLane')) * frame.laneWidth * 0.15 : 0);
   const [y1, y2] = [from < 0 ? y(to - 0.4) : y(from), to < 0 ? y(from + 0.4) : y(to)];
-  const isNear = of('from') === selected || of('to') === selected;
   const isStub = from < 0 || to < 0;
   // A straight arrow across a lane could run through another step and cover that step's arrow, so it is bent.
   const bend = isStub || Math.abs(of('fromLane') - of('toLane')) < 2 ? 0 : Math.min(rowHeight, (y2 - y1) / 2);
@@ -91,19 +93,20 @@ const arrowOf = (frame: Frame, index: number, tier: number, place: Place): VNode
 
 const arrowsIn = (frame: Frame, first: number, last: number): readonly VNode[] => {
   const { view, rowOf, selected } = frame;
-  const { from, to, fromLane, toLane } = view.arrows;
+  const { from, to, fromLane, toLane, lost } = view.arrows;
   const [far, near]: [VNode[], VNode[]] = [[], []];
   const place = newPlace(frame.laneWidth);
   const tiers = new Map<string, number>();
   for (let i = 0; i < from.length; i++) {
     const [a, b] = [rowOf[from[i] as number] ?? -1, rowOf[to[i] as number] ?? -1];
-    const isNear = from[i] === selected || to[i] === selected;
+    const isLost = lost[i] === 1;
+    const isNear = (from[i] === selected || to[i] === selected) && (isLost || near.length < nearArrowsMax);
     const hasEndInView = (a >= first && a <= last) || (b >= first && b <= last);
-    if ((a < 0 && b < 0) || !(isNear || (hasEndInView && far.length < arrowsMax))) continue;
+    if ((a < 0 && b < 0) || !(isNear || (hasEndInView && (isLost || far.length < arrowsMax)))) continue;
     const end = `${b < 0 ? `s${a}` : b} ${(fromLane[i] as number) < (toLane[i] as number)}`;
     const tier = tiers.get(end) ?? 0;
     tiers.set(end, tier + 1);
-    (isNear ? near : far).push(arrowOf(frame, i, tier, place));
+    (isNear ? near : far).push(arrowOf(frame, i, tier, isNear, place));
   }
   return [...far, ...near];
 };
@@ -130,11 +133,6 @@ const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VN
         cy={y}
         r={radius}
       />
-      {(rowHeight >= 16 || (rowOf[at] as number) % Math.ceil(40 / rowHeight) === 0) && (
-        <text class="number" x={gutter - 6} y={y + 4}>
-          {repeats ? `↻ ${number}` : number}
-        </text>
-      )}
       {rowHeight >= 16 && (
         <text x={x + radius + (rowHeight >= 28 ? 14 : 6)} y={y + 4}>
           {cut(label, clamp(room, 8, 48))}
@@ -143,6 +141,32 @@ const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VN
     </g>
   );
 };
+
+interface NumbersProps {
+  readonly frame: Frame;
+  readonly steps: readonly number[];
+  /** How far the diagram is scrolled sideways. */
+  readonly left: number;
+}
+
+/** The step numbers stay at the left edge, above the lanes that scroll past. */
+const Numbers = ({ frame: { view, selected, rowHeight, height, rowOf, y }, steps, left }: NumbersProps): VNode => (
+  <g class="numbers" transform={`translate(${left})`}>
+    {left > 0 && <rect width={gutter} height={height} />}
+    {steps
+      .filter((at) => rowHeight >= 16 || (rowOf[at] as number) % Math.ceil(40 / rowHeight) === 0)
+      .map((at) => (
+        <text
+          key={at}
+          class={classes(at === selected && 'selected', at === view.failing && 'fails')}
+          x={gutter - 6}
+          y={y(rowOf[at] as number) + 4}
+        >
+          {at >= (view.loopFrom ?? Infinity) ? `↻ ${numberOf(view, at)}` : numberOf(view, at)}
+        </text>
+      ))}
+  </g>
+);
 
 const Lanes = ({ frame }: { readonly frame: Frame }): VNode => (
   <g>
@@ -236,7 +260,7 @@ export const Diagram = ({ view, stepping: { shown, selected, select }, rowHeight
     const [top, room] = [row * rowHeight, box.clientHeight - headHeight - rowHeight];
     const nearest = clamp(box.scrollTop, top - room + rowHeight, top - rowHeight);
     box.scrollTop = Math.abs(nearest - box.scrollTop) > 2 * rowHeight ? top - room / 2 : nearest;
-    box.scrollLeft = clamp(box.scrollLeft, laneX + 110 - box.clientWidth, laneX - 60);
+    box.scrollLeft = clamp(box.scrollLeft, laneX + 110 - box.clientWidth, laneX - 60 - gutter);
   }, [row, rowHeight, laneX]);
   const first = Math.floor(viewport.top / rowHeight);
   const last = Math.ceil((viewport.top + viewport.height) / rowHeight);
@@ -277,6 +301,7 @@ export const Diagram = ({ view, stepping: { shown, selected, select }, rowHeight
           {inView.map((at) => (
             <Step key={at} frame={frame} at={at} />
           ))}
+          <Numbers frame={frame} steps={inView} left={viewport.left} />
           <Heads frame={frame} width={width} />
         </svg>
       </div>

@@ -22,7 +22,11 @@ interface ViolationProps {
   readonly select: (step: number) => void;
 }
 
-const Causes = ({ view, select }: Omit<ViolationProps, 'violation'>): VNode => {
+interface CausesProps extends Omit<ViolationProps, 'violation'> {
+  readonly causes: TraceView['causes'];
+}
+
+const Causes = ({ view, causes, select }: CausesProps): VNode => {
   const link = (at: number): VNode => {
     const lost = lostIn(view, at);
     const label = cut(view.labels[view.steps.label[at] as number] ?? '', 32);
@@ -34,7 +38,7 @@ const Causes = ({ view, select }: Omit<ViolationProps, 'violation'>): VNode => {
   };
   return (
     <>
-      {view.causes.map(({ name, steps }) => (
+      {causes.map(({ name, steps }) => (
         <nav key={name} class="row causes" aria-label={name}>
           <span>{name}:</span>
           {steps.map(link)}
@@ -46,15 +50,8 @@ const Causes = ({ view, select }: Omit<ViolationProps, 'violation'>): VNode => {
 
 export const Violation = ({ view, violation, select }: ViolationProps): VNode => {
   const { rule, headline = `This does not hold: ${rule}`, facts, difference, evidence, picture } = violation;
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-    <section class="banner bad verdict scrolls" aria-label="Violation" tabIndex={0}>
-      <div class="row">
-        {/* A headline may start with the name of a file. */}
-        <h2>{/^[a-z]+:? /.test(headline) ? capitalized(headline) : headline}</h2>
-        <Facts facts={facts} />
-      </div>
-      <Causes view={view} select={select} />
+  const details = (
+    <>
       {(difference !== undefined || evidence.length > 0) && (
         <dl class="pairs">
           {difference && <DifferencePairs difference={difference} />}
@@ -66,6 +63,27 @@ export const Violation = ({ view, violation, select }: ViolationProps): VNode =>
         </dl>
       )}
       {picture.length > 0 && <pre>{picture.join('\n')}</pre>}
+    </>
+  );
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <section class="banner bad verdict scrolls" aria-label="Violation" tabIndex={0}>
+      <div class="row">
+        {/* A headline may start with the name of a file. */}
+        <h2>{/^[a-z]+:? /.test(headline) ? capitalized(headline) : headline}</h2>
+        <Facts facts={facts} />
+      </div>
+      <Causes view={view} causes={view.causes.slice(0, 1)} select={select} />
+      {view.causes.length === 0 ? (
+        details
+      ) : (
+        // A stall's evidence is long, and would take the room of the steps that explain it.
+        <details>
+          <summary>More steps and evidence</summary>
+          <Causes view={view} causes={view.causes.slice(1)} select={select} />
+          {details}
+        </details>
+      )}
     </section>
   );
 };

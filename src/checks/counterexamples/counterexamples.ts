@@ -99,7 +99,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { found } = await simulate(recorder.watch(this.#system), run);
     if (found === undefined) return E.left(`seed ${run.seed} did not reproduce the violation`);
     const { cluster } = recorder;
-    const clients = found.check === 'LIN';
+    const clients = found.check === 'LIN' && !recorder.runsService;
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
     const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHashOfHosts;
     const recorded = { steps: schedule.length, receives: receivesIn(schedule) };
@@ -169,6 +169,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
       healed,
       traceHash: file.traceHash,
       clients,
+      origin: 'own',
       sidesFrom: schedule.length - stepsWithSidesMax,
       onStep: (step) => steps.push(step),
     });

@@ -13,16 +13,21 @@ interface SentByHost {
 /** Indexes the hosts' packets by content, by sending step and by link. */
 export class PacketsOfRun<M extends Tagged> {
   readonly #codec: Codec<M>;
-  readonly #origin: 'first' | 'last';
+  readonly #origin: 'first' | 'own';
   /** The step that sent a packet. */
   readonly #origins = new Map<string, Origin>();
+  /** With `own`: the sends of a packet that no receive has been attributed to. */
+  readonly #unclaimed = new Map<string, Origin[]>();
   readonly #sentIn = new Map<number, SentByHost[]>();
   /** By source and target, in the order of sending. */
   readonly #sentBetween = new Map<string, { readonly bytes: Uint8Array; readonly origin: Origin }[]>();
   readonly #tags = new WeakMap<Uint8Array, string>();
 
-  /** If several steps sent equal packets, `origin` selects the step to which a receive is attributed. */
-  constructor(codec: Codec<M>, origin: 'first' | 'last') {
+  /**
+   * If several steps sent equal packets, `origin` selects the step to which a receive is attributed. `own` is the
+   * latest that no other receive has, because hosts retransmit what was lost.
+   */
+  constructor(codec: Codec<M>, origin: 'first' | 'own') {
     this.#codec = codec;
     this.#origin = origin;
   }
@@ -39,7 +44,8 @@ export class PacketsOfRun<M extends Tagged> {
     if (earlier === undefined) this.#sentBetween.set(between, [{ bytes, origin }]);
     else earlier.push({ bytes, origin });
     const key = packetKey(source, target, bytes);
-    if (this.#origin === 'last' || !this.#origins.has(key)) this.#origins.set(key, origin);
+    if (this.#origin === 'own' || !this.#origins.has(key)) this.#origins.set(key, origin);
+    if (this.#origin === 'own') this.#unclaimed.getOrInsert(key, []).push(origin);
   }
 
   /**
@@ -47,7 +53,8 @@ export class PacketsOfRun<M extends Tagged> {
    * position in the original step, or else the latest. These are DEMi's wildcards (Scott et al., NSDI 2016).
    */
   find({ source, bytes, origin }: Received, target: EndPoint): Received | undefined {
-    const known = this.#origins.get(packetKey(source, target, bytes));
+    const key = packetKey(source, target, bytes);
+    const known = this.#unclaimed.get(key)?.pop() ?? this.#origins.get(key);
     if (known !== undefined) return { source, bytes, origin: known };
     if (origin === undefined) return undefined;
     const tag = this.#tagOf(bytes);

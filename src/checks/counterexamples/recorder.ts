@@ -33,8 +33,8 @@ export class Recorder<T extends SystemTypes> {
   readonly #hints = new Map<number, Hints>();
   /** Restored hosts that have not stepped yet. Most never do, because they only test a recovery. */
   readonly #restored = new WeakMap<object, Restart<T['state']>>();
-  /** Hosts that were asked to hand over since their last step. */
-  readonly #handingOver = new WeakSet<object>();
+  /** The hints of the hosts that were asked to hand over since their last step. */
+  readonly #handingOver = new WeakMap<object, string>();
   #libraries: readonly EndPoint[] = [];
   readonly #lastMs = new Map<EndPoint, number>();
   /** The new incarnation IDs of rejoined hosts that have not stepped yet. */
@@ -42,6 +42,7 @@ export class Recorder<T extends SystemTypes> {
   #cluster: DrawnCluster<T['constants']> | undefined;
   #constantsOf: ((host: EndPoint) => T['constants']) | undefined;
   #clients = 0;
+  #runsService = false;
   readonly #made = new Set<EndPoint>();
   #isFromDisk = false;
 
@@ -97,6 +98,11 @@ export class Recorder<T extends SystemTypes> {
     return this.#constantsOf;
   }
 
+  /** Whether the nodes also answer clients outside their steps, so that a schedule cannot repeat the clients. */
+  get runsService(): boolean {
+    return this.#runsService;
+  }
+
   /** The number of clients in the run. */
   get clients(): number {
     return this.#clients;
@@ -117,7 +123,9 @@ export class Recorder<T extends SystemTypes> {
         const restart = this.#restored.get(host);
         if (restart !== undefined) this.#restarts.set(this.#steps.length, restart);
         this.#restored.delete(host);
-        this.#add(this.#handingOver.delete(host) ? { ...step, hints: [...(step.hints ?? []), handOverHint] } : step);
+        const hint = this.#handingOver.get(host);
+        this.#handingOver.delete(host);
+        this.#add(hint === undefined ? step : { ...step, hints: [...(step.hints ?? []), hint] });
       };
       return watched(host, me, codec, onStep);
     };
@@ -139,9 +147,9 @@ export class Recorder<T extends SystemTypes> {
           },
         }),
         ...(handOver && {
-          handOver: (host) => {
-            this.#handingOver.add(host as HostOf<T>);
-            return handOver(host);
+          handOver: (host, successors) => {
+            this.#handingOver.set(host as HostOf<T>, handOverHint(successors));
+            return handOver(host, successors);
           },
         }),
         // Without `restore`, the protocol runs after a restart.
@@ -165,10 +173,10 @@ export class Recorder<T extends SystemTypes> {
       draw: (random, options) => {
         const drawn = system.draw(random, options);
         this.#cluster = { constants: drawn.constants, hosts: drawn.hosts };
-        const { codeOf } = drawn;
-        this.#constantsOf = codeOf && ((host) => codeOf(host).constants);
+        this.#constantsOf = drawn.constantsOf;
         this.#libraries = drawn.libraries ?? [];
         this.#clients = drawn.clients.length;
+        this.#runsService = drawn.runsService === true;
         return { ...drawn, clients: drawn.clients.map((client) => this.#watchedClient(client, codec)) };
       },
     };

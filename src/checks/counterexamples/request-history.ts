@@ -10,7 +10,6 @@ import {
   HistoryRecorder,
   type HistoryVerdict,
   judgeRecorded,
-  judgeRecordedBy,
   type Result,
 } from '../linearizability/index.js';
 import type { CheckExceptions } from '../simulator/exceptions.js';
@@ -112,9 +111,6 @@ export class RequestHistory<M> implements ScheduledClients<M> {
   }
 
   judge(): HistoryVerdict {
-    const { model, ownModel } = this.#words;
-    return ownModel === undefined
-      ? judgeRecorded(model, this.#recorder, { limits })
-      : judgeRecordedBy(ownModel, this.#recorder, { limits });
+    return judgeRecorded(this.#words.model, this.#recorder, { limits });
   }
 }

@@ -18,7 +18,7 @@ import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { DiskReplayer } from './disk-hints.js';
-import { type Hints, handOverHint, replayingLinks } from './hints.js';
+import { type Hints, handOverIn, replayingLinks } from './hints.js';
 import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
 
@@ -138,7 +138,8 @@ export class ScheduledNode<T extends HostTypes> {
   step(timeMs: number, packets: readonly Delivery[], hints?: Hints): void {
     this.#hints = hints;
     const { me, definition } = this.#parts;
-    if (hints?.includes(handOverHint)) definition.handOver?.(this.#host);
+    const handOver = handOverIn(hints);
+    if (handOver !== undefined) definition.handOver?.(this.#host, handOver.successors);
     this.#nowMs = Math.max(this.#nowMs, timeMs);
     for (const { source, bytes } of packets) {
       // Decode a copy, as a real node does, so that the host cannot change the bytes that the judge reads.

@@ -100,7 +100,7 @@ export interface ExecutionOptions<T extends SystemTypes> {
   /** The hints of the transport and the disk in the recorded run, by step ID. */
   readonly hints?: ReadonlyMap<number, Hints>;
   /** The send to which a receive is attributed if equal packets were sent. Default `first`. */
-  readonly origin?: 'first' | 'last';
+  readonly origin?: 'first' | 'own';
   /** The real time after which a step or its check counts as hung, as in a simulated run. */
   readonly stepMsMax?: number;
 }

@@ -108,7 +108,7 @@ export class WholeRuns<T extends SystemTypes> {
     if (E.isLeft(options)) return options;
     const recorder = new Recorder<T>();
     const result = await simulate(recorder.watch(this.#system), options.right);
-    const withClients = this.#system.scheduledClients !== undefined;
+    const withClients = this.#system.scheduledClients !== undefined && !recorder.runsService;
     const cluster = { ...recorder.cluster, hosts: [...recorder.cluster.hosts, ...recorder.libraries] };
     const schedule = recorder.scheduleWithClients.filter(({ node }) => withClients || cluster.hosts.includes(node));
     const stall = result.found?.code === 'NO_PROGRESS' ? result.found : undefined;
@@ -123,8 +123,7 @@ export class WholeRuns<T extends SystemTypes> {
         ...how,
         hints: recorder.hints,
         clients: withClients,
-        // Waiting hosts retransmit, and a healed network loses little, so the last send is the likely origin.
-        origin: 'last',
+        origin: 'own',
         sidesFrom: schedule.length - Math.min(windowSteps, stepsWithSidesMax),
         onStep: (step) => {
           window.add(step);

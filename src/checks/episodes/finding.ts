@@ -1,4 +1,6 @@
 /** Confirms a failing behavior with the ordinary checks, and shrinks it to a counterexample. */
+
+import { fewer } from '../../platform/fewer.js';
 import { withoutPurityChecks } from '../../protocol/purity/pure.js';
 import { endsWithin, stepMsMaxDefault } from '../../refinement/ends-within.js';
 import { monitorRefused } from '../../refinement/monitor/monitor.js';
@@ -15,7 +17,6 @@ import { type Execution, execute, type FoundInSchedule } from '../counterexample
 import type { SearchLimits } from '../counterexamples/search.js';
 import { shrink } from '../counterexamples/shrink.js';
 import { subjectOf } from '../counterexamples/subject.js';
-import { fewer } from '../simulator/fewer.js';
 import { highestVersion } from '../simulator/version-offers.js';
 import { Behavior, type Setting } from './behavior.js';
 import type { Plan } from './plan.js';

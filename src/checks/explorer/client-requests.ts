@@ -12,14 +12,7 @@ import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
-import {
-  type Call,
-  type CallId,
-  HistoryRecorder,
-  judgeRecorded,
-  judgeRecordedBy,
-  type Result,
-} from '../linearizability/index.js';
+import { type Call, type CallId, HistoryRecorder, judgeRecorded, type Result } from '../linearizability/index.js';
 import { uncheckedModel } from '../linearizability/models/unchecked.js';
 import type { ClientParts } from '../simulator/users/service.js';
 
@@ -114,8 +107,9 @@ export class ClientRequests<M extends Tagged> {
 
   /** The name of the clients' model; `undefined` for a service that is not linearizable. */
   get model(): string | undefined {
-    const { model, ownModel } = this.#clients.words;
-    return ownModel?.name === uncheckedModel.name ? undefined : (ownModel?.name ?? model);
+    const { model } = this.#clients.words;
+    const name = typeof model === 'string' ? model : model.name;
+    return name === uncheckedModel.name ? undefined : name;
   }
 
   get initial(): RequestStates {
@@ -211,8 +205,7 @@ export class ClientRequests<M extends Tagged> {
       open.set(i, recorder.call(`${packet.source}#${i + 1}`, call));
     }
     returnBefore(undefined);
-    const { model, ownModel } = this.#clients.words;
-    const verdict = ownModel === undefined ? judgeRecorded(model, recorder) : judgeRecordedBy(ownModel, recorder);
+    const verdict = judgeRecorded(this.#clients.words.model, recorder);
     if (verdict.answer === 'unknown') return violated(outOfBudget, verdict.why);
     return verdict.answer === 'not' ? E.left(verdict.violation) : holds;
   }

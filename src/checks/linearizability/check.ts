@@ -82,17 +82,24 @@ const assertTimes = <Op, Out>(history: readonly Operation<Op, Out>[]): void => {
   }
 };
 
+/** A model accepts any reply for the output `undefined`, so a read that returned it would pass in every state. */
+const withKnownOutput = <Op, Out>(operation: Operation<Op, Out>): Operation<Op, Out> =>
+  operation.answer === undefined || operation.answer.output !== undefined
+    ? operation
+    : { ...operation, answer: { time: operation.answer.time, output: null as Out } };
+
 /**
- * Checks whether `history`, which need not be sorted, is linearizable with respect to `model`. Set limits: the worst
- * case is exponential in the number of concurrent operations. `witness` proposes an order, as indices into `history`.
- * Partitions for which it is valid are not searched.
+ * Checks whether the history `given`, which need not be sorted, is linearizable with respect to `model`. Set limits:
+ * the worst case is exponential in the number of concurrent operations. `witness` proposes an order, as indices into
+ * the history. Partitions for which it is valid are not searched.
  */
 export const checkLinearizability = <S, Op, Out>(
   model: Model<S, Op, Out>,
-  history: readonly Operation<Op, Out>[],
+  given: readonly Operation<Op, Out>[],
   limits: CheckLimits = {},
   witness?: readonly number[],
 ): Linearizability => {
+  const history = given.map(withKnownOutput);
   assertTimes(history);
   const parts = partsOf(model, history);
   const seen = witness && explainedBy(model, history, parts, witness);

@@ -32,6 +32,16 @@ type Pair = readonly [Edn, Edn];
 const pairOf = (value: Edn): Pair | undefined =>
   value.tag === 'vector' && value.items.length === 2 ? (value.items as unknown as Pair) : undefined;
 
+/** Some tests write the `cas` of an independent key as `[key old new]`, and not as `[key [old new]]`. */
+const isFlatCas = ({ f, value }: Event): boolean => f === 'cas' && value.tag === 'vector' && value.items.length === 3;
+
+/** The key and the value of an event, if it can be read that way. */
+const keyedPairOf = (event: Event): Pair | undefined => {
+  const { value } = event;
+  if (value.tag !== 'vector' || !isFlatCas(event)) return pairOf(value);
+  return [value.items[0] as Edn, { ...value, items: value.items.slice(1) }];
+};
+
 /** Operations of a store, which name a key. */
 const storeOps = new Set(['get', 'put', 'set', 'append', 'del', 'incr']);
 
@@ -54,7 +64,7 @@ const notKeyed = ({ value, line }: Event): TextError =>
 
 const unkeyed = (event: Event, keyed: boolean, spellings: Spellings): KeyAndValue => {
   if (!keyed) return { key: event.key && spellings.key(event.key), value: event.value };
-  const pair = pairOf(event.value);
+  const pair = keyedPairOf(event);
   if (pair === undefined) throw notKeyed(event);
   return { key: spellings.key(pair[0]), value: pair[1] };
 };
@@ -143,7 +153,7 @@ class Assembly {
 const keyedBy = (event: Event, stated: boolean | undefined): boolean | undefined => {
   if (event.key !== undefined) return false;
   if (stated !== undefined || event.type !== 'invoke') return stated;
-  if (namesKey(event)) return true;
+  if (namesKey(event) || isFlatCas(event)) return true;
   return mayNameKey(event) ? undefined : false;
 };
 

@@ -10,7 +10,7 @@ import { queueModel } from './models/queue.js';
 import { casRegisterModel, registerModel } from './models/register.js';
 import { tableModelOf } from './models/table.js';
 import { tryLockModel } from './models/try-lock.js';
-import type { Call, Result } from './value.js';
+import type { Call, Result, Value } from './value.js';
 
 /** One operation as it was recorded. */
 export interface RecordedOperation {
@@ -45,6 +45,8 @@ export interface RecordedHistory {
   readonly absentReadsEmpty: boolean;
   /** The maximum value size for the `table` model; 16 MiB by default. */
   readonly valueBytesMax?: number;
+  /** The value with which each register, key or counter starts, instead of the model's own. */
+  readonly initial?: Value;
 }
 
 const valueBytesMaxDefault = 16 * 1024 * 1024;
@@ -121,21 +123,28 @@ export const judgeByName = (
 ): E.Either<UnreadableOperation, JudgedHistory> => {
   const stray = strayIn(history);
   if (stray !== undefined) return E.left(stray);
+  const { initial = null } = history;
+  const text = initial === null ? null : String(initial);
+  const absent = history.absentReadsEmpty ? '' : null;
   switch (name) {
     case 'register':
-      return judgeHistory(registerModel, history, limits);
+      return judgeHistory({ ...registerModel, init: initial }, history, limits);
     case 'cas-register':
-      return judgeHistory(casRegisterModel, history, limits);
+      return judgeHistory({ ...casRegisterModel, init: initial }, history, limits);
     case 'kv':
-      return judgeHistory(kvModelOf(history.absentReadsEmpty ? '' : null), history, limits);
+      return judgeHistory({ ...kvModelOf(absent), init: text ?? absent }, history, limits);
     case 'table':
-      return judgeHistory(tableModelOf(history.valueBytesMax ?? valueBytesMaxDefault), history, limits);
+      return judgeHistory(
+        { ...tableModelOf(history.valueBytesMax ?? valueBytesMaxDefault), init: text },
+        history,
+        limits,
+      );
     case 'queue':
       return judgeHistory(queueModel, history, limits);
     case 'lock':
       return judgeHistory(tryLockModel, history, limits);
     case 'counter':
-      return judgeHistory(counterModel, history, limits);
+      return judgeHistory({ ...counterModel, init: Number(initial) }, history, limits);
     default: {
       const none: never = name;
       throw new Error(`unknown model ${String(none)}`);

@@ -10,8 +10,8 @@ import type { O } from '../../spec/prelude.js';
 export type Guess = { readonly order: readonly number[] } | { readonly core: readonly number[] };
 
 /**
- * The sequential specification of an object. `Op` is a request, and `Out` is a reply, which is never `undefined`.
- * States are immutable.
+ * The sequential specification of an object. `Op` is a request, and `Out` is a reply, which is never `undefined`:
+ * the model gets such a reply as `null`. States are immutable.
  */
 export interface Model<S, Op, Out> {
   readonly name: string;

@@ -61,11 +61,11 @@ export class HistoryRecorder<Op, Out> {
     return id;
   }
 
-  /** Records a reply. */
+  /** Records a reply. A model gets `undefined` as `null`, because `undefined` stands for an unknown outcome there. */
   returned(id: CallId, output: Out): void {
     const recorded = this.#close(id);
     recorded.outcome = 'ok';
-    recorded.output = output;
+    recorded.output = (output ?? null) as Out;
   }
 
   /** It is certain that the operation did not happen, and never will. */
@@ -101,9 +101,9 @@ export class HistoryRecorder<Op, Out> {
   operations(): readonly Operation<Op, Out>[] {
     return this.#recorded
       .filter((r) => r.outcome !== 'fail')
-      .map(({ client, op, call, returned, output, effectBy }) => {
-        const answered = returned !== undefined && output !== undefined;
-        return { client, op, call, answer: answered ? { time: earlier(returned, effectBy), output } : undefined };
+      .map(({ client, op, call, returned, outcome, output, effectBy }) => {
+        if (outcome !== 'ok') return { client, op, call, answer: undefined };
+        return { client, op, call, answer: { time: earlier(returned as number, effectBy), output: output as Out } };
       });
   }
 
@@ -135,10 +135,7 @@ const writtenOf = (recorder: HistoryRecorder<Call, Result>, inTime = false): rea
     client,
     call: op,
     calledAt: call,
-    answer:
-      returned === undefined || output === undefined
-        ? undefined
-        : { time: earlier(returned, effectBy), result: output },
+    answer: outcome === 'ok' ? { time: earlier(returned as number, effectBy), result: output as Result } : undefined,
     line: undefined,
     returned,
     outcome,

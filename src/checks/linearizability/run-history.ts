@@ -51,10 +51,11 @@ const violation = (evidence: Violation['evidence']): HistoryVerdict => ({
 
 /** Judges what was recorded. A reply that the operation cannot have at all is a violation too. */
 export const judgeRecorded = (
-  model: ModelName,
+  model: ModelName | CallModel<unknown, Call, Result>,
   recorder: HistoryRecorder<Call, Result>,
   { limits = runLimits, inTime = false }: RunJudgement = {},
 ): HistoryVerdict => {
+  if (typeof model !== 'string') return judgeRecordedBy(model, recorder, { limits, inTime });
   const history = recordedHistory(recorder, inTime);
   return verdictOn(model, history, judgeByName(model, history, limits));
 };

@@ -1,17 +1,7 @@
 /** The values of the built-in models, and the form in which recorders and files store calls. */
+import type { Call, Result, Value } from '../../spec/call.js';
 
-/** A value in a register, key or queue. Compound values from imported histories are stored as text. */
-export type Value = null | boolean | number | string;
-
-/** The answer to a call: a value, or the name of the error with which the object refused it, changing nothing. */
-export type Result = Value | { readonly error: string };
-
-/** A client request, not yet validated by a model. */
-export interface Call {
-  readonly op: string;
-  readonly key?: string;
-  readonly args: readonly Value[];
-}
+export type { Call, Result, Value };
 
 /** Value equality in all checks: 0 equals -0, and NaN equals itself. */
 export const sameValue = (a: Value | undefined, b: Value | undefined): boolean =>

@@ -67,6 +67,7 @@ const arbitraryWords: IronSchemable1<'IronArbitrary'> = {
   firstOf: (members) => fc.oneof(...members),
   // A float has no declared bounds, and sums of the largest ones would overflow in any service.
   float: fc.double({ min: -natMax, max: natMax, noNaN: true }).map((value) => (value === 0 ? 0 : value)),
+  bigint: (min, max) => fc.bigInt({ min, max }),
   int,
   nat: int(0, natMax),
   bytes: (lengthMax) => fc.uint8Array({ maxLength: Math.min(lengthMax, generatedMax) }),

@@ -1,6 +1,6 @@
 /** Reports on runs that the watchdog interrupted, because a step hung or the time limit expired. */
 import type { Violation } from '../../spec/check.js';
-import type { RunResult } from './run-result.js';
+import type { RunOptions, RunResult } from './run-result.js';
 
 /** The node whose code ran when the run was interrupted. */
 interface BusyNode {
@@ -31,9 +31,12 @@ export const whereItWas = (seed: number, node: BusyNode | undefined, silentMs: n
 
 /**
  * Repeats a run that seemed to hang, because a suspended machine looks the same. Runs are deterministic, so a real hang
- * recurs.
+ * recurs. The hang has used up any budget, so the repeat has none.
  */
-export const sureOfTheEnd = async (run: () => Promise<RunResult>): Promise<RunResult> => {
-  const result = await run();
-  return result.endless === true ? run() : result;
+export const sureOfTheEnd = async (
+  run: (options: RunOptions) => Promise<RunResult>,
+  options: RunOptions,
+): Promise<RunResult> => {
+  const result = await run(options);
+  return result.endless === true ? run({ ...options, isLate: undefined }) : result;
 };

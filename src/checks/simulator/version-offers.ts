@@ -11,7 +11,7 @@ import { baseVersion } from '../../refinement/versions.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
-import { versionSource } from '../../spec/version-source.js';
+import { effectsVersion, versionSource } from '../../spec/version-source.js';
 import type { RunOptions } from './run-result.js';
 
 /** The maximum number of protocol steps between agreements. Time would not do, as systems differ widely in speed. */
@@ -28,6 +28,12 @@ export const highestVersion = (
   { versions }: { readonly versions?: { readonly current: number } | undefined },
   { holdVersion = Infinity }: Pick<RunOptions, 'holdVersion'>,
 ): number => Math.min(versions?.current ?? baseVersion, holdVersion);
+
+/** The highest protocol version of a run, and whether the nodes have agreed on it from the start. */
+export interface RunVersions {
+  readonly holdVersion?: number;
+  readonly isAgreed?: boolean;
+}
 
 /** The versions of one run. */
 export class VersionOffers<T extends HostTypes> {
@@ -56,15 +62,14 @@ export class VersionOffers<T extends HostTypes> {
    */
   static of<T extends HostTypes>(
     { versions }: SystemDefinition<T>,
-    options: Pick<RunOptions, 'holdVersion' | 'link'>,
+    options: RunVersions,
     random: Random,
     offer: (packet: Packet<T['message']>) => void,
   ): VersionOffers<T> | undefined {
     const current = highestVersion({ versions }, options);
     if (versions?.switchover === undefined || current === baseVersion) return undefined;
     const offers = new VersionOffers<T>({ current, switchover: versions.switchover }, random.fork(), offer);
-    // A run on links measures the costs of the highest version.
-    if (options.link !== undefined) offers.#agreed = current;
+    if (options.isAgreed) offers.#agreed = current;
     return offers;
   }
 
@@ -95,12 +100,20 @@ export class VersionOffers<T extends HostTypes> {
         agreed: this.#agreed,
       });
     if (this.#agreed < this.#current && this.#stepsLeft-- === 0) {
-      // A cluster may skip versions.
-      this.#agreed = this.#random.int(this.#switchover.skipsVersions ? this.#current : this.#agreed + 1, this.#current);
+      this.#agreed = this.#nextVersion(after);
       this.#stepsLeft = this.#random.int(0, agreementStepsMax);
     }
     if (active < this.#agreed && this.#random.chance(offerChance)) this.#offerTo(host);
     return holds;
+  }
+
+  /** A cluster may skip versions. Without a service, that of effects equals the one before it, and takes its place. */
+  #nextVersion(state: T['state']): number {
+    const { skipsVersions, service } = this.#switchover;
+    const isRepeated = this.#current === effectsVersion && service !== undefined && !service.inState(state);
+    const last = this.#current - Number(isRepeated);
+    const drawn = this.#random.int(skipsVersions ? last : this.#agreed + 1, last);
+    return drawn === last ? this.#current : drawn;
   }
 
   #offerTo(target: EndPoint): void {

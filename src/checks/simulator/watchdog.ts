@@ -13,6 +13,8 @@ export interface Patience {
   readonly stepMsMax?: number | undefined;
   /** The deadline at which the run is aborted, on the `realNowMs` clock. */
   readonly untilMs?: number | undefined;
+  /** Also aborts the run, for a limit on another clock. It is asked between steps. */
+  readonly isLate?: (() => boolean) | undefined;
 }
 
 /** The reason why the watchdog interrupted the work. */
@@ -34,21 +36,23 @@ const stepsPerLook = 16;
 export class Watchdog {
   readonly stepMsMax: number;
   readonly #untilMs: number;
+  readonly #isLate: Patience['isLate'];
   readonly #begunMs = realNowMs();
   #looks = 0;
   #lookedMs = 0;
   #sliceEndMs = 0;
 
-  constructor({ stepMsMax = stepMsMaxDefault, untilMs = Number.POSITIVE_INFINITY }: Patience) {
+  constructor({ stepMsMax = stepMsMaxDefault, untilMs = Number.POSITIVE_INFINITY, isLate }: Patience) {
     this.stepMsMax = stepMsMax;
     this.#untilMs = untilMs;
+    this.#isLate = isLate;
   }
 
   /** Whether the work must yield. Read it after each step. */
   get sliceIsOver(): boolean {
     if (++this.#looks % stepsPerLook !== 0) return false;
     this.#lookedMs = realNowMs();
-    return this.#lookedMs >= this.#sliceEndMs;
+    return this.#lookedMs >= this.#sliceEndMs || this.#isLate?.() === true;
   }
 
   /** The real time since the work was last seen to make progress. */
@@ -65,7 +69,7 @@ export class Watchdog {
     };
     while (pace === 'steps' || pace === 'a long end') {
       const nowMs = realNowMs();
-      if (nowMs >= this.#untilMs) return 'out of time';
+      if (nowMs >= this.#untilMs || (pace === 'steps' && this.#isLate?.() === true)) return 'out of time';
       this.#lookedMs = nowMs;
       const sliceMs = Math.min(sliceMsMax, this.stepMsMax);
       this.#sliceEndMs = nowMs + sliceMs;

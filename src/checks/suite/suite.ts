@@ -119,7 +119,7 @@ export const suiteOf = <T extends SystemTypes>(
   const liveness = options.safetyOnly === true ? undefined : declaredLiveness(system);
   const parts = new SeenParts(system);
   const idle = new IdleActions(parts.watched);
-  const runs = new Runs(name, (run) => sureOfTheEnd(() => simulate(idle.watched, run)), budget, save);
+  const runs = new Runs(name, (run) => sureOfTheEnd((given) => simulate(idle.watched, given), run), budget, save);
   return {
     title: `${name} refines its service (seed ${budget.seed})`,
     cases: [

@@ -1,12 +1,13 @@
-/** Links the chunks of the bundle. Each is a CommonJS module, which runs when it is first imported. */
+/** Links the chunks of the bundle. Each is one module in CommonJS form, which runs when it is first imported. */
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
-import type { Manifest } from './manifest.js';
+import { serveFacades } from './facades.js';
+import { chunkName, type Manifest } from './manifest.js';
 
-/** What scripts/build-bundle.mjs puts in place of `import.meta.url`, and of an `import()` that it does not follow. */
+/** What scripts/build-bundle.mjs puts in place of `import.meta.url` and of `import()`. */
 interface Runtime {
   urlOf(file: string): string;
-  importUrl(url: string): Promise<unknown>;
+  importFrom(file: string, specifier: string): Promise<unknown>;
 }
 
 type Chunk = (exports: object, require: (name: string) => unknown, module: object, runtime: Runtime) => void;
@@ -17,14 +18,16 @@ export type Chunks = Readonly<Record<string, Chunk>>;
 /** The chunks of one process. */
 export class LinkedChunks implements Runtime {
   readonly #chunks: Chunks;
-  readonly #copies: Manifest['copies'];
+  readonly #files: Manifest['files'];
   readonly #distUrl: string;
   readonly #requirePackage: (name: string) => unknown;
   readonly #modules = new Map<string, { readonly exports: object }>();
+  #servesFacades = false;
 
-  constructor(dist: string, chunks: Chunks, copies: Manifest['copies']) {
+  /** `dist` must be a real path, because Node follows symbolic links before it loads a module. */
+  constructor(dist: string, chunks: Chunks, files: Manifest['files']) {
     this.#chunks = chunks;
-    this.#copies = copies;
+    this.#files = files;
     this.#distUrl = pathToFileURL(`${dist}/`).href;
     this.#requirePackage = createRequire(this.#distUrl);
   }
@@ -43,15 +46,26 @@ export class LinkedChunks implements Runtime {
     return this.#distUrl + file;
   }
 
-  /** Loads a built-in application. As with ES modules, each query string has its own instance. */
-  async importUrl(url: string): Promise<unknown> {
-    const [file = '', query] = url.replace(this.#distUrl, '').split('?');
-    const name = this.#copies[file];
-    if (name === undefined || query === undefined)
-      throw new Error(
-        `${url} is not in the bundle that this process started from; restart it with IRONKEEL_BUNDLE=off`,
-      );
-    return this.#instance(name, `${name}?${query}`);
+  /** The exports of the module at `url`, if it is bundled. As with ES modules, each query has its own instance. */
+  readonly exportsAt = (url: string): object | undefined => {
+    if (!url.startsWith(this.#distUrl)) return undefined;
+    const [file = ''] = url.slice(this.#distUrl.length).split(/[?#]/);
+    const name = `./${chunkName(this.#files.indexOf(file))}.js`;
+    const suffix = url.slice(this.urlOf(file).length);
+    return Object.hasOwn(this.#chunks, name) ? this.#instance(name, name + suffix) : undefined;
+  };
+
+  /** Does what `import(specifier)` does in the module `file`. */
+  async importFrom(file: string, specifier: string): Promise<unknown> {
+    const url = specifier.startsWith('.') ? new URL(specifier, this.urlOf(file)).href : specifier;
+    // Like Node, run the module only after the importer's synchronous code.
+    await undefined;
+    const bundled = this.exportsAt(url);
+    if (bundled !== undefined) return bundled;
+    // Hooks slow every later `require`, and a built-in system needs none.
+    if (!this.#servesFacades) serveFacades(this.exportsAt);
+    this.#servesFacades = true;
+    return import(url);
   }
 
   #instance(name: string, instance: string): object {

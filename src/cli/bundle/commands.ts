@@ -1,6 +1,7 @@
-/** The commands in the bundle. They operate a cluster, and only its configuration can make them load a user's code. */
+/** The commands in the bundle. They operate a cluster. */
 export const bundledCommands: readonly string[] = [
   'serve',
+  'init',
   'client',
   'status',
   'dashboard',
@@ -12,9 +13,3 @@ export const bundledCommands: readonly string[] = [
   'config',
   'keys',
 ];
-
-/** The other forms of `snapshot` run the system that a file names, so only the backup of a cluster counts. */
-export const isBundled = ([command = '', ...words]: readonly string[]): boolean =>
-  command === 'snapshot'
-    ? words[0] === 'save' && !words.includes('--') && words.some((word) => /^--config(=|$)/.test(word))
-    : bundledCommands.includes(command);

@@ -1,12 +1,12 @@
 /** Starts the command line from the bundle and V8's code cache, where possible (docs/adr/0056-startup-bundle.md). */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { cacheDirectory } from '../cache-directory.js';
 import { type Chunks, LinkedChunks } from './chunks.js';
 import { type CacheEntry, readEntry, writeEntry } from './code-cache.js';
-import { isBundled } from './commands.js';
+import { bundledCommands } from './commands.js';
 import type * as Entry from './entry.js';
 import { contentDigest, type Manifest, metadataDigest } from './manifest.js';
 import { mapStackTraces } from './stack-traces.js';
@@ -17,9 +17,9 @@ const needsModules =
 
 const nodeOptions = (): string => [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
 
-const isWanted = (argv: readonly string[]): boolean => {
+const isWanted = (command: string): boolean => {
   const { IRONKEEL_BUNDLE: choice, IRONKEEL_PLANT: plant, NODE_V8_COVERAGE: coverage } = process.env;
-  if (!isBundled(argv) || choice === 'off' || plant) return false;
+  if (!bundledCommands.includes(command) || choice === 'off' || plant) return false;
   return choice === 'on' || !(coverage || needsModules.test(nodeOptions()));
 };
 
@@ -50,7 +50,7 @@ const verify = (dist: string, command: string, directory: string | undefined): V
 /** The bundled command line of the build in `dist`, or `undefined` if `argv` must run from the plain build. */
 export const loadBundle = (dist: string, argv: readonly string[]): Pick<typeof Entry, 'main'> | undefined => {
   const [command = ''] = argv;
-  if (!isWanted(argv)) return undefined;
+  if (!isWanted(command)) return undefined;
   const directory = cacheDirectory('code');
   const verified = verify(dist, command, directory);
   if (verified === undefined) return undefined;
@@ -58,7 +58,7 @@ export const loadBundle = (dist: string, argv: readonly string[]): Pick<typeof E
   const { manifest, metadata, key, cached } = verified;
   const filename = join(dist, 'bundle', 'chunks.js');
   const script = new Script(readFileSync(filename, 'latin1'), { filename, cachedData: cached?.code });
-  const chunks = new LinkedChunks(dist, script.runInThisContext() as Chunks, manifest.copies);
+  const chunks = new LinkedChunks(realpathSync(dist), script.runInThisContext() as Chunks, manifest.files);
   const covered = new Set(cached?.metadata === metadata && !script.cachedDataRejected ? cached.chunks : []);
   // V8 compiles a function at its first call, so the cache is saved after the code has run.
   const save = (): void => {
@@ -68,11 +68,7 @@ export const loadBundle = (dist: string, argv: readonly string[]): Pick<typeof E
       writeEntry(directory, key, () => ({ metadata, chunks: [...all], code: script.createCachedData() }));
   };
 
-  const entry = chunks.require('./entry.js') as typeof Entry;
-  if (!entry.needsOnlyBundle(argv)) {
-    save();
-    return undefined;
-  }
+  const entry = chunks.exportsAt(chunks.urlOf('src/cli/bundle/entry.js')) as typeof Entry;
   mapStackTraces(filename);
   process.on('exit', save);
   entry.onStarted(save);

@@ -8,9 +8,10 @@ export interface Manifest {
   readonly files: readonly string[];
   /** The `contentDigest` of those files at build time. */
   readonly digest: string;
-  /** For each module that `importApart` may load, the chunk that holds only this module. */
-  readonly copies: Readonly<Record<string, string>>;
 }
+
+/** The chunk of the module `files[index]`. The script repeats it at every use of an import, so it is short. */
+export const chunkName = (index: number): string => `m${index}`;
 
 /** A hash of the contents of `files` under `dist`. Throws if one cannot be read. */
 export const contentDigest = (dist: string, files: readonly string[]): string => {

@@ -1,6 +1,5 @@
 /** The entry point of a job process. It loads one campaign's system, and then runs the items that it is sent. */
 
-import { preventHangAtExit } from '../../platform/exit.js';
 import type { JobAnswer, JobRequest } from '../../tools/campaign/job-process.js';
 import type { Outcome } from '../../tools/campaign/kind.js';
 import { kindOf } from './kinds/kinds.js';
@@ -19,7 +18,6 @@ const answerTo = async (request: JobRequest): Promise<JobAnswer> => {
   }
 };
 
-preventHangAtExit();
 process.on('message', async (request: JobRequest) => {
   process.send?.(await answerTo(request));
 });

@@ -64,7 +64,12 @@ export const registerCheck = (program: Command): void => {
         'Model-check and simulate a system for a few seconds. Prints the verdict, and then a short trace or what was covered. Exits with 1 on a violation, and with 4 if the result is inconclusive.',
       )
       .option('--watch', 'check again whenever a source file of the system changes')
-      .option('--seconds <n>', 'CPU seconds to search for', wholeFlag('--seconds', 1, 86_400), secondsDefault)
+      .option(
+        '--seconds <n>',
+        'CPU seconds to search for; the work that a pass needs may take as long again, or 15 s',
+        wholeFlag('--seconds', 1, 86_400),
+        secondsDefault,
+      )
       .option('--seed <n>', 'seed of the random choices', wholeFlag('--seed', 0), 1)
       .option('--safety-only', "skip the model's liveness properties, which only a complete search decides")
       .option('--application <module>', 'the application that the system replicates, as for simulate')

@@ -2,7 +2,15 @@
 
 import type { Command } from 'commander';
 import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
-import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../../cluster/registry/operations.js';
+import {
+  assertTakesKey,
+  chosenOperation,
+  lacksModule,
+  offeredNames,
+  operationsOf,
+  serviceOf,
+  timeoutMsDefault,
+} from '../../cluster/registry/operations.js';
 import { contextOf } from '../../cluster/registry/tool-context.js';
 import { bytesOf, type ToolResult } from '../../define/tools/answer.js';
 import { conclude, UsageError } from '../../platform/outcome.js';
@@ -14,6 +22,7 @@ interface ClientFlags extends ClientClusterFlags {
   readonly timeout?: number;
   readonly absent?: boolean;
   readonly hex?: boolean;
+  readonly idempotencyKey?: string;
   readonly json?: boolean;
 }
 
@@ -22,11 +31,21 @@ export const runOperation = async (
   loaded: LoadedCluster,
   name: string,
   args: readonly string[],
-  { timeout, absent = false, hex = false }: Pick<ClientFlags, 'timeout' | 'absent' | 'hex'>,
+  {
+    timeout,
+    absent = false,
+    hex = false,
+    idempotencyKey,
+  }: Pick<ClientFlags, 'timeout' | 'absent' | 'hex' | 'idempotencyKey'>,
 ): Promise<ToolResult> => {
   // Raw bytes need no declaration, so this operation works even if the application's module cannot be loaded here.
   const api = name === 'request' ? undefined : await serviceOf(loaded);
-  const operation = chosenOperation(await operationsOf(loaded.system, api), loaded.config, name, args.length, absent);
+  const { config } = loaded;
+  const operations = await operationsOf(loaded.system, api);
+  if (lacksModule(config) && !offeredNames(operations, config).includes(name))
+    throw await (await import('../../cluster/registry/missing-module.js')).missingModuleError(config, name, timeout);
+  const operation = chosenOperation(operations, config, name, args.length, absent);
+  assertTakesKey(operation, idempotencyKey);
   return operation.run({
     ...contextOf(loaded),
     args,
@@ -34,6 +53,7 @@ export const runOperation = async (
     timeoutMs: timeout ?? operation.timeoutMs ?? timeoutMsDefault,
     hex,
     absent,
+    idempotencyKey,
   });
 };
 
@@ -52,6 +72,7 @@ export const registerClient = (program: Command): void => {
       timeoutFlag,
     )
     .option('--absent', 'with cas KEY NEW: store NEW only if KEY does not exist')
+    .option('--idempotency-key <text>', "execute a service's write once, however often it is sent with this text")
     .option('--hex', 'read and print keys and values in hexadecimal')
     .option('--json', 'print one JSON object as the last line')
     .argument('<operation>', "an operation of the cluster's system (an unknown name lists them), or status")

@@ -1,13 +1,16 @@
 /** `ironkeel config check`: validates a cluster configuration without starting a node. */
 
+import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { clusterFrom, configText } from '../../cluster/registry/cluster-config.js';
 import { reviewOf } from '../../cluster/registry/deployed.js';
 import { groupWarnings } from '../../operations/config/groups.js';
 import { nodeKeyFile, readersOf } from '../../operations/config/key-file.js';
 import { pastedSecrets } from '../../operations/config/pasted-secrets.js';
+import { isPath } from '../../operations/config/schema.js';
 import { conclude, exitCodes, UsageError } from '../../platform/outcome.js';
 import { printable } from '../../platform/text/printable.js';
+import { E } from '../../spec/prelude.js';
 import type { Assumption } from '../../tla/mpcal/assumptions/assumptions.js';
 import { registerConfigWriters } from './config/register.js';
 import { registerConfigParameters } from './config-parameters.js';
@@ -28,6 +31,16 @@ const assumptionLines = (assumptions: readonly Assumption[], spec: string, file:
   ];
 };
 
+/** Loads a user's application as a node would. A missing file only warns, because it may exist on the nodes alone. */
+const moduleWarnings = async (application: string | undefined): Promise<readonly string[]> => {
+  if (application === undefined || !isPath(application)) return [];
+  const path = application.replace(/#.*/, '');
+  if (!existsSync(path)) return [`the application ${path} was not checked, because it does not exist on this machine`];
+  const loaded = await (await import('../../replication/applications.js')).applicationApart(application, 'host');
+  if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
+  return [];
+};
+
 /** Adds `config` to the command line. */
 export const registerConfig = (program: Command): void => {
   const config = program.command('config').description('Work with cluster configuration files.');
@@ -43,7 +56,12 @@ export const registerConfig = (program: Command): void => {
       const pasted = keys === undefined ? [] : pastedSecrets(text, file);
       if (pasted.length > 0) throw new UsageError(...pasted);
       const readable = nodes.flatMap(({ id }) => (keys && readersOf(nodeKeyFile(file, id))) ?? []);
-      const warnings = [...readable, ...groupWarnings(nodes), ...(loaded.system.warnings?.(nodes.length) ?? [])];
+      const warnings = [
+        ...readable,
+        ...groupWarnings(nodes),
+        ...(loaded.system.warnings?.(nodes.length) ?? []),
+        ...(await moduleWarnings(application)),
+      ];
       for (const sentence of warnings) process.stderr.write(`ironkeel: ${printable(sentence)}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;

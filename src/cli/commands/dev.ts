@@ -1,5 +1,6 @@
 /** `ironkeel dev`: runs a whole cluster on this machine, and reloads it whenever its code is saved. */
 import type { Command } from 'commander';
+import { originsIn } from '../../cluster/server/http-port.js';
 import { runHelp, runnerOf } from '../../cluster/server/run-flag.js';
 import { type GatewayAddress, gatewayAddressOf } from '../../network/ports/address.js';
 import { UsageError, wholeFlag } from '../../platform/outcome.js';
@@ -41,6 +42,12 @@ export const registerDev = (program: Command): void => {
     )
     .option('--resp <ports>', `serve the Redis protocol ${gatewayHelp}`, gatewayFlag('--resp'))
     .option('--etcd <ports>', `serve etcd's v3 API ${gatewayHelp}`, gatewayFlag('--etcd'))
+    .option(
+      '--http <ports>',
+      `serve a service over HTTP ${gatewayHelp} (default: each node's own port number)`,
+      gatewayFlag('--http'),
+    )
+    .option('--http-origin <origins>', 'allow the web pages of these comma-separated origins', originsIn)
     .option('--run <who>', runHelp, (text) => runnerOf(text))
     .option('--reset', 'delete the data of the last run first')
     .option('--key <file>', 'secret key of the dashboard and its form, if the cluster uses keys');

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { systemHelp, systemNames, systemOf } from '../../cluster/registry/systems.js';
-import { exportLines, inspectFile } from '../../define/inspect/inspect.js';
+import { exportLines, inspectFile, isSnapshotPath } from '../../define/inspect/inspect.js';
 import type { InspectedFile, InspectedRecord } from '../../define/inspect/inspected-file.js';
 import { privateFileMode } from '../../host/directories.js';
 import { isSystemError } from '../../host/disk.js';
@@ -66,16 +66,21 @@ const exportTo = async (out: string, file: InspectedFile): Promise<void> => {
   }
 };
 
-const inspect = async (path: string, { limit, export: out, system, json }: InspectFlags): Promise<void> => {
-  if (json === true && out === '-')
-    throw new UsageError('inspect --json needs --export FILE: standard output cannot hold both.');
+const open = async (path: string, system: string | undefined): Promise<InspectedFile> => {
+  if (isSnapshotPath(path)) return (await import('./inspect/snapshot.js')).inspectSnapshot(path);
   // A file names its system, but only the caller may choose a module to load.
   const opened = await inspectFile(path, (name) =>
     system !== undefined || systemNames().includes(name) ? systemOf(name, system, `${path} is a file`) : undefined,
   );
   if (E.isLeft(opened)) throw new UsageError(`${opened.left}.`);
+  return opened.right;
+};
+
+const inspect = async (path: string, { limit, export: out, system, json }: InspectFlags): Promise<void> => {
+  if (json === true && out === '-')
+    throw new UsageError('inspect --json needs --export FILE: standard output cannot hold both.');
   const tally: Tally = { records: 0, damaged: undefined };
-  const file = counting(opened.right, tally);
+  const file = counting(await open(path, system), tally);
   if (out === undefined) list(path, file, limit);
   else await exportTo(out, file);
   if (out !== undefined && out !== '-') say(`${out}: the header and ${tally.records} records of ${path}`);
@@ -85,6 +90,8 @@ const inspect = async (path: string, { limit, export: out, system, json }: Inspe
       `ironkeel: ${damaged.file} is damaged at byte ${damaged.offset}: ${damaged.why}. The ${records} records before that are intact.\n`,
     );
   const { kind, version, header } = file;
+  if (kind === 'snapshot' && header.mayLack !== null)
+    process.stderr.write(`ironkeel: ${path} may lack ${header.mayLack}.\n`);
   conclude({
     command: 'inspect',
     exitCode: damaged === undefined ? exitCodes.ok : exitCodes.violation,
@@ -98,9 +105,12 @@ export const registerInspect = (program: Command): void => {
   program
     .command('inspect')
     .description(
-      'List or export a stored file. Reads the journals, write-ahead logs, node traces, counterexamples and model-checker checkpoints of every release.',
+      'List or export a stored file. Reads the journals, write-ahead logs, node traces, counterexamples and model-checker checkpoints of every release, and the data in a snapshot or a backup of a service.',
     )
-    .argument('<file>', 'the file to read; for a journal, its later segments are read too')
+    .argument(
+      '<file>',
+      'the file to read, or the directory of a backup; for a journal, its later segments are read too',
+    )
     .option('--limit <n>', 'number of records to list', wholeFlag('--limit', 0), 20)
     .option('--export <file>', 'write the header and all records to a new file as JSON Lines; - for standard output')
     .option('--system <module>', systemHelp)

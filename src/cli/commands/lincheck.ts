@@ -11,6 +11,7 @@ interface LincheckFlags {
   readonly model: string | undefined;
   readonly timeLimit: number;
   readonly keyed?: boolean;
+  readonly initial?: string;
   readonly json?: boolean;
 }
 
@@ -24,8 +25,11 @@ const secondsFlag = (text: string): number => {
 
 const exitCodeOf = { linearizable: exitCodes.ok, not: exitCodes.violation, unknown: exitCodes.inconclusive } as const;
 
-const lincheck = async (path: string, { model, timeLimit, keyed, json = false }: LincheckFlags): Promise<void> => {
-  const report = await isolatedReport(fromFile(path, openFile), { path, model, timeLimit, keyed });
+const lincheck = async (
+  path: string,
+  { model, timeLimit, keyed, initial, json = false }: LincheckFlags,
+): Promise<void> => {
+  const report = await isolatedReport(fromFile(path, openFile), { path, model, timeLimit, keyed, initial });
   const advice = 'give Node a larger heap, for example with NODE_OPTIONS=--max-old-space-size=8192';
   for (const line of report?.lines ?? [`unknown: out of memory while checking ${path}; ${advice}`])
     process.stdout.write(`${printable(line)}\n`);
@@ -42,6 +46,10 @@ export const registerLincheck = (program: Command): void => {
     )
     .argument('<history>', 'history file: Jepsen (EDN or log lines), Porcupine key-value, or Ironkeel JSON')
     .option('--model <name>', `data type of the history: ${modelNames.join(', ')}`)
+    .option(
+      '--initial <value>',
+      'the value with which each register, key or counter starts, in EDN (default: nil, or 0 for a counter)',
+    )
     .option('--time-limit <seconds>', 'report "unknown" after this long', secondsFlag, timeLimitSecondsDefault)
     .option('--keyed', 'read each Jepsen value as [key value], and check each key separately (default: detected)')
     .option('--no-keyed', 'read two-element vectors as plain values')

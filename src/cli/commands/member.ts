@@ -7,6 +7,7 @@ import { table } from '../../define/tools/table.js';
 import { askConditions } from '../../operations/admin/ask-conditions.js';
 import { groupMembershipAdmin } from '../../operations/admin/groups/membership-admin.js';
 import { type MemberChange, type Objection, objectionTo } from '../../operations/admin/membership-admin.js';
+import { mayBeHalfReplaced, nextStepOf, type Replacement } from '../../operations/admin/replacement.js';
 import { addressConflict } from '../../operations/config/conflicts.js';
 import { groupOfTwoWarning } from '../../operations/config/groups.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../platform/outcome.js';
@@ -26,6 +27,7 @@ import {
 } from './admin.js';
 import { askGroups, groupToChange } from './member/groups.js';
 import { awaitServing } from './member/readiness.js';
+import { replaceMember, reread } from './member/replace.js';
 
 /** A cluster, its current membership, and the admin commands that change it. */
 interface AdminClient extends LoadedCluster, Membership {
@@ -100,6 +102,17 @@ const assertCanJoin = async (office: AdminClient, address: EndPoint, remove: End
     );
 };
 
+/** The part of a replacement that must be valid now; `undefined` if an earlier command has begun it. */
+const firstChangeOf = ({ config, told, group }: AdminClient, wanted: Replacement): MemberChange | undefined => {
+  const { members, awaited } = told;
+  const step = nextStepOf(told, wanted);
+  if (step.tag === 'add' || step.tag === 'swap') return members.length === 1 ? wanted : step.change;
+  const founders = config.nodes.filter((node) => node.group === group && node.joined !== true);
+  const isFounder = founders.some(({ address }) => address === wanted.add.address);
+  const areBothMembers = members.includes(wanted.remove) && !awaited.includes(wanted.add.address);
+  return areBothMembers && (isFounder || !mayBeHalfReplaced(members.length, founders.length)) ? wanted : undefined;
+};
+
 /** Builds the change that removes `goes` and adds `comes`. Throws a `UsageError` if it is not allowed. */
 const wantedOf = async (office: AdminClient, file: string, goes?: string, comes?: string): Promise<MemberChange> => {
   const { config, told } = office;
@@ -111,9 +124,12 @@ const wantedOf = async (office: AdminClient, file: string, goes?: string, comes?
   const add = address && { address, key: config.keys?.members.get(address) ?? '' };
   // Replacing a node with itself is rejected, because a member rejoins without an admin command.
   const isOwnPlace = remove !== null && remove === address && told.members.includes(remove);
-  const why = isOwnPlace ? 'known' : objectionTo(told, { add, remove });
+  const isReplacement = add !== null && remove !== null && remove !== address;
+  const first = isReplacement ? firstChangeOf(office, { add, remove }) : { add, remove };
+  if (first === undefined) return { add, remove };
+  const why = isOwnPlace ? 'known' : objectionTo(told, first);
   if (why !== undefined) throw new UsageError(objectionWords(office, why, remove, goes, comes));
-  if (add !== null) await assertCanJoin(office, add.address, remove);
+  if (add !== null) await assertCanJoin(office, add.address, first.remove);
   return { add, remove };
 };
 
@@ -156,13 +172,27 @@ const list = async (flags: AdminFlags): Promise<void> => {
   conclude({ command: 'member', exitCode: exitCodes.ok, json, fields: { members } });
 };
 
+/** A member that has only paused must not be dropped ahead of its replacement, so a silent one is asked once more. */
+const withSecondLook = async (office: AdminClient, goes: string): Promise<AdminClient> => {
+  const { members, answered } = office.told;
+  const address = nodeNamed(office, goes)?.address;
+  const isSilent = address !== undefined && members.includes(address) && !answered.includes(address);
+  return isSilent ? { ...office, told: await reread(office, 2 * answerTimeoutMs) } : office;
+};
+
 const change = async (flags: AdminFlags, goes?: string, comes?: string): Promise<void> => {
   const loaded = await loadAsClient(flags);
-  const office = await openAdminClient(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
-  await assertAdministratorKey(office.config, flags);
+  const opened = await openAdminClient(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
+  await assertAdministratorKey(opened.config, flags);
+  const names = goes === undefined || comes === undefined ? undefined : { goes, comes };
+  const office = names === undefined ? opened : await withSecondLook(opened, names.goes);
   const wanted = await wantedOf(office, flags.config, goes, comes);
   const deadlineMs = performance.now() + flags.timeout;
-  const { told, pending } = await submitChange(office, wanted, flags.timeout);
+  const { add, remove } = wanted;
+  const { told, pending } =
+    names === undefined || add === null || remove === null
+      ? await submitChange(office, wanted, flags.timeout)
+      : await replaceMember(office, { add, remove }, names, deadlineMs);
   const exitCode = reportPending(flags, pending);
   const unready =
     pending !== undefined || wanted.add === null
@@ -199,7 +229,7 @@ export const registerMember = (program: Command): void => {
     member
       .command('replace')
       .description(
-        'Replace a member in a single change. Use this when a replica is permanently lost. The new node must be running, as for member add.',
+        'Replace a member with a new node. The new node must be running, as for member add. If the old member answers, it stays until the new one has caught up. If the command is interrupted, repeat it.',
       )
       .argument('<id>', 'ID or address of the member to remove')
       .argument('<other>', 'ID of the node to add'),

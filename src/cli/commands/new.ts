@@ -62,7 +62,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
     ...(isBundled ? ['rolldown'] : []),
     'typescript',
     'vitest',
-    ...(isProved ? ['z3-solver'] : []),
+    ...(isProved || isBundled ? ['z3-solver'] : []),
   ];
   const tools = names.map((tool) => [tool, own.devDependencies[tool]]);
   const manifestOf = {
@@ -76,7 +76,7 @@ const manifest = (name: string, ironkeel: string, template: Template): string =>
       test: `tsc && ${isProved ? `ironkeel prove ${system} && ` : ''}vitest run`,
       check: `ironkeel check ${system}`,
       simulate: `ironkeel simulate ${system}`,
-      ...(isBundled && { bundle }),
+      ...(isBundled && { prove: `ironkeel prove ${system}`, bundle }),
     },
     dependencies: { ironkeel },
     devDependencies: Object.fromEntries(tools) as object,

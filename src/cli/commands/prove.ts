@@ -1,4 +1,4 @@
-/** `ironkeel prove`: proves an inductive invariant of a TLA+ module, or the modules that a system declares. */
+/** `ironkeel prove`: proves a service, a TLA+ module, or the modules that a system declares. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import type { Command } from 'commander';
@@ -13,6 +13,7 @@ import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/p
 import { HeldReport } from '../output/held-report.js';
 import { ProgressLine } from '../output/progress.js';
 import { checkInferFlags, inferLemmas } from './prove/infer.js';
+import { proveIfService } from './prove/service.js';
 
 const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'liveness', 'assume'] as const;
 
@@ -173,7 +174,10 @@ const inconclusiveLine = (
   return `INCONCLUSIVE: no complete proof of ${claims.join(', ')} in ${path}: ${reason.split('\n')[0]}`;
 };
 
-const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
+const prove = async (subject: string, flags: ProveFlags, command: Command): Promise<void> => {
+  const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli');
+  const givenNames = given.map((option) => option.name());
+  if (await proveIfService(subject, flags, givenNames)) return;
   const { translate, stored, effort, all, solver, timeLimit = Number.POSITIVE_INFINITY } = flags;
   const endMs = performance.now() + timeLimit * 1000;
   const jobs = await jobsFor(subject, flags);
@@ -214,11 +218,11 @@ const repeated = (value: string, earlier: readonly string[] = []): string[] => [
 export const registerProve = (program: Command): void => {
   program
     .command('prove')
-    .description('Prove safety and liveness of a TLA+ module, for all values of its constants.')
-    .argument('<subject>', 'a .tla file, or a system that declares proved modules')
+    .description("Prove a service's claims from its code, or safety and liveness of a TLA+ module.")
+    .argument('<subject>', "a service's module, a .tla file, or a system that declares proved modules")
     .option('--infer', 'find the lemmas that make --invariant and --safety inductive (default: TypeOK and Safety)')
     .option('--write', 'with --infer, add the proved lemmas to the module')
-    .option('--seed <n>', 'with --infer, the seed of the search (default: 1)', wholeFlag('--seed', 0))
+    .option('--seed <n>', 'with --infer or a service, the seed of the search (default: 1)', wholeFlag('--seed', 0))
     .option(
       '--invariant <expr>',
       'the inductive invariant; with --infer, the type invariant and your own lemmas',
@@ -239,7 +243,11 @@ export const registerProve = (program: Command): void => {
     .option('--cache <dir>', 'directory that keeps proved goals between runs', '.ironkeel/proof-cache')
     .option('--no-cache', 'repeat every query')
     .option('--effort <n>', "multiply the solver's resource limit", wholeFlag('--effort', 1, 1000), 1)
-    .option('--time-limit <seconds>', 'give up after this long', wholeFlag('--time-limit', 1))
+    .option(
+      '--time-limit <seconds>',
+      'give up after this long (default for a service: 240)',
+      wholeFlag('--time-limit', 1),
+    )
     .option('--solver <command>', 'an installed z3 or cvc5 (default: the package z3-solver)')
     .option('--dump <dir>', 'write every query to this directory as SMT-LIB')
     .option('--traces <dir>', 'directory for a counterexample in the ITF format', '.ironkeel/proofs')

@@ -1,7 +1,7 @@
 /** `ironkeel status`: shows the status of every node in a cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { LoadedCluster } from '../../cluster/registry/cluster-config.js';
 import { contextOf, openMonitor, toolsOf } from '../../cluster/registry/tool-context.js';
 import type { ClusterStatus } from '../../define/tools/cluster-status.js';
@@ -11,7 +11,7 @@ import { E } from '../../spec/prelude.js';
 import type { ClusterMonitor } from '../../tools/status/cluster-monitor.js';
 import type { ClusterView, NodeView } from '../../tools/status/cluster-view.js';
 import { keyFlag, loadAsClient } from '../client-flags.js';
-import { timeoutFlag } from '../duration-flag.js';
+import { durationFlag, timeoutFlag } from '../duration-flag.js';
 import { groupTable } from './status/group-table.js';
 import { monitorLines } from './status/monitor-lines.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
@@ -19,6 +19,7 @@ import { quorumAdvice } from './status/quorum-advice.js';
 import { disputeProblem, resultWords } from './status/result-words.js';
 import { divergenceWords, serviceWords } from './status/service-words.js';
 import { isUnsettled, verdictLine } from './status/verdict-line.js';
+import { waitMsDefault, waitUntilReady } from './status/wait.js';
 
 /** The default of `--timeout`. */
 export const statusTimeoutMsDefault = 1000;
@@ -31,6 +32,8 @@ export interface StatusFlags {
   readonly json?: boolean;
   readonly verbose?: boolean;
   readonly watch?: boolean;
+  /** How long to wait until every member is ready, in ms. */
+  readonly wait?: number;
   readonly interval?: number;
 }
 
@@ -150,6 +153,12 @@ const withVerdict = (status: ClusterStatus, cluster: ClusterView): ClusterStatus
   return { ...status, exitCode, problems: problems.length > 0 ? problems : cluster.problems.slice(0, 1) };
 };
 
+const withExpiredWait = (status: ClusterStatus, problem: string | undefined): ClusterStatus => {
+  if (problem === undefined) return status;
+  const exitCode = status.exitCode === exitCodes.violation ? status.exitCode : exitCodes.inconclusive;
+  return { ...status, exitCode, problems: [problem, ...(status.problems ?? [])] };
+};
+
 const look = (loaded: LoadedCluster, monitor: ClusterMonitor, timeoutMs: number) => {
   const status = askCluster(loaded, timeoutMs);
   return Promise.all([status, askConditions(loaded.config, timeoutMs), monitor.poll(timeoutMs, status)]);
@@ -192,10 +201,12 @@ const commonFields = (view: NodeView) => {
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {
   const { config } = loaded;
+  const poll = (): Promise<ClusterView> => monitor.poll(flags.timeout, askCluster(loaded, flags.timeout));
+  const expiredWait = flags.wait === undefined ? undefined : await waitUntilReady(poll, flags.wait);
   const [status, conditions, cluster] = await settledLook(loaded, monitor, flags);
   const clusterIds = E.isLeft(conditions) ? [] : conditions.right.map((condition) => condition?.birth ?? 0);
   const advised = withDispute(withGroups(loaded, withMajority(loaded, status, cluster), cluster), cluster);
-  const checked = withVerdict(withClusterIds(loaded, advised, clusterIds), cluster);
+  const checked = withExpiredWait(withVerdict(withClusterIds(loaded, advised, clusterIds), cluster), expiredWait);
   const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = checked;
   const placeOf = ({ address }: NodeView): number => config.nodes.findIndex((node) => node.address === address);
   const rows = cluster.nodes.map((seen): Row => {
@@ -284,6 +295,12 @@ export const registerStatus = (program: Command): void => {
     .option(...keyFlag)
     .option('--timeout <ms>', 'how long to wait for replies', timeoutFlag, statusTimeoutMsDefault)
     .option('--verbose', "also show the system's internal fields")
+    .addOption(
+      new Option('--wait [duration]', 'first wait until every member is ready, and exit with 4 if that takes longer')
+        .preset(`${waitMsDefault / 1000}s`)
+        .argParser(durationFlag('--wait'))
+        .conflicts('watch'),
+    )
     .option('--watch', 'show the status again and again, until interrupted')
     .option(
       '--interval <ms>',

@@ -78,6 +78,7 @@ export const registerView = (program: Command): void => {
       lastDefault,
     )
     .option('--model <name>', `data type of a history: ${modelNames.join(', ')}`)
+    .option('--initial <value>', 'the value with which the objects of a history start, as for lincheck')
     .option('--keyed', 'read each Jepsen value as [key value] (default: detected)')
     .option('--no-keyed', 'read two-element vectors as plain values');
   withWebFlags(command).action(view);

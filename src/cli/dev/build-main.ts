@@ -3,6 +3,7 @@
  * user's module may hang or exit while it loads.
  */
 import type { LoadedBuild } from './loaded-build.js';
+import { traceLoads } from './loaded-files.js';
 import { captureLoadOutput } from './user-output.js';
 import { warmUp } from './warm-up.js';
 
@@ -17,6 +18,7 @@ export interface BuildRequest {
 export type BuildNews =
   | { readonly tag: 'result'; readonly id: number; readonly value: unknown }
   | { readonly tag: 'failure'; readonly id: number; readonly message: string }
+  | { readonly tag: 'read'; readonly file: string; readonly stamp: string }
   | { readonly tag: 'output'; readonly text: string };
 
 const report = (news: BuildNews): void => void process.send?.(news, undefined, undefined, () => undefined);
@@ -28,6 +30,7 @@ process.env.IRONKEEL_SOCKET ??= 'node';
 const saveModules = await warmUp(process.argv[2] as string, 'build');
 (await import('../../protocol/purity/detached-errors.js')).containDetachedErrors();
 const build: LoadedBuild = new (await import('./loaded-build.js')).LoadedBuild();
+traceLoads(process.argv[2] as string, (file, stamp) => report({ tag: 'read', file, stamp }));
 captureLoadOutput((text) => report({ tag: 'output', text }));
 
 process.on('message', async ({ id, method, args }: BuildRequest) => {

@@ -1,7 +1,6 @@
 /** The parent's end of build-main.ts. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { nodeExecutable } from '../../network/node-executable.js';
 import { UsageError } from '../../platform/outcome.js';
 import { withoutEnvironmentFlags } from '../../tools/processes/environment.js';
 import type { BuildNews, BuildRequest, Method } from './build-main.js';
@@ -13,6 +12,8 @@ const errorTextMax = 2_000;
 export class BuildProcess {
   /** Gets what the build's modules print while they load. */
   onOutput: (text: string) => void = () => undefined;
+  /** Gets each file that the loader reads outside the snapshot. */
+  onRead: (file: string, stamp: string) => void = () => undefined;
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
@@ -22,7 +23,7 @@ export class BuildProcess {
 
   constructor(scratch: Scratch) {
     const main = fileURLToPath(new URL('./build-main.js', import.meta.url));
-    const child = spawn(nodeExecutable(), [main, scratch.directory], {
+    const child = spawn(process.execPath, [main, scratch.directory], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env: withoutEnvironmentFlags(process.env),
       serialization: 'advanced',
@@ -67,6 +68,7 @@ export class BuildProcess {
 
   #receive(news: BuildNews): void {
     if (news.tag === 'output') this.onOutput(news.text);
+    else if (news.tag === 'read') this.onRead(news.file, news.stamp);
     else if (news.tag === 'result') this.#pending.get(news.id)?.resolve(news.value);
     else if (news.tag === 'failure') this.#pending.get(news.id)?.reject(new UsageError(news.message));
   }

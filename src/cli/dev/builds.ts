@@ -6,16 +6,19 @@ import { UsageError } from '../../platform/outcome.js';
 import { BuildProcess } from './build-process.js';
 import { changedConfig, generatedConfig } from './config-text.js';
 import type { BuildFacts } from './loaded-build.js';
+import { LoadedFiles } from './loaded-files.js';
 import type { Project } from './project.js';
 import type { Scratch } from './scratch.js';
 import { Snapshot } from './snapshot.js';
-import type { Sources } from './sources.js';
+import { type Sources, settingsDigest } from './sources.js';
 
 export interface Build extends BuildFacts {
   /** The configuration in the snapshot. */
   readonly configFile: string;
   /** A configuration for clients that works in any directory, if the project has none with the right addresses. */
   readonly clientConfig: string | undefined;
+  /** A digest of the sources that are not code, such as the configuration. Only a restart takes a change of those. */
+  readonly settings: string;
   readonly process: BuildProcess;
   discard(): Promise<void>;
 }
@@ -31,6 +34,7 @@ export interface BuildSettings {
 const loadMsMax = 60_000;
 
 export class Builds {
+  readonly loadedFiles = new LoadedFiles();
   readonly #project: Project;
   readonly #settings: BuildSettings;
   readonly #scratch: Scratch;
@@ -52,6 +56,7 @@ export class Builds {
     this.#spare = undefined;
     this.#loading = process;
     process.onOutput = this.#print;
+    process.onRead = (file, stamp) => this.loadedFiles.add(file, stamp);
     const tooSlow = `The code did not load within ${loadMsMax / 1000} s. Look for a loop or an await at the top level of a module.`;
     const timer = setTimeout(() => void process.end(tooSlow), loadMsMax);
     let snapshot: Snapshot | undefined;
@@ -67,7 +72,7 @@ export class Builds {
           ? new ConfigMistake(...error.message.split('\n'))
           : error;
       });
-      return { ...facts, ...configs, process, discard };
+      return { ...facts, ...configs, settings: settingsDigest(sources), process, discard };
     } catch (error) {
       await discard();
       throw error;

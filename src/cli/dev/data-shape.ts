@@ -1,5 +1,5 @@
 /**
- * Whether edited code fits the stored data, for systems without stored builds. Their nodes accept most edits under
+ * Whether edited code fits the stored data, where every node runs it. Their nodes accept most edits under
  * `--accept-changed-code`, and would then compute with fields that the data lacks.
  */
 import * as t from 'io-ts';

@@ -8,7 +8,7 @@ import { dashboardRoutes } from '../dashboard/routes.js';
 import type { Build } from './builds.js';
 import type { DevNodes } from './dev-nodes.js';
 import { type Action, LiveCluster } from './live-cluster.js';
-import type { CallReply } from './model.js';
+import type { Activity, CallReply, Development } from './model.js';
 import { controlRoutes } from './routes.js';
 import type { Session } from './session.js';
 
@@ -17,6 +17,8 @@ export class DevDashboard {
   readonly #nodes: DevNodes;
   #feed: Feed | undefined;
   #live: LiveCluster | undefined;
+  /** What the command was doing to the nodes during the last poll, whose view then says little about them. */
+  #polledDuring: Activity | undefined;
 
   constructor(session: Session, nodes: DevNodes) {
     this.#session = session;
@@ -36,14 +38,19 @@ export class DevDashboard {
     const session = this.#session;
     const poll: Parameters<typeof Feed.start>[0]['poll'] = async (timeoutMs) => {
       const build = session.build as Build;
-      return build.process.ask('poll', timeoutMs).catch((error: unknown) => {
+      const { deployed, isBusy, activity } = session;
+      const view = await build.process.ask('poll', timeoutMs).catch((error: unknown) => {
         if (session.build === build) throw error;
         return poll(timeoutMs);
       });
+      const isDisturbed = (isBusy || session.deployed !== deployed) && view.health !== 'healthy';
+      this.#polledDuring = isDisturbed ? (session.activity ?? activity ?? 'reload') : undefined;
+      return view;
     };
     const feed = await Feed.start({ poll, close: async () => undefined });
     const processes = this.#nodes;
-    const actions = (): readonly Action[] => (session.needsReset ? [this.#resetAction] : []);
+    const actions = (): readonly Action[] =>
+      session.needsReset && session.activity === undefined ? [this.#resetAction] : [];
     this.#feed = feed;
     this.#live = new LiveCluster({
       processes,
@@ -66,15 +73,21 @@ export class DevDashboard {
       hint: 'Delete the data of all nodes, and run the saved code',
       run: async () => {
         this.#session.reset();
-        return { ok: true, text: 'The data is being deleted.' };
+        // The page shows the session's activity, which ends with the reset.
+        return { ok: true, text: '' };
       },
     };
   }
 
   get #state(): DashboardState {
-    const { build, notice } = this.#session;
+    const { build, notice, activity } = this.#session;
     if (this.#live === undefined || build === undefined) return { clusters: [] };
-    const development = { requests: build.requests, notice: notice?.split('\n') };
+    const development: Development = {
+      requests: build.requests,
+      notice:
+        notice && activity === undefined ? { lines: notice.problem.split('\n'), advice: notice.advice } : undefined,
+      activity: activity ?? this.#polledDuring,
+    };
     return { clusters: [{ ...this.#live.panel, development }], problem: this.#feed?.problem };
   }
 
@@ -82,6 +95,8 @@ export class DevDashboard {
     const words = E.tryCatch((): unknown => JSON.parse(json), String);
     if (E.isLeft(words) || !t.array(t.string).is(words.right))
       return textReply(400, '"words" must be a JSON array of strings.');
+    // A reload ends the old build's process, and the outcome of its calls would be unknown.
+    await this.#session.deployed;
     const { build } = this.#session;
     const calling = build?.process.ask('call', name, words.right) ?? Promise.reject(new Error('No node is running.'));
     const { ok, text } = await calling.catch(({ message }: Error) => ({ ok: false, text: message }));

@@ -13,15 +13,17 @@ import type { NodeEvent } from '../../tools/status/events.js';
 import type { Build } from './builds.js';
 import type { NodeSet } from './live-cluster.js';
 import { type DevLog, eventText } from './log.js';
-import type { NodeNews, StartOrder } from './node-hook.js';
+import type { EditOrder, NodeNews, StartOrder } from './node-hook.js';
 import { NodeLog } from './node-log.js';
 import { Partitions } from './partitions.js';
-import { assertFree, type NeededPort } from './ports.js';
+import { assertFree, freeTcpPort, type NeededPort } from './ports.js';
 import type { Scratch } from './scratch.js';
-import type { Workspace } from './workspace.js';
+import { killedNodesMsMax, type Workspace } from './workspace.js';
 
 /** The addresses of the first nodes' gateways. */
-export type Gateways = Readonly<Partial<Record<'resp' | 'etcd', readonly GatewayAddress[]>>>;
+export type Gateways = Readonly<Partial<Record<GatewayName, readonly GatewayAddress[]>>> & {
+  readonly httpOrigin?: readonly string[];
+};
 
 export interface NodeParts {
   readonly workspace: Workspace;
@@ -49,10 +51,12 @@ const catchUpMsMax = 10_000;
 const lagPollMs = 50;
 const lagTimeoutMs = 1_000;
 
-/** Longer than the nodes of a killed command can last. */
-const portWaitMs = 10_000;
+/** Node.js cannot unload a module, so each edit costs a running node memory. */
+const editsMax = 20;
 
-const gatewayNames = ['resp', 'etcd'] as const;
+const gatewayNames = ['resp', 'etcd', 'http'] as const;
+
+type GatewayName = (typeof gatewayNames)[number];
 
 export class DevNodes implements NodeSet {
   readonly partitions: Partitions;
@@ -69,12 +73,17 @@ export class DevNodes implements NodeSet {
   readonly #problems = new WeakMap<NodeProcess, ProblemCode>();
   /** The processes that have not switched to their build, and the outcome that they are awaited for. */
   readonly #switches = new WeakMap<NodeProcess, PromiseWithResolvers<void>>();
+  /** The answers that the processes owe to an edit. */
+  readonly #editAnswers = new WeakMap<NodeProcess, (isServing: boolean) => void>();
+  #edits = 0;
+  /** A service's HTTP ports without `--http`. Each has the number of its node's UDP port, if that is free. */
+  #defaultHttp: GatewayAddress[] = [];
 
   constructor(parts: NodeParts) {
     this.#parts = parts;
     this.#nodeLog = new NodeLog(parts.log);
     this.partitions = new Partitions(parts.scratch.directory);
-    this.#portWaitMs = parts.workspace.wasKilled ? portWaitMs : 0;
+    this.#portWaitMs = parts.workspace.wasKilled ? killedNodesMsMax : 0;
   }
 
   /** The build that the nodes run. */
@@ -87,11 +96,18 @@ export class DevNodes implements NodeSet {
    * With `isForced`, they accept changed code at once.
    */
   async start(build: Build, isForced: boolean, signal: AbortSignal): Promise<void> {
+    const earlier = this.#defaultHttp;
+    this.#defaultHttp = [];
     await assertFree(this.#portsOf(build), this.#portWaitMs);
+    for (const [i, { address }] of build.kind === 'service' ? build.nodes.entries() : []) {
+      const host = addressOf(address);
+      this.#defaultHttp.push({ host, port: await freeTcpPort(host, earlier[i]?.port ?? portOf(address)) });
+    }
     this.#portWaitMs = 0;
     for (const { id } of build.nodes) this.#parts.workspace.claim(id);
     this.#isChanging = true;
     this.#running = { build, isForced };
+    this.#edits = 0;
     this.#nodeLog.restart();
     this.nodes = build.nodes.map((_, i) => this.#launch(i));
     try {
@@ -101,6 +117,25 @@ export class DevNodes implements NodeSet {
       await this.stop();
       throw error;
     }
+  }
+
+  /**
+   * Gives the running nodes an edit of their service, and returns whether it serves. If not, they must be restarted.
+   */
+  async edit(build: Build): Promise<boolean> {
+    const { service: edited, settings } = build;
+    const isWhole = this.partitions.isolated.size === 0 && this.nodes.every(({ gone }) => !gone);
+    if (edited === undefined || settings !== this.build?.settings || !isWhole || ++this.#edits > editsMax) return false;
+    const answers = this.nodes.map((node) => {
+      const { promise, resolve } = Promise.withResolvers<boolean>();
+      this.#editAnswers.set(node, resolve);
+      node.send({ edited } satisfies EditOrder);
+      return Promise.race([promise, node.exited.then(() => false), sleep(startMsMax, false, { ref: false })]);
+    });
+    const refusals = answers.map(async (answer) => ((await answer) ? new Promise<never>(() => undefined) : false));
+    const isServing = await Promise.race([Promise.all(answers).then((all) => !all.includes(false)), ...refusals]);
+    if (isServing) this.#running = { build, isForced: false };
+    return isServing;
   }
 
   async restart(node: NodeProcess): Promise<void> {
@@ -152,9 +187,9 @@ export class DevNodes implements NodeSet {
   }
 
   /** The gateways of the node at `index`. */
-  gatewaysOf(index: number): readonly (readonly [name: 'resp' | 'etcd', address: GatewayAddress])[] {
+  gatewaysOf(index: number): readonly (readonly [name: GatewayName, address: GatewayAddress])[] {
     return gatewayNames.flatMap((name) => {
-      const address = this.#parts.gateways[name]?.[index];
+      const address = (this.#parts.gateways[name] ?? (name === 'http' ? this.#defaultHttp : []))[index];
       return address === undefined ? [] : [[name, address] as const];
     });
   }
@@ -207,7 +242,12 @@ export class DevNodes implements NodeSet {
     this.#spares = this.#spares.filter((spare) => spare !== node);
     const flags = [
       `--config=${build.configFile}`,
-      ...this.gatewaysOf(index).map(([name, { host, port }]) => `--${name}=${joinAddress(host, port)}`),
+      ...this.gatewaysOf(index).flatMap(([name, { host, port }]) => [
+        `--${name}=${joinAddress(host, port)}`,
+        ...(name === 'http' && this.#parts.gateways.httpOrigin
+          ? [`--http-origin=${this.#parts.gateways.httpOrigin}`]
+          : []),
+      ]),
       ...(isForced ? ['--accept-changed-code'] : []),
     ];
     node.send({ flags, isSpec: build.kind === 'spec' } satisfies StartOrder);
@@ -228,7 +268,7 @@ export class DevNodes implements NodeSet {
       throw this.#refusalBy(node);
     });
     const late = sleep(startMsMax, undefined, { signal, ref: false }).then(() => {
-      throw new Refusal(
+      throw new UsageError(
         `The nodes were not ready within ${startMsMax / 1000} s. See their logs in ${this.#parts.workspace.directory}.`,
       );
     });
@@ -255,12 +295,14 @@ export class DevNodes implements NodeSet {
 
   #receive(node: NodeProcess, news: NodeNews | NodeMessage): void {
     if (news.tag === 'cannotStart') this.#problems.set(node, news.code);
+    if (news.tag === 'edited') this.#editAnswers.get(node)?.(news.isServing);
     if (news.tag === 'event') this.#noteEvent(node, news.event);
     else if (news.tag !== 'output') return;
     this.#nodeLog.add(node.id, news, {
       isChanging: this.#isChanging,
       isWhole: this.partitions.isolated.size === 0 && this.nodes.every(({ gone }) => !gone),
       isReplicated: this.build?.isReplicated === true,
+      isRunOnce: this.build?.kind === 'service',
     });
   }
 

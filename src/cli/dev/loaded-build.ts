@@ -6,9 +6,12 @@ import { subjectNamed } from '../../cluster/registry/subject.js';
 import { isBuiltIn, loadSystem } from '../../cluster/registry/systems.js';
 import { openMonitor } from '../../cluster/registry/tool-context.js';
 import type { TypedSystem } from '../../define/define-system.js';
+import { sampleCallOf } from '../../http/sample-call.js';
 import { exitCodes, UsageError } from '../../platform/outcome.js';
 import { type ActionTypes, foundersOf } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
+import type { AnyService } from '../../services/api.js';
+import { definitionOf } from '../../services/definition.js';
 import { isModulePath } from '../../services/modules/modules.js';
 import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -25,14 +28,18 @@ export interface BuildFacts {
   readonly cluster: string;
   readonly nodes: readonly { readonly id: string; readonly address: EndPoint }[];
   /**
-   * `service`: the application of an engine, whose nodes store builds and switch between them. `spec`: PlusCal.
+   * `service`: the application of an engine, which only its leader runs. `spec`: PlusCal.
    * `system`: any other code of the user's.
    */
   readonly kind: 'built in' | 'service' | 'spec' | 'system';
-  /** Whether every node executes every write, and so prints the same. */
+  /** The place of the module, if the kind is `service`. */
+  readonly service: string | undefined;
+  /** Whether the nodes replicate one state machine, so that it does not matter which of them prints. */
   readonly isReplicated: boolean;
   readonly shape: DataShape | undefined;
   readonly requests: readonly RequestForm[];
+  /** The end of a `curl` command, if there is a service. */
+  readonly sampleCall: string | undefined;
 }
 
 type AnySystem = TypedSystem<ActionTypes & SystemTypes>;
@@ -46,6 +53,12 @@ const assertLoopback = ({ config }: LoadedCluster, file: string): void => {
   throw new UsageError(
     `${file}: node ${outside.id} has the address ${outside.address}, but ironkeel dev runs nodes only on loopback. Use a configuration with 127.0.0.1, or run this one with ironkeel serve.`,
   );
+};
+
+/** A node would refuse to start, which looks like code that does not fit the data. */
+const assertApplication = async (place: string): Promise<void> => {
+  const loaded = await (await import('../../replication/applications.js')).applicationApart(place, 'host');
+  if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
 };
 
 const shapeOf = ({ config, system }: LoadedCluster): DataShape => {
@@ -62,6 +75,11 @@ const shapeOf = ({ config, system }: LoadedCluster): DataShape => {
     (name) => /^spec:(\w+\.(?!tla$)\w+)$/.exec(name)?.[1] ?? [],
   );
   return { version: system.protocolVersion ?? 1, states, labels };
+};
+
+const declaredArguments = (api: AnyService, request: string): RequestForm['declared'] => {
+  const args = definitionOf(api).requests.get(request)?.args;
+  return args && [...args].map(([name, { shape }]) => ({ name, shape }));
 };
 
 export class LoadedBuild {
@@ -95,12 +113,13 @@ export class LoadedBuild {
     const hasApplication = isModulePath(config.application ?? '');
     const isOwnSystem = !isBuiltIn(system.name) || system !== (await loadSystem(system.name));
     if (isOwnSystem) await (system as AnySystem).definition();
+    if (hasApplication && api === undefined) await assertApplication(config.application as string);
     const operations = Object.entries(await operationsOf(system, api));
     const requests = operations
       .filter(([, { application = config.application }]) => application === config.application)
       // The declared requests of a service make the raw one useless.
       .filter(([name]) => name !== 'request' || api === undefined || operations.length === 1)
-      .map(([name, { args = [] }]) => ({ name, args }));
+      .map(([name, { args = [] }]) => ({ name, args, declared: api && declaredArguments(api, name) }));
     this.#monitor = await openMonitor(loaded, { userData: true });
     this.#cluster = loaded;
     const ofCode = isOwnSystem || hasApplication ? 'system' : 'built in';
@@ -109,9 +128,11 @@ export class LoadedBuild {
       cluster: config.cluster,
       nodes: foundersOf(config.nodes).map(({ id, address }) => ({ id, address })),
       kind: hasApplication && api !== undefined ? 'service' : ofSystem,
+      service: hasApplication && api !== undefined ? config.application : undefined,
       isReplicated: (system as AnySystem).parts.userCode?.machineOf !== undefined,
       shape: isOwnSystem && !hasApplication ? shapeOf(loaded) : undefined,
       requests,
+      sampleCall: api && sampleCallOf(definitionOf(api), config.tokens !== undefined),
     };
   }
 

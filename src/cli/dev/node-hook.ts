@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { nodeEvents } from '../../cluster/server/process-log.js';
 import type { NodeEvent } from '../../tools/status/events.js';
+import { hasTakenOver, loadEdit } from './live-edit.js';
 import { captureStepOutput } from './user-output.js';
 import { warmUp } from './warm-up.js';
 
@@ -15,8 +16,15 @@ export interface StartOrder {
   readonly isSpec: boolean;
 }
 
+/** A later message: the place of the edited service. */
+export interface EditOrder {
+  readonly edited: string;
+}
+
 export type NodeNews =
-  { readonly tag: 'event'; readonly event: NodeEvent } | { readonly tag: 'output'; readonly texts: readonly string[] };
+  | { readonly tag: 'event'; readonly event: NodeEvent }
+  | { readonly tag: 'output'; readonly texts: readonly string[] }
+  | { readonly tag: 'edited'; readonly isServing: boolean };
 
 const send = process.send?.bind(process);
 const report = (news: NodeNews): void => void send?.(news, undefined, undefined, () => undefined);
@@ -30,15 +38,24 @@ process.argv.push(...flags);
 if (isSpec) (await import('../../tla/mpcal/versions.js')).allowSpecEdits();
 
 let hasRecovered = false;
+let isLoading = false;
 captureStepOutput(
-  () => hasRecovered,
+  () => hasRecovered && !isLoading,
   (texts) => report({ tag: 'output', texts }),
 );
 nodeEvents.subscribe((_, event) => {
   report({ tag: 'event', event });
   if (event.event === 'ready') saveModules();
-  // Until this event, the node only loads the code, samples it and replays its WAL. From now on, it stops by itself.
+  // Until this event, the node only loads the code and replays its WAL. From now on, it stops by itself.
   if (event.event !== 'access') return;
   hasRecovered = true;
   process.off('disconnect', exit);
+});
+process.on('message', async ({ edited }: Partial<EditOrder>) => {
+  if (edited === undefined) return;
+  // The build's process has shown what the modules print while they load.
+  isLoading = true;
+  const fits = await loadEdit(edited).catch(() => false);
+  isLoading = false;
+  report({ tag: 'edited', isServing: fits && (await hasTakenOver()) });
 });

@@ -28,6 +28,8 @@ export interface NodeLogState {
   /** Whether every node runs, and reaches the others. */
   readonly isWhole: boolean;
   readonly isReplicated: boolean;
+  /** Whether only the leader runs the code, so that no other node prints the same lines. */
+  readonly isRunOnce: boolean;
 }
 
 export class NodeLog {
@@ -43,13 +45,18 @@ export class NodeLog {
     this.#repeats = new Repeats();
   }
 
-  add(node: string, news: NodeNews, { isChanging, isWhole, isReplicated }: NodeLogState): void {
+  add(
+    node: string,
+    news: Exclude<NodeNews, { tag: 'edited' }>,
+    { isChanging, isWhole, isReplicated, isRunOnce }: NodeLogState,
+  ): void {
     const nowMs = performance.now();
     const isNew = (text: string): boolean => this.#repeats.isNew(node, text, nowMs);
     if (!isWhole || (news.tag === 'event' && news.event.event === 'peerBack')) this.#repeats.hold(nowMs);
     if (news.tag === 'output') {
       for (const text of news.texts)
-        if (!isReplicated || isNew(text)) this.#log.print(isReplicated ? 'log' : node, this.#log.plain(text));
+        if (!isReplicated || isRunOnce || isNew(text))
+          this.#log.print(isReplicated ? 'log' : node, this.#log.plain(text));
     } else if (this.#isShown(news.event, isChanging)) {
       const { level } = news.event;
       const text = this.#log.explained(eventText(news.event));

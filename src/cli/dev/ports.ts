@@ -1,7 +1,7 @@
 /** Checks a cluster's ports before its nodes start, so that the error can name the flag that changes them. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../platform/outcome.js';
 import { joinAddress } from '../../spec/endpoint.js';
@@ -29,6 +29,15 @@ const bindError = async ({ protocol, host, port }: NeededPort): Promise<string |
   );
   await new Promise<void>((resolve) => socket.close(() => resolve()));
   return code;
+};
+
+/** `preferred` if that TCP port is free, and otherwise any free one. */
+export const freeTcpPort = async (host: string, preferred: number): Promise<number> => {
+  const server = createServer().listen(preferred, host);
+  await once(server, 'listening').catch(() => once(server.listen(0, host), 'listening'));
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
 };
 
 /** Throws a `UsageError` unless all ports are free within `waitMs`. */

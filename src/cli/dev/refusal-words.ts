@@ -32,13 +32,16 @@ export const reasonIn = (refusal: string): string => {
 
 /** The explanation of an edit that does not fit the stored data. */
 export const misfitText = (kind: Kind, refusal: string, code: ProblemCode | undefined): string => {
-  const need = code === 'otherConfiguration' && kind !== 'spec' ? needs['built in'] : needs[kind];
+  const isRenamed = kind === 'service' && /\bapplication\b/.test(refusal);
+  const ofSettings = isRenamed
+    ? `${newCluster}, because the name of the service identifies its data`
+    : needs['built in'];
+  const need = code === 'otherConfiguration' && kind !== 'spec' ? ofSettings : needs[kind];
   return `The saved code cannot keep the data. ${reasonIn(refusal)}\nA real deployment would need ${need}.`;
 };
 
 /** Said once, after the first edit that only `ironkeel dev` applies to existing data. */
 export const editNotes: Readonly<Partial<Record<Kind, string>>> = {
   spec: 'A real deployment would need a new cluster for an edit of the algorithm (docs/pluscal-deployment.md).',
-  system:
-    'All nodes changed their code at once. A real deployment needs more care (docs/code-changes.md#without-stored-builds).',
+  system: 'All nodes changed their code at once. A real deployment needs more care (docs/code-changes.md#other-forms).',
 };

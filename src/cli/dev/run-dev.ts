@@ -31,13 +31,17 @@ const introduction = (build: Build, nodes: DevNodes, config: string, url: string
   const gateways = build.nodes.flatMap(({ id }, i) =>
     nodes
       .gatewaysOf(i)
-      .map(([name, { host, port }]) => [gatewayLabels[name], `${joinAddress(host, port)} on node ${id}`]),
+      .flatMap(([name, { host, port }]) =>
+        name === 'http' ? [] : [[gatewayLabels[name], `${joinAddress(host, port)} on node ${id}`]],
+      ),
   );
+  const [, http] = nodes.gatewaysOf(0).find(([name]) => name === 'http') ?? [];
   const rows = [
     ['Nodes', build.nodes.map(({ id, address }) => `${id} ${address}`).join(', ')],
     ...gateways,
     ['Client', `npx ironkeel client --config ${shellWord(relative('.', config))} ${call}`],
     ['Dashboard', url],
+    ...(http ? [['HTTP', `curl http://${joinAddress(http.host, http.port)}${build.sampleCall}`]] : []),
     ['Keys', 'r deletes the data, q or Ctrl-C stops'],
   ];
   return rows.map(([name = '', text]) => `${name.padEnd(10)} ${text}`).join('\n');
@@ -77,11 +81,13 @@ const develop = async (
   const server = await listen(flags, { isPrivate: true, routes: dashboard.routes(project.name) });
   const stopped = stopRequested();
   void stopped.promise.then(() => session.stop());
-  const stopKeys = readKeys({ r: () => session.reset(), q: () => stopped.resolve(exitCodes.ok) });
-  const stopWatching = watchSources(project.entry, sources, (saved) => session.save(saved));
+  const stopKeys = readKeys((key) => (key === 'q' ? stopped.resolve(exitCodes.ok) : session.press(key)));
+  const stopWatching = watchSources(project.entry, sources, builds.loadedFiles, (saved) => session.save(saved));
   try {
     log.print('dev', `Starting ${log.plain(project.entry)}. Its data is in ${log.plain(workspace.directory)}.`);
+    const isUndone = await workspace.undoUnfinishedReset();
     if (flags.reset === true) workspace.reset();
+    else if (isUndone) log.print('dev', 'The last reset did not finish, so the data was kept.');
     session.save(sources);
     await session.run();
     return await stopped.promise;

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { nodeExecutable } from '../../network/node-executable.js';
 
 export class Scratch {
   readonly directory = realpathSync(mkdtempSync(join(tmpdir(), 'ironkeel-dev-')));
@@ -16,7 +15,7 @@ export class Scratch {
   constructor() {
     const main = fileURLToPath(new URL('./reaper-main.js', import.meta.url));
     // Detached, so that a signal to the terminal's process group does not end it first.
-    const reaper = spawn(nodeExecutable(), [main, this.directory], {
+    const reaper = spawn(process.execPath, [main, this.directory], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });

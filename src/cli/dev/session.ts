@@ -5,6 +5,7 @@ import { type Build, type Builds, ConfigMistake } from './builds.js';
 import { shapeChange } from './data-shape.js';
 import { type DevNodes, Refusal } from './dev-nodes.js';
 import type { DevLog } from './log.js';
+import type { Activity } from './model.js';
 import { editNotes, misfitText, reasonIn } from './refusal-words.js';
 import type { Sources } from './sources.js';
 import type { Workspace } from './workspace.js';
@@ -26,19 +27,24 @@ const messageOf = (error: unknown): string => {
   throw error;
 };
 
-/** Only a service has stored builds, which let its nodes switch as they would in a real deployment. */
+/** Only the leader runs a service, so its replicas need not change their code at the same position. */
 const changesAtOnce = ({ kind }: Build): boolean => kind === 'system' || kind === 'spec';
 
 export class Session {
   /** Why the cluster does not run the saved code. */
-  notice: string | undefined;
+  notice: { readonly problem: string; readonly advice: string } | undefined;
+  activity: Activity | undefined;
   /** Whether the nodes are being replaced or stopped. */
   isBusy = false;
+  /** Resolves once the nodes are no longer being replaced. Each replacement has a promise of its own. */
+  deployed: Promise<void> = Promise.resolve();
   readonly #parts: SessionParts;
   readonly #stop = new AbortController();
   #wake = Promise.withResolvers<void>();
   #saved: Sources | undefined;
   #isResetDue = false;
+  /** Whether the terminal waits for the confirmation of a reset. */
+  #isAsking = false;
   /** The last build that has served. */
   #good: Build | undefined;
   /** The saved build, while it waits for a reset. */
@@ -66,6 +72,8 @@ export class Session {
 
   save(sources: Sources): void {
     this.#saved = sources;
+    // The question was about other code, and this save may be the one that makes the data fit again.
+    if (this.#isAsking) this.press('n');
     this.#parts.builds.abort();
     this.#wake.resolve();
   }
@@ -74,6 +82,22 @@ export class Session {
   reset(): void {
     this.#isResetDue = true;
     this.#wake.resolve();
+  }
+
+  /** Handles a key of the terminal. A single stray key must not delete the data, so `r` only asks. */
+  press(key: string): void {
+    const { log } = this.#parts;
+    const wasAsking = this.#isAsking;
+    this.#isAsking = key === 'r';
+    if (this.#isAsking) {
+      const caveat = this.notice !== undefined && !this.needsReset ? 'A reset will not make the saved code run. ' : '';
+      log.print(
+        'dev',
+        `${caveat}Delete the data of all nodes for good? Press y to delete it, or n to keep it.`,
+        'warn',
+      );
+    } else if (wasAsking && key === 'y') this.reset();
+    else if (wasAsking) log.print('dev', 'Nothing was deleted.');
   }
 
   stop(): void {
@@ -89,8 +113,8 @@ export class Session {
       while (!this.#stop.signal.aborted) {
         const saved = this.#saved;
         this.#saved = undefined;
-        if (saved !== undefined) await this.#reload(saved);
-        else if (this.#isResetDue) await this.#reset();
+        if (saved !== undefined) await this.#during('reload', () => this.#reload(saved));
+        else if (this.#isResetDue) await this.#during('reset', () => this.#reset());
         else await this.#idle();
       }
     } catch (error) {
@@ -100,6 +124,12 @@ export class Session {
       await Promise.all([nodes.close(), builds.close()]);
       await Promise.all([this.#good?.discard(), this.#refused?.discard()]);
     }
+  }
+
+  async #during(activity: Activity, work: () => Promise<void>): Promise<void> {
+    this.activity = activity;
+    await work();
+    this.activity = undefined;
   }
 
   async #idle(): Promise<void> {
@@ -139,14 +169,13 @@ export class Session {
     const isReload = this.#good !== undefined;
     this.#isResetDue = false;
     this.isBusy = true;
+    const deployed = Promise.withResolvers<void>();
+    this.deployed = deployed.promise;
     try {
       const { shape } = workspace;
       const change = hasData && shape && build.shape && shapeChange(shape, build.shape);
       if (change) throw new Refusal(change);
-      if (hasData && changesAtOnce(build)) await nodes.settle(this.#stop.signal);
-      await nodes.stop();
-      if (!hasData) workspace.reset();
-      await this.#start(build, hasData);
+      if (!(hasData && (await nodes.edit(build)))) await this.#restart(build, hasData);
       await this.#adopt(build);
       const took = `in ${((performance.now() - startMs) / 1000).toFixed(1)} s`;
       const data = hasData ? 'with the earlier data' : 'without data';
@@ -156,21 +185,23 @@ export class Session {
       await this.#fallBack(build, error, hasData);
     } finally {
       this.isBusy = false;
+      deployed.resolve();
     }
   }
 
+  async #restart(build: Build, hasData: boolean): Promise<void> {
+    const { workspace, nodes } = this.#parts;
+    if (hasData && changesAtOnce(build)) await nodes.settle(this.#stop.signal);
+    await nodes.stop();
+    // Whether a reset helps is known only once the code has started without the data.
+    if (!hasData) workspace.setAside();
+    await this.#start(build, hasData);
+  }
+
   async #start(build: Build, hasData: boolean): Promise<void> {
-    const { nodes, log } = this.#parts;
     const { signal } = this.#stop;
     signal.throwIfAborted();
-    const isForced = hasData && changesAtOnce(build);
-    try {
-      await nodes.start(build, isForced, signal);
-    } catch (error) {
-      if (isForced || !(error instanceof Refusal && error.code === 'changedCode')) throw error;
-      await nodes.start(build, true, signal);
-      log.print('dev', log.plain(`A real deployment would refuse this edit. ${reasonIn(error.message)}`), 'warn');
-    }
+    await this.#parts.nodes.start(build, hasData && changesAtOnce(build), signal);
   }
 
   async #adopt(build: Build): Promise<void> {
@@ -180,6 +211,7 @@ export class Session {
       this.notice = undefined;
       workspace.releaseClients(this.clientConfigOf(build));
     }
+    workspace.dropEarlier();
     this.#good = build;
     this.#refused = undefined;
     workspace.shape = build.shape;
@@ -197,16 +229,16 @@ export class Session {
   /** Goes back to the last good build, and says why `build` does not run. */
   async #fallBack(build: Build, error: unknown, hasData: boolean): Promise<void> {
     const { nodes, workspace, log } = this.#parts;
-    const isMisfit = hasData && error instanceof Refusal;
+    const isMisfit = hasData && error instanceof Refusal && error.code !== 'resourceFault';
     const good = this.#good;
     if (isMisfit) this.#refused = build;
     else if (build !== good) {
       this.#refused = undefined;
       await build.discard();
     }
+    // This also deletes the files of a cluster that never ran, which would bind it to this configuration.
+    const isRestored = workspace.restoreEarlier() && workspace.hasData;
     if (this.#stop.signal.aborted) return;
-    // A cluster that never ran has nothing to keep, and its files would bind it to this configuration.
-    if (!hasData && error instanceof Refusal) workspace.reset();
     if (this.#isFirst && !isMisfit) throw error;
     const message = messageOf(error);
     if (good !== undefined && nodes.build === undefined)
@@ -220,17 +252,24 @@ export class Session {
     if (isMisfit)
       this.#report(
         misfitText(build.kind, message, error.code),
+        'Undo the edit, or delete the data to run the saved code.',
         'Press r to delete the data and run the saved code, or undo the edit.',
+      );
+    else if (isRestored)
+      this.#report(
+        message,
+        'The code does not start without the data either, so the data was kept. Fix it, and save again.',
       );
     else this.#report(message, 'Fix it, and save again.');
   }
 
-  #report(problem: string, advice: string): void {
+  #report(problem: string, advice: string, inTerminal = advice): void {
     const { log, nodes } = this.#parts;
-    this.notice = log.explained(problem);
-    log.print('dev', this.notice, 'error');
     const { build } = nodes;
+    const state = build === undefined ? 'No node is running' : 'The last good build keeps serving';
+    this.notice = { problem: log.explained(problem), advice: `${state}. ${advice}` };
+    log.print('dev', this.notice.problem, 'error');
     if (build !== undefined) this.#parts.workspace.sendClients(this.clientConfigOf(build), build.configFile);
-    log.print('dev', `${build === undefined ? 'No node is running' : 'The last good build keeps serving'}. ${advice}`);
+    log.print('dev', `${state}. ${inTerminal}`);
   }
 }

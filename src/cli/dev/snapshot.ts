@@ -15,25 +15,33 @@ const inherited = ['node_modules', 'package.json'];
 const ancestorsOf = (path: string): readonly string[] =>
   dirname(path) === path ? [] : [dirname(path), ...ancestorsOf(dirname(path))];
 
+const targetOf = (path: string): string => E.getOrElse(() => path)(E.tryCatch(() => realpathSync.native(path), String));
+
 /** A copy of Ironkeel would have other classes, and a copy of a link would resolve its imports elsewhere. */
 const isCopied = (file: string): boolean =>
   !file.startsWith(fileURLToPath(ownDirectory)) && existsSync(file) && realpathSync(file) === file;
 
 export class Snapshot {
   readonly #root: string;
+  /** The files and directories that the copy has in full. A link to one of them leads to its copy. */
+  readonly #copies: ReadonlySet<string>;
 
   /** Writes the copy to the new directory `root`. Inside the project, a test runner would find its tests twice. */
-  constructor(root: string, { files }: Sources) {
+  constructor(root: string, { files, packages }: Sources) {
     this.#root = root;
     const paths = [...files.keys()];
     const copied = paths.filter((path, i) => i === 0 || isCopied(path));
-    const directories = new Set(copied.flatMap(ancestorsOf));
-    for (const directory of directories) mkdirSync(this.pathOf(directory), { recursive: true });
-    for (const file of copied) writeFileSync(this.pathOf(file), files.get(file) as Buffer);
     const common = ancestorsOf(paths[0] as string).find((one) =>
       paths.every((path) => ancestorsOf(path).includes(one)),
     );
     const above = ancestorsOf(common ?? sep);
+    const parents = copied.flatMap(ancestorsOf);
+    this.#copies = new Set([...copied, ...parents.filter((directory) => !above.includes(directory))]);
+    // Through a link to the whole `node_modules`, a workspace package would load from the project's own files.
+    const linked = packages.filter((directory) => this.#copies.has(targetOf(directory)));
+    const directories = new Set([...parents, ...linked.flatMap(ancestorsOf)]);
+    for (const directory of directories) mkdirSync(this.pathOf(directory), { recursive: true });
+    for (const file of copied) writeFileSync(this.pathOf(file), files.get(file) as Buffer);
     for (const directory of directories) this.#link(directory, above.includes(directory));
   }
 
@@ -50,8 +58,13 @@ export class Snapshot {
     for (const name of isAbove ? inherited : readdirSync(directory)) {
       const original = join(directory, name);
       const link = this.pathOf(original);
+      if (!existsSync(original) || existsSync(link)) continue;
+      const target = targetOf(original);
       // Windows lets only administrators link a file. Code that needs that file reports it as missing.
-      if (existsSync(original) && !existsSync(link)) E.tryCatch(() => symlinkSync(original, link, 'junction'), String);
+      E.tryCatch(
+        () => symlinkSync(this.#copies.has(target) ? this.pathOf(target) : original, link, 'junction'),
+        String,
+      );
     }
   }
 }

@@ -14,10 +14,10 @@ const statusOf = (pid: number): Partial<Record<'name' | 'parent' | 'group' | 'fo
 };
 
 /**
- * Calls the handler of each key, and returns the function that stops it. A pasted command must not delete the data, so
+ * Calls `onKey` for each key, and returns the function that stops it. A pasted command must not delete the data, so
  * a key counts only if it arrives alone, or alone on a line.
  */
-export const readKeys = (handlers: Readonly<Record<string, () => void>>): (() => void) => {
+export const readKeys = (onKey: (key: string) => void): (() => void) => {
   const { stdin } = process;
   const { group, foreground } = statusOf(process.pid);
   // The shell stops a background job that reads its terminal.
@@ -26,7 +26,7 @@ export const readKeys = (handlers: Readonly<Record<string, () => void>>): (() =>
   const onData = (data: Buffer): void => {
     const key = data.toString().trim();
     if (key.includes(ctrlC)) process.emit('SIGINT', 'SIGINT');
-    else if (key.length === 1) handlers[key]?.();
+    else if (key.length === 1) onKey(key);
   };
   stdin.on('data', onData).on('error', () => undefined);
   return () => {

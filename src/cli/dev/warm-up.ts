@@ -3,18 +3,18 @@
  * list of modules that its predecessor needed.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { createRequire, enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
+import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
 import { join } from 'node:path';
 import { ownDirectory } from '../../services/modules/hooks.js';
+import { withoutTypes } from '../../services/modules/typescript/compile.js';
 import { E } from '../../spec/prelude.js';
 
 /** The first use of the TypeScript compiler is the slowest. */
 const warmCompiler = (): void => {
-  const { transform } = createRequire(import.meta.url)('sucrase') as typeof import('sucrase');
   const sample = `import { a, type B } from 'a';
     interface C { readonly d: B[] }
     export const e = a({ f: (g: C, { h }) => { if (g.d.length > 0) return [{ ...g }, \`\${h ?? 1}\`] as const; } });`;
-  transform(sample, { transforms: ['typescript'], disableESTransforms: true });
+  withoutTypes(sample);
 };
 
 /** Loads what the last process of this `kind` needed. Returns the function that saves the list for the next one. */

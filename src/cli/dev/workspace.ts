@@ -1,7 +1,8 @@
 /** The directory `.ironkeel/dev/NAME`: the data, logs and traces of one cluster. */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { lastGoodNote } from '../../cluster/registry/last-good-config.js';
 import { directoryProblem } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
@@ -14,6 +15,10 @@ import { type DataShape, dataShapeCodec } from './data-shape.js';
 
 /** Marks a data directory that `ironkeel dev` created. A node ignores a file with this ending. */
 const ownMark = 'made by dev.init';
+
+/** Longer than the nodes of a killed command can last. */
+export const killedNodesMsMax = 10_000;
+const lockPollMs = 50;
 
 const namesIn = (directory: string): readonly string[] => (existsSync(directory) ? readdirSync(directory) : []);
 
@@ -86,19 +91,66 @@ export class Workspace {
 
   /** Deletes the data. Throws a `UsageError`, and deletes nothing, if another command has made or uses any of it. */
   reset(): void {
-    this.#assertOwn();
-    for (const directory of this.#dataDirs) {
-      const lock = new DirectoryLock();
-      const outcome = lock.take(directory);
-      lock.release();
-      if (outcome === 'held') throw new UsageError(`A node is running on ${directory}. Stop it first.`);
-    }
+    this.#assertUnused();
     for (const directory of this.#dataDirs) {
       // The mark stays, so that an interrupted reset can be repeated.
       for (const name of namesIn(directory).filter((one) => one !== ownMark))
         rmSync(join(directory, name), { recursive: true, force: true });
     }
     this.shape = undefined;
+  }
+
+  /**
+   * Like `reset`, but `restoreEarlier` brings the data back until `dropEarlier` is called. Each of the three moves
+   * whole directories, so a command that is killed at any point leaves the old data or the new, and no mixture.
+   */
+  setAside(): void {
+    this.#assertUnused();
+    mkdirSync(this.#file('data'), { recursive: true, mode: 0o700 });
+    renameSync(this.#file('data'), this.#file('earlier'));
+  }
+
+  /** Returns whether any data was set aside. */
+  restoreEarlier(): boolean {
+    if (!existsSync(this.#file('earlier'))) return false;
+    this.#assertUnused();
+    this.#discard('data');
+    renameSync(this.#file('earlier'), this.#file('data'));
+    return true;
+  }
+
+  dropEarlier(): void {
+    this.#discard('earlier');
+  }
+
+  /** Undoes the reset during which the last command was killed, once its nodes have stopped. Returns whether it did. */
+  async undoUnfinishedReset(): Promise<boolean> {
+    const untilMs = performance.now() + killedNodesMsMax;
+    while (existsSync(this.#file('earlier')) && this.#heldDir !== undefined && performance.now() < untilMs)
+      await sleep(lockPollMs);
+    return this.restoreEarlier() && this.hasData;
+  }
+
+  #discard(name: string): void {
+    const deleted = this.#file('deleted');
+    rmSync(deleted, { recursive: true, force: true });
+    if (existsSync(this.#file(name))) renameSync(this.#file(name), deleted);
+    rmSync(deleted, { recursive: true, force: true });
+  }
+
+  get #heldDir(): string | undefined {
+    return this.#dataDirs.find((directory) => {
+      const lock = new DirectoryLock();
+      const outcome = lock.take(directory);
+      lock.release();
+      return outcome === 'held';
+    });
+  }
+
+  #assertUnused(): void {
+    this.#assertOwn();
+    const held = this.#heldDir;
+    if (held !== undefined) throw new UsageError(`A node is running on ${held}. Stop it first.`);
   }
 
   /** Lets the clients of `config` load `lastGood` instead. They only fail as usual if that cannot be noted. */

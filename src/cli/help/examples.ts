@@ -9,6 +9,7 @@ const submitSeeds = 'ironkeel campaign submit simulate lock --runs 100 --name ni
 const workOnSeeds = 'ironkeel campaign work nightly &';
 const groups = '--config examples/replicated-store.yaml';
 const withGroups = '# With the cluster from "ironkeel group add --help" running';
+const orders = '--config examples/orders.yaml';
 const shop = '--config shop/cluster.yaml';
 const newShop = 'ironkeel config new shop a=db1:7001 b=db2:7001 c=db3:7001 --dir shop';
 const withNodeD = [
@@ -54,6 +55,14 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     `ironkeel client ${replicas} get greeting`,
     '# List the keys that begin with "gr"',
     `ironkeel client ${replicas} keys gr`,
+  ],
+  'ironkeel events': [
+    `ironkeel init ${orders}`,
+    `ironkeel serve ${orders} --node a &`,
+    `ironkeel client ${orders} buy 3`,
+    `ironkeel events ${orders}`,
+    '# Move the consumer "mail" past the first event',
+    `ironkeel events ${orders} --consumer mail --move-to 1`,
   ],
   'ironkeel status': [running, `ironkeel status ${replicas}`],
   'ironkeel dashboard': [running, `ironkeel dashboard ${replicas} --listen 8080`],
@@ -149,6 +158,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   ],
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
   'ironkeel prove': [
+    'ironkeel prove ./examples/jobs/jobs-v1.ts',
     'ironkeel prove lock',
     '# Find the lemmas that make Safety inductive',
     'ironkeel prove systems/lockserv/proof/LockServ.tla --infer',

@@ -5,6 +5,7 @@ import type { StepRecord } from '../../host/step/step-io.js';
 import { UsageError } from '../../platform/outcome.js';
 import { checkOf } from '../../refinement/check-kind.js';
 import { readNodeTrace } from '../../refinement/host/node-trace.js';
+import { monitorRefused } from '../../refinement/monitor/monitor.js';
 import { fromPlain } from '../../refinement/values/index.js';
 import { readableFor } from '../../replication/tools/readable.js';
 import { E } from '../../spec/prelude.js';
@@ -60,11 +61,14 @@ export const openNodeTrace = async (path: string, parsed: unknown, module: strin
   });
   const system = await systemOf(trace.system, module, `${path} is a trace`);
   const replayed: ReplayedStep[] = [];
-  const result = await system.replay(trace, (taken, before, after) => replayed.push({ taken, before, after }));
+  const result = await system.replay(trace, (taken, before, after, monitored) =>
+    replayed.push({ taken, before, after, monitored }),
+  );
   const node = trace.cluster.nodes.find(({ address }) => address === trace.node)?.id ?? trace.node;
   const violation = violationView(trace.violation, [`check ${checkOf(trace.violation.code)}`, `at ${node}`]);
   const last = records.length - 1;
-  const verdict = 'The judge refused this step. None of its packets left the node.';
+  const checker = trace.violation.code === monitorRefused ? 'monitor' : 'judge';
+  const verdict = `The ${checker} refused this step. None of its packets left the node.`;
   return {
     heading: {
       kind: 'Node trace',

@@ -26,6 +26,7 @@ export interface OpenOptions {
   readonly recorded?: boolean;
   readonly model?: string;
   readonly keyed?: boolean;
+  readonly initial?: string;
   /** For journals, the number of steps and packets to keep. */
   readonly last?: number;
 }
@@ -66,7 +67,7 @@ const openJson = async (path: string, options: OpenOptions): Promise<Viewable> =
 
 /** Opens one file, or several journals. Throws a `UsageError` that says why a file cannot be shown. */
 export const openViewable = async (paths: readonly string[], options: OpenOptions = {}): Promise<Viewable> => {
-  const { system, model, keyed, last = lastDefault } = options;
+  const { system, model, keyed, initial, last = lastDefault } = options;
   try {
     const kinds = paths.map((path) => fromFile(path, kindOf));
     const other = kinds.findIndex((kind) => kind !== 'journals');
@@ -74,7 +75,7 @@ export const openViewable = async (paths: readonly string[], options: OpenOption
     const path = paths[other] as string;
     if (paths.length > 1) throw new UsageError(`${path} is not a journal. Only journals can be viewed together.`);
     if (kinds[0] === 'json') return await openJson(path, options);
-    return { view: openHistory({ path, model, keyed, timeLimit: historySecondsMax }) };
+    return { view: openHistory({ path, model, keyed, initial, timeLimit: historySecondsMax }) };
   } catch (error) {
     if (!isSystemError(error)) throw error;
     throw new UsageError(`${(error as NodeJS.ErrnoException).path ?? paths[0]} cannot be read (${error.code}).`);

@@ -3,6 +3,8 @@
 import type { System } from '../../define/define-system.js';
 import { decoderFor } from '../../define/earlier-files.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import type { SavedMonitor } from '../../refinement/monitor/monitor.js';
+import type { MonitoredStep } from '../../refinement/monitor/recording.js';
 import { E } from '../../spec/prelude.js';
 import { stateRows } from '../../web/trace/state-rows.js';
 import { ioOf, type Trace, type TraceStep } from '../../web/trace/trace.js';
@@ -14,6 +16,7 @@ export interface ReplayedStep {
   readonly before: unknown;
   readonly after: unknown;
   readonly spec?: { readonly before: unknown; readonly after: unknown };
+  readonly monitored?: MonitoredStep | undefined;
 }
 
 const hostPane: StatePane = {
@@ -24,9 +27,23 @@ const hostPane: StatePane = {
 
 const noSpec: StatePane = { name: 'Spec', note: "The spec's state needs the journals of all nodes.", rows: [] };
 
-const panesOf = ({ before, after, spec }: ReplayedStep, lengthMax: number): readonly StatePane[] => [
+/** A monitor's sets and sequences are classes, which convert to plain values. */
+const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+
+const variablesOf = ({ variables, inner }: SavedMonitor): object => ({
+  ...variables,
+  ...(inner && { inner: variablesOf(inner) }),
+});
+
+const monitorPane = ({ before, after }: MonitoredStep, lengthMax: number): StatePane => ({
+  name: 'Monitor',
+  rows: stateRows(plain(variablesOf(before)), plain(variablesOf(after)), lengthMax),
+});
+
+const panesOf = ({ before, after, spec, monitored }: ReplayedStep, lengthMax: number): readonly StatePane[] => [
   hostPane,
   { name: 'Protocol', rows: stateRows(before, after, lengthMax) },
+  ...(monitored === undefined ? [] : [monitorPane(monitored, lengthMax)]),
   spec === undefined ? noSpec : { name: 'Spec', rows: stateRows(spec.before, spec.after, lengthMax) },
 ];
 
@@ -37,6 +54,7 @@ export const recordStep = (node: string, record: StepRecord<unknown>, replayed?:
   ...ioOf(record.events),
   // The protocol takes fewer steps than the host recorded only if it refused one.
   actions: replayed !== undefined && replayed.taken.length >= record.actions.length ? replayed.taken : record.actions,
+  moduleActions: replayed?.monitored?.actions.map(({ action, args }) => ({ action, args: plain(args) })),
   states: (lengthMax) => (replayed === undefined ? [] : panesOf(replayed, lengthMax)),
 });
 

@@ -11,11 +11,11 @@ import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
-import { chosenOperation, timeoutMsDefault } from '../registry/operations.js';
+import { assertTakesKey, chosenOperation, timeoutMsDefault } from '../registry/operations.js';
 import { contextOf } from '../registry/tool-context.js';
 import { AskingPool } from './asking-pool.js';
 import { CallError } from './call-error.js';
-import type { CallSettings } from './connection.js';
+import type { CallOptions } from './connection.js';
 import { outcomeOf, wordOf } from './values.js';
 
 type Pool = Pick<AskingPool<unknown>, 'ask' | 'close'>;
@@ -51,7 +51,7 @@ export class Caller {
   }
 
   /** Runs one operation. The promise never rejects. */
-  async call(name: string, args: readonly unknown[], settings: CallSettings): Promise<E.Either<CallError, unknown>> {
+  async call(name: string, args: readonly unknown[], settings: CallOptions): Promise<E.Either<CallError, unknown>> {
     if (this.#closing !== undefined) return E.left(new CallError(closedError(false)));
     let stage: 'preparing' | 'running' | 'sent' = 'preparing';
     try {
@@ -64,9 +64,9 @@ export class Caller {
         this.#problems.clear();
         return outcome;
       }
-      const { tag, known, message } = outcome.left;
+      const { tag, message } = outcome.left;
       const explained = tag === 'Timeout' ? [message, ...this.#problems].join('; ') : message;
-      return E.left(new CallError({ tag, known, message: explained }));
+      return E.left(new CallError({ ...outcome.left, message: explained }));
     } catch (cause) {
       const message = (cause instanceof Error ? cause.message : String(cause)).replace(/\.$/, '');
       const isRefused = stage === 'preparing' || (stage === 'running' && cause instanceof UsageError);
@@ -84,13 +84,15 @@ export class Caller {
   #prepare(
     name: string,
     given: readonly unknown[],
-    settings: CallSettings,
+    settings: CallOptions,
     onSend: () => void,
   ): readonly [ClientOperation, OperationContext] {
     const absentIndex = absentIndexOf(this.#operations[name]);
     const absent = given[absentIndex] === null;
     const args = absent ? given.toSpliced(absentIndex, 1) : given;
     const operation = chosenOperation(this.#operations, this.#context.config, name, args.length, absent);
+    const { idempotencyKey } = settings;
+    assertTakesKey(operation, idempotencyKey);
     const timeoutMs = settings.timeoutMs ?? operation.timeoutMs ?? timeoutMsDefault;
     const problem = timeoutProblem(timeoutMs);
     if (problem !== undefined) throw new UsageError(problem);
@@ -108,6 +110,6 @@ export class Caller {
       onSend();
       return (this.#pool ?? this.#context).ask(request, limitMs);
     };
-    return [operation, { ...this.#context, ask, args: words, bytes, timeoutMs, hex: false, absent }];
+    return [operation, { ...this.#context, ask, args: words, bytes, timeoutMs, hex: false, absent, idempotencyKey }];
   }
 }

@@ -13,6 +13,12 @@ export interface CallSettings {
   readonly bytes?: boolean | undefined;
 }
 
+/** The argument of `with`. */
+export interface CallOptions extends CallSettings {
+  /** Makes a write of a service execute once, however often it is sent. Use a new key for each write. */
+  readonly idempotencyKey?: string | undefined;
+}
+
 /** The options of `connect`. */
 export interface ConnectOptions extends CallSettings {
   /** The cluster's service, which gives the connection a typed method for each request. */
@@ -35,14 +41,16 @@ export interface Connection {
   /** Like `call`, but returns the error instead of throwing it. */
   tryCall<R = unknown>(operation: string, ...args: readonly CallArgument[]): Promise<E.Either<CallError, R>>;
   /** The same connection with other settings. Closing either closes both. */
-  with(settings: CallSettings): this;
+  with(settings: CallOptions): this;
   /** Fails the calls in flight and closes the sockets, so that the process can exit. May be called again. */
   close(): Promise<void>;
 }
 
+type InternalIn<Calls> = { [Name in keyof Calls]: 'internal' extends keyof Calls[Name] ? Name : never }[keyof Calls];
+
 /** A method for each request of a service. A request with the name of a member of `Connection` needs `call`. */
 export type ServiceMethods<Calls extends ServiceCalls> = {
-  readonly [Name in Exclude<keyof Calls, keyof Connection>]: (
+  readonly [Name in Exclude<keyof Calls, keyof Connection | InternalIn<Calls>>]: (
     ...args: keyof Calls[Name]['args'] extends never
       ? [args?: Record<string, never>]
       : [args: InputOf<Calls[Name]>] | (Record<never, never> extends InputOf<Calls[Name]> ? [] : never)

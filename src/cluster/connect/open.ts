@@ -1,6 +1,5 @@
 /** Opens a connection: loads the configuration, the system and the key as the command line does. */
 
-import { existsSync } from 'node:fs';
 import { timeoutProblem } from '../../client/failure.js';
 import type { ClientOperation, ClientOperations } from '../../define/tools/operations.js';
 import { readClusterConfig, withClientKey } from '../../operations/config/client-config.js';
@@ -13,9 +12,10 @@ import { isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { clientConfigFor } from '../registry/last-good-config.js';
-import { operationsOf, serviceOf } from '../registry/operations.js';
+import { lacksModule, operationsOf, serviceOf } from '../registry/operations.js';
 import { Caller } from './caller.js';
-import type { CallArgument, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import type { CallArgument, CallOptions, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import { feedKey } from './events.js';
 import { pollWhileIdle, withMemberList } from './members.js';
 import { positionalArguments, withService } from './service-calls.js';
 import { watchKey } from './watch.js';
@@ -75,13 +75,13 @@ interface Shared extends Pick<Connection, 'operations' | 'close'> {
 
 const methodsOf = (service: Definition, call: Connection['call']): object =>
   Object.fromEntries(
-    [...service.requests.keys()].map((name) => [
+    Object.keys(service.language.askArguments).map((name) => [
       name,
       async (named: unknown) => call(name, ...(positionalArguments(service, name, named) as CallArgument[])),
     ]),
   );
 
-const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
+const connectionOf = (shared: Shared, settings: CallOptions): Connection => {
   const { run, service, operations, close } = shared;
   const tryCall = ((name, ...args) => run(name, args, settings)) as Connection['tryCall'];
   const call: Connection['call'] = async (name, ...args) => {
@@ -89,11 +89,15 @@ const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
     if (E.isLeft(outcome)) throw outcome.left;
     return outcome.right;
   };
-  const withSettings = (changed: CallSettings): Connection => {
-    assertOptions(changed, settingNames);
+  const withSettings = (changed: CallOptions): Connection => {
+    assertOptions(changed, [...settingNames, 'idempotencyKey']);
     return connectionOf(shared, { ...settings, ...changed });
   };
-  const methods = { ...(service && methodsOf(service, call)), [watchKey]: shared.watches.starter(call) };
+  const methods = {
+    ...(service && methodsOf(service, call)),
+    [watchKey]: shared.watches.starter(call),
+    [feedKey]: shared.watches.feed,
+  };
   return { ...methods, operations, call, tryCall, with: withSettings, close };
 };
 
@@ -102,7 +106,7 @@ const serviceFor = async (loaded: LoadedCluster, given: ConnectOptions['api']): 
   if (given === null) return loaded.system.api;
   const own = isBundled && given !== undefined ? loaded.system.api : await serviceOf(loaded);
   const { system, application = '' } = loaded.config;
-  if ((given ?? own) === undefined && isModulePath(application) && !existsSync(application.replace(/#.*/, '')))
+  if ((given ?? own) === undefined && lacksModule(loaded.config))
     throw new UsageError(
       `The application's module ${application} does not exist on this machine. Copy it there, or pass the service as "api". To send only raw requests, pass "api: null".`,
     );
@@ -128,7 +132,7 @@ export const open: Opener['open'] = async (path, options) => {
     .map(([name, { args = [] }]) => [name, args]);
   const problems = new Set<string>();
   const cluster = { system, config: withMemberList(reportingTo(problems, config)) };
-  const watches = new Watches(cluster, service);
+  const watches = new Watches(cluster, service, options.timeoutMs);
   const caller = new Caller(cluster, operations, problems);
   const call = caller.call.bind(caller);
   const run = service === undefined ? call : withService(service, call);

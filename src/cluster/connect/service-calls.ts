@@ -3,6 +3,8 @@ import type { Result } from '../../checks/linearizability/index.js';
 import { badArgument } from '../../client/failure.js';
 import { wordsOf } from '../../client/request-words.js';
 import { fitsArguments } from '../../define/tools/operations.js';
+import { storeRefusalIn } from '../../replication/shared/service-operations.js';
+import type { Refusal } from '../../services/api.js';
 import type { Definition } from '../../services/definition.js';
 import { isFailure } from '../../services/language.js';
 import { E } from '../../spec/prelude.js';
@@ -20,11 +22,11 @@ export const positionalArguments = ({ requests }: Definition, tag: string, named
 };
 
 /** A service's refusal changes nothing. A bug, such as a result of the wrong type, gives no such guarantee. */
-export const refusalError = (message: string): CallError =>
+export const refusalError = ({ error: message, code, details }: Refusal): CallError =>
   new CallError(
     isFailure({ error: message })
       ? { tag: 'Failed', known: 'unknown', message }
-      : { tag: 'Refused', known: 'not executed', message },
+      : { tag: storeRefusalIn(message) ?? 'Refused', known: 'not executed', message, code, details },
   );
 
 /** `call`, for which the requests of the service take and return typed values. */
@@ -43,5 +45,7 @@ export const withService =
     if (E.isLeft(line) && !args.every((arg) => typeof arg === 'string')) return line;
     const outcome = await call(tag, E.isLeft(line) ? args : wordsOf(line.right).slice(1), settings);
     if (E.isRight(outcome)) return E.right(language.valueOf(tag, outcome.right as Result));
-    return outcome.left.tag === 'Refused' ? E.left(refusalError(outcome.left.message)) : outcome;
+    return outcome.left.tag === 'Refused'
+      ? E.left(refusalError({ ...outcome.left, error: outcome.left.message }))
+      : outcome;
   };

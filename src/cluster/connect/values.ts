@@ -35,7 +35,9 @@ const valueIn = (result: ToolResult): unknown => {
   return 'value' in fields ? fields.value : fields;
 };
 
-const failureIn = ({ exitCode, failure, text = 'the operation failed' }: ToolResult): Required<RequestFailure> => {
+type Failure = RequestFailure & Required<Pick<RequestFailure, 'known'>>;
+
+const failureIn = ({ exitCode, failure, text = 'the operation failed' }: ToolResult): Failure => {
   if (failure === undefined) return { tag: 'Failed', known: 'unknown', message: text };
   // The stores refuse a command, such as the increment of a word, with this exit code and without changing anything.
   const isRefusal = exitCode === exitCodes.usage && 'error' in failure && failure.error !== 'UNREADABLE_REPLY';
@@ -43,7 +45,7 @@ const failureIn = ({ exitCode, failure, text = 'the operation failed' }: ToolRes
 };
 
 /** The value or the failure in an operation's result. Unless `bytes` is set, valid UTF-8 becomes a string. */
-export const outcomeOf = (result: ToolResult, bytes: boolean): E.Either<Required<RequestFailure>, unknown> => {
+export const outcomeOf = (result: ToolResult, bytes: boolean): E.Either<Failure, unknown> => {
   if ((result.exitCode ?? exitCodes.ok) !== exitCodes.ok) return E.left(failureIn(result));
   return E.right(bytes ? valueIn(result) : withText(valueIn(result)));
 };

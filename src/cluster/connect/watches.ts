@@ -1,7 +1,9 @@
-/** The watches of one connection. */
+/** The watches and the event feed of one connection. */
 
 import { badArgument, closedError } from '../../client/failure.js';
 import { clientSocketFor } from '../../operations/config/cluster-file.js';
+import { EventFeed, keyRefused } from '../../replication/client/event-feed.js';
+import type { Requester } from '../../replication/client/typed.js';
 import type { WatchPort } from '../../replication/client/watch-port.js';
 import { isRefusal } from '../../services/api.js';
 import type { Definition } from '../../services/definition.js';
@@ -11,8 +13,10 @@ import { nodeWatchesMax } from '../../services/watch/watch-server.js';
 import { E } from '../../spec/prelude.js';
 import { serviceFor } from '../registry/client-check.js';
 import type { LoadedCluster } from '../registry/cluster-config.js';
+import { lacksModule } from '../registry/operations.js';
 import { CallError } from './call-error.js';
 import type { CallArgument, Connection } from './connection.js';
+import type { OpenFeed } from './events.js';
 import { LatestValues } from './latest-values.js';
 import { positionalArguments, refusalError } from './service-calls.js';
 import type { StartWatch } from './watch.js';
@@ -29,13 +33,6 @@ const noRoom = (holder: string, limit: number): CallError =>
     message: `${holder} has reached its limit of ${limit} watches: end some first`,
   });
 
-const keyRefused = (): CallError =>
-  new CallError({
-    tag: 'Failed',
-    known: 'not executed',
-    message: "the nodes no longer accept this program's key: connect again with a key that their configuration lists",
-  });
-
 const refuse = (why: string): never => {
   throw new CallError(badArgument(why));
 };
@@ -49,9 +46,12 @@ export class Watches {
   /** The most recent first calls. A new one waits for the oldest. */
   readonly #starting: Promise<unknown>[] = [];
   #port: Promise<E.Either<string, WatchPort>> | undefined;
+  #feed: EventFeed | undefined;
+  readonly #timeoutMs: number | undefined;
   #isClosed = false;
 
-  constructor(cluster: LoadedCluster, service: Definition | undefined) {
+  constructor(cluster: LoadedCluster, service: Definition | undefined, timeoutMs?: number) {
+    this.#timeoutMs = timeoutMs;
     this.#cluster = cluster;
     this.#service = service;
   }
@@ -76,12 +76,33 @@ export class Watches {
     };
   }
 
+  readonly feed: OpenFeed = async (consumer) => {
+    if (this.#isClosed) throw new CallError(closedError(false));
+    const { system, config } = this.#cluster;
+    // Any other application would take the question for a request of its own.
+    if (!system.applicationFiles || (this.#service === undefined && !lacksModule(config)))
+      refuse('events need a replication engine: name the service as the "application" of ironrsm or raft');
+    // The nodes drop what a key may not send, so its program would see only timeouts.
+    const limit = config.keys?.limits?.get(config.keys.own?.publicKey.toString('base64') ?? '');
+    const wanted = consumer === undefined ? this.#service?.consumers : [consumer];
+    if (typeof limit === 'string' || (limit && wanted?.some((name) => limit.includes(name)) === false))
+      refuse(
+        `NOPERM: this key is limited to "only: ${limit}". Events need an unlimited key, or one that names the consumer`,
+      );
+    const port = await this.#opened();
+    const request: Requester['request'] = (value, options) =>
+      port.reader.request(value, { ...options, timeoutMs: this.#timeoutMs });
+    this.#feed ??= new EventFeed({ ...port, reader: { request } });
+    return this.#feed;
+  };
+
   /** Ends all watches. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const values of this.#running.keys()) values.end();
     const port = await this.#port;
     if (port !== undefined && E.isRight(port)) await port.right.close();
+    this.#feed?.close();
   }
 
   /** Throws unless `tag` is a read that can be watched. */
@@ -125,29 +146,31 @@ export class Watches {
     await first;
     if (values.hasEnded) return;
     const request = encode();
-    this.#port ??= this.#open();
-    const port = await this.#port;
-    if (E.isLeft(port)) {
-      this.#port = undefined;
-      throw new CallError({ tag: 'Failed', known: 'not executed', message: port.left });
-    }
+    const { watches, reader, isRefused } = await this.#opened();
     if (values.hasEnded) return;
-    const { watches, reader, isRefused } = port.right;
     const cancel = watches.add({
       request,
       read: (done) =>
         void reader.request(request, { reads: true }).then((reply) => {
-          if (E.isLeft(reply) && isRefused()) values.end(keyRefused());
+          if (E.isLeft(reply) && isRefused()) values.end(new CallError(keyRefused));
           done(E.isRight(reply) ? reply.right : undefined);
         }),
       onReply: (reply) => {
         const result = service.language.resultIn(tag, Buffer.from(reply).toString());
-        if (isRefusal(result)) values.end(refusalError(result.error));
+        if (isRefusal(result)) values.end(refusalError(result));
         else values.push(service.language.valueOf(tag, result));
       },
       onFull: () => values.end(noRoom('the leader', nodeWatchesMax)),
     });
     this.#running.set(values, cancel);
+  }
+
+  async #opened(): Promise<WatchPort> {
+    this.#port ??= this.#open();
+    const port = await this.#port;
+    if (E.isRight(port)) return port.right;
+    this.#port = undefined;
+    throw new CallError({ tag: 'Failed', known: 'not executed', message: port.left });
   }
 
   async #open(): Promise<E.Either<string, WatchPort>> {

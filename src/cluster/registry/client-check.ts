@@ -12,18 +12,12 @@ import { withSharedClient } from '../../define/tools/shared-clients.js';
 import type { Transport } from '../../network/transport.js';
 import { bootstrapCodec } from '../../node/bootstrap/messages.js';
 import { CodeQuery } from '../../operations/builds/guard/exchange.js';
-import {
-  firstVersionIn,
-  type Layout,
-  type Misreading,
-  misreadings,
-  requestLayout,
-} from '../../operations/builds/guard/layout.js';
 import { type ClusterConfig, clientSocketFor } from '../../operations/config/cluster-file.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { AnyService } from '../../services/api.js';
 import { type Definition, definitionOf } from '../../services/definition.js';
+import { firstVersionIn, type Layout, type Misreading, misreadings, requestLayout } from '../../services/layout.js';
 import { foundedAt } from '../../services/retired.js';
 import { E } from '../../spec/prelude.js';
 
@@ -64,7 +58,7 @@ class LayoutCheck {
   }
 
   /** Why the request `name` must not be sent. Calls end in the order in which they were made. */
-  async objectionTo(name: string, timeoutMs: number): Promise<RequestFailure | undefined> {
+  async objectionTo(name: string, timeoutMs: number): Promise<Omit<RequestFailure, 'code' | 'details'> | undefined> {
     const failure = await (performance.now() < this.#validUntilMs ? undefined : this.#refresh(timeoutMs));
     const misread = this.#misreadings.find(({ owner }) => owner === name);
     const advice = "Use the cluster's declaration of the service";

@@ -9,7 +9,8 @@ import { type ClientOperation, type ClientOperations, fitsArguments } from '../.
 import { storeOperations } from '../../define/tools/store.js';
 import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { exitCodes, UsageError } from '../../platform/outcome.js';
-import { type AnyService, isRefusal, isService } from '../../services/api.js';
+import { decimalJsonOf } from '../../protocol/values/plain.js';
+import { type AnyService, isRefusal, isService, type Refusal } from '../../services/api.js';
 import { importModule, isModulePath } from '../../services/modules/modules.js';
 import { E } from '../../spec/prelude.js';
 import type { LoadedCluster } from './cluster-config.js';
@@ -18,13 +19,18 @@ import { toolsOf } from './tool-context.js';
 /** Applies if neither the caller nor the operation sets a timeout. */
 export const timeoutMsDefault = 5000;
 
+const refusalText = ({ error, code, details }: Refusal): string => {
+  if (code === undefined) return error;
+  return details === undefined ? `${error} (${code})` : `${error} (${code}: ${decimalJsonOf(details)})`;
+};
+
 const showResult = (value: Result, failureIn?: System['failureIn']): ToolResult => {
   if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
-  const message = value.error;
-  const failure: RequestFailure = failureIn?.(message) ?? { tag: 'Refused', known: 'executed', message };
+  const { error: message, ...coded }: Refusal = value;
+  const failure: RequestFailure = failureIn?.(message) ?? { tag: 'Refused', known: 'executed', message, ...coded };
   return {
     exitCode: failure.known === 'unknown' ? exitCodes.inconclusive : exitCodes.usage,
-    text: message,
+    text: refusalText(value),
     failure,
   };
 };
@@ -46,14 +52,20 @@ const askOperation = (system: System, name: string, argumentNames: readonly stri
   },
 });
 
+/** Whether the cluster's application is a module that this machine lacks. A client need not have it. */
+export const lacksModule = ({ application = '' }: Pick<ClusterConfig, 'application'>): boolean =>
+  isModulePath(application) && !existsSync(application.replace(/#.*/, ''));
+
+/** The names of the operations that the cluster's application supports. */
+export const offeredNames = (operations: ClientOperations, { application }: ClusterConfig): readonly string[] =>
+  Object.keys(operations).filter((name) => [undefined, application].includes(operations[name]?.application));
+
 /** The service that the cluster implements or replicates, if any. Throws a `UsageError`. */
 export const serviceOf = async ({
   system,
   config: { application = '' },
 }: LoadedCluster): Promise<AnyService | undefined> => {
-  // A client's machine need not have the application's module.
-  if (system.api !== undefined || !isModulePath(application) || !existsSync(application.replace(/#.*/, '')))
-    return system.api;
+  if (system.api !== undefined || !isModulePath(application) || lacksModule({ application })) return system.api;
   const [file = '', name = 'default'] = application.split('#');
   const loaded = await importModule(file);
   if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
@@ -65,11 +77,15 @@ export const serviceOf = async ({
 const applicationOperations = async (api: AnyService, request: ClientOperation): Promise<ClientOperations> => {
   const service = (await import('../../services/definition.js')).definitionOf(api);
   const { explainedRefusal, loggedLine } = await import('../../services/logged-request.js');
+  const { encodeOperation, explainedOperation, keyProblem } = await import(
+    '../../replication/shared/service-operations.js'
+  );
   const { serviceFor } = await import('./client-check.js');
   const { language } = service;
   const operation = (name: string, args: readonly string[]): ClientOperation => ({
     args,
     isRead: service.requests.get(name)?.isRead === true,
+    takesIdempotencyKey: true,
     run: async (context) => {
       const line = E.tryCatch(
         () => loggedLine(serviceFor(context.config, service), language.asWritten(askedOf([name, ...context.args]))),
@@ -77,16 +93,24 @@ const applicationOperations = async (api: AnyService, request: ClientOperation):
       );
       if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);
       const declared = service.requests.get(name);
+      const { idempotencyKey } = context;
+      const problem = idempotencyKey === undefined ? undefined : keyProblem(idempotencyKey);
+      if (problem !== undefined) throw new UsageError(`The key is not valid: ${problem}.`);
+      const key = declared?.isRead ? null : (idempotencyKey ?? null);
       const result = await request.run({
         ...context,
         args: [line.right],
-        bytes: () => Buffer.from(line.right),
+        bytes: () => encodeOperation({ tag: 'call', key, caller: null, request: Buffer.from(line.right) }),
         hex: false,
         isRead: declared?.isRead === true && !declared.isTimed,
       });
       if (result.failure !== undefined) return result;
       const reply = language.resultIn(name, result.text ?? '');
-      return showResult(isRefusal(reply) ? { error: explainedRefusal(service, line.right, reply.error) } : reply);
+      return showResult(
+        isRefusal(reply)
+          ? { ...reply, error: explainedOperation(explainedRefusal(service, line.right, reply.error)) }
+          : reply,
+      );
     },
   });
   return Object.fromEntries(Object.entries(language.askArguments).map(([name, args]) => [name, operation(name, args)]));
@@ -119,6 +143,14 @@ const assertWithinLimit = ({ keys }: ClusterConfig, name: string, { isRead }: Cl
   throw new UsageError(`NOPERM: this key may only ${allowed}. Use another key for "${name}".`);
 };
 
+/** A caller that passes a key relies on it, so it must not be ignored. */
+export const assertTakesKey = ({ takesIdempotencyKey }: ClientOperation, key: string | undefined): void => {
+  if (key !== undefined && takesIdempotencyKey !== true)
+    throw new UsageError(
+      'An idempotency key needs a request of a service that is the "application" of ironrsm or raft.',
+    );
+};
+
 const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {
   const otherForm = argsIfAbsent === undefined ? '' : ` (with --absent: ${argsIfAbsent.join(' ')})`;
   return `${[name, ...args].join(' ')}${otherForm}${hint === undefined ? '' : `, ${hint}.`}`;
@@ -137,7 +169,7 @@ export const chosenOperation = (
   const operation = names.includes(name) ? operations[name] : undefined;
   if (operation === undefined)
     throw new UsageError(
-      `There is no operation "${name}": use one of ${[...new Set([...names, 'status'])].join(', ')}.`,
+      `There is no operation "${name}": use one of ${[...new Set([...offeredNames(operations, config), 'status'])].join(', ')}.`,
     );
   if (operation.application !== undefined && operation.application !== config.application)
     throw new UsageError(

@@ -6,10 +6,12 @@ import { relative } from 'node:path';
 import { systemIn } from '../../operations/config/cluster-file.js';
 import { UsageError } from '../../platform/outcome.js';
 import { type AnyService, isService } from '../../services/api.js';
+import { type Definition, definitionOf } from '../../services/definition.js';
 import { type Exports, importModule, isDeployed, isModulePath } from '../../services/modules/modules.js';
+import { seededService } from '../../services/readings.js';
 import { E } from '../../spec/prelude.js';
 import { configText, loadCluster } from './cluster-config.js';
-import { isBuiltIn, isSystem, moduleOf, serviceEngine } from './systems.js';
+import { isBuiltIn, isSystem, moduleOf, serviceEngine, systemNamed } from './systems.js';
 
 /** A system and its application, as the command line names them. */
 export interface NamedSubject {
@@ -33,6 +35,14 @@ const exportsOf = async (name: string): Promise<Exports> => {
 export const serviceNamed = async (application = ''): Promise<AnyService | undefined> => {
   const { default: exported } = await exportsOf(application);
   return isService(exported) ? exported : undefined;
+};
+
+/** The service that the checkers test by itself: an engine's application with seeded readings, or the system's own. */
+export const checkedService = async (system: string, application?: string): Promise<Definition | undefined> => {
+  const replicated = await serviceNamed(application);
+  if (replicated !== undefined) return seededService(definitionOf(replicated));
+  const { api } = await systemNamed(system);
+  return api && definitionOf(api);
 };
 
 const configuredSubject = async (path: string): Promise<NamedSubject | undefined> => {

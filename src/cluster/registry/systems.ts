@@ -39,6 +39,9 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
 /** The engine that runs a service unless the user names another. */
 export const serviceEngine = 'ironrsm';
 
+/** The engines on which a test can script a service's cluster. */
+export const scriptedEngines = ['ironrsm', 'raft'] as const;
+
 /** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */
 export const benchSubjects: Readonly<Record<string, string>> = { rsm: 'ironrsm', kv: 'ironkv' };
 

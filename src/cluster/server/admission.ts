@@ -24,6 +24,11 @@ const gatewayWords = (authority: string | undefined, users?: ClusterConfig['user
   return `${users === undefined ? 'clients' : counted(users.size, 'user')} with ${credentials.join(' and ')}`;
 };
 
+const httpWords = (authority: string | undefined, { tokens }: ClusterConfig): string => {
+  if (tokens === undefined) return gatewayWords(authority);
+  return `${counted(tokens.size, 'token')}${authority === undefined ? '' : `, with a certificate from ${authority}`}`;
+};
+
 /** Logs the `access` event. It is a warning if the file leaves the clients unstated, since some may be locked out. */
 export const logAdmission = (config: ClusterConfig, flags: TrustFlags, log: Log): void => {
   const isUnstated = config.keys?.omitsClients === true;
@@ -31,6 +36,7 @@ export const logAdmission = (config: ClusterConfig, flags: TrustFlags, log: Log)
     `The UDP port admits ${udpWords(config)}.`,
     flags.resp !== undefined && `The Redis port admits ${gatewayWords(flags.respCa, config.users)}.`,
     flags.etcd !== undefined && `The etcd port admits ${gatewayWords(flags.etcdCa)}.`,
+    flags.http !== undefined && `The HTTP port admits ${httpWords(flags.httpCa, config)}.`,
     isUnstated &&
       `${flags.config} has no keys.clients, so all other UDP clients are refused. Under "keys", add "clients: { NAME: PUBLIC_KEY }" to admit some, "clients: any" to admit all, or "clients: {}" to confirm that there are none.`,
   ];

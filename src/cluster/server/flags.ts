@@ -4,10 +4,11 @@ import type { CheckLevel } from '../../operations/real-node/serve.js';
 import { UsageError } from '../../platform/outcome.js';
 import type { EtcdFlags } from './etcd-port.js';
 import type { GatewayFlags } from './gateway-port.js';
+import type { HttpFlags } from './http-port.js';
 import type { TrustedPort } from './trust.js';
 
 /** The flags of `ironkeel serve`. */
-export interface ServeFlags extends GatewayFlags, EtcdFlags {
+export interface ServeFlags extends GatewayFlags, EtcdFlags, HttpFlags {
   readonly config: string;
   readonly node: string;
   readonly dataDir?: string;

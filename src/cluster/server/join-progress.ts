@@ -2,11 +2,13 @@
  * Log and error messages about joining a cluster: missing peers, mismatched settings, and the reasons why a node is
  * rejected (src/node/bootstrap/README.md).
  */
+
 import { dirname, join } from 'node:path';
 import type { System } from '../../define/define-system.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { wireVersion } from '../../network/frame.js';
 import { isNewAmong } from '../../node/rejoin-rules.js';
+import type { RepairDelay } from '../../node/repair-wait.js';
 import { snapshotTerm } from '../../node/storage/identity.js';
 import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import {
@@ -15,7 +17,9 @@ import {
   removeIncarnation,
   writeIncarnation,
 } from '../../operations/real-node/incarnation-file.js';
+import { peerReleaseMin } from '../../operations/real-node/release-fence.js';
 import type { ServeOptions, TakenPart } from '../../operations/real-node/serve.js';
+import { packageVersion } from '../../platform/package-root.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { groupsOf } from '../../spec/groups.js';
 import type { Log } from '../../tools/status/events.js';
@@ -71,6 +75,14 @@ const beginAnew = 'To start a new, empty cluster, stop every node and restart ea
 const newClusterAdvice =
   'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes, and run ironkeel init';
 
+const repairWords = (delay: RepairDelay): string => {
+  const differed = "this node's state differed from the other replicas' (STATE_DIFFERS)";
+  if (delay.tag === 'majority')
+    return `${differed}: it copies theirs once a majority runs without it. If a majority has stopped for the same reason, restore a new cluster (docs/guides/handle-a-violation.md)`;
+  const until = new Date(Date.now() + delay.leftMs).toISOString();
+  return `${differed} again after a repair, so the next one waits until ${until}. Remove the cause, and restart the node with --repair to skip the wait (docs/guides/handle-a-violation.md)`;
+};
+
 /** The error message for a node that the cluster rejects. */
 const exclusionSentence = (
   { config, id, file, inMemory, system }: NodeName,
@@ -112,6 +124,7 @@ export class JoinProgress {
   #awaitsConsent = false;
   #witnesses: readonly string[] = [];
   #isCopyingOrigin = false;
+  #repairWords: string | undefined;
   /** Whether the node was added after bootstrap. */
   readonly #isNew: boolean;
   /** `reading`: the node has a data directory, and does not know yet whether it had joined a cluster. */
@@ -153,6 +166,13 @@ export class JoinProgress {
     this.#witnesses = peers;
     clearTimeout(this.#timer);
     this.#log('warn', 'waiting', { for: peers, message: this.waitingWords });
+  }
+
+  /** The node's state differed, and it does not replace that yet. */
+  delaysRepair(delay: RepairDelay): void {
+    this.#repairWords = repairWords(delay);
+    clearTimeout(this.#timer);
+    this.#log('warn', 'waiting', { for: [], message: this.waitingWords });
   }
 
   /** The node has found that its cluster was restored, and fetches the restored state. */
@@ -251,6 +271,7 @@ export class JoinProgress {
   }
 
   get #waitingFor(): string {
+    if (this.#restart === 'reading' && this.#repairWords !== undefined) return this.#repairWords;
     if (this.#restart === 'reading')
       return this.#witnesses.length === 0
         ? 'this node is reading its data directory'
@@ -315,8 +336,8 @@ export class JoinProgress {
   }
 
   /** Warns of a node that is ignored under any protocol version. */
-  oldRelease(peer: EndPoint): void {
-    const message = `node ${this.#idOf(peer)} is ignored: it runs a release before 0.8.0, which cannot share a cluster with this one; upgrade that node (docs/guides/upgrade.md)`;
+  oldRelease(peer: EndPoint, release: string): void {
+    const message = `node ${this.#idOf(peer)} is ignored: it runs release ${release}, and this node runs ${packageVersion()}, which needs peers of ${peerReleaseMin} or later; upgrade that node (docs/guides/upgrade.md)`;
     this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), message });
   }
 

@@ -2,8 +2,10 @@
 
 import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
-import { isSystemError } from '../../host/disk.js';
+import { isSystemError, systemDisk } from '../../host/disk.js';
 import { type Durations, durationBounds } from '../../host/durations.js';
+import { divergedSetsIn } from '../../node/storage/diverged-sets.js';
+import { isMarkedDiverged } from '../../node/storage/divergence.js';
 import { setAsideAmong } from '../../node/storage/set-aside.js';
 import type { NodeStats, ObservedNode } from '../../operations/real-node/serve.js';
 import { residentBytes } from '../../platform/memory.js';
@@ -21,7 +23,7 @@ export interface Measured {
   readonly me: EndPoint;
   readonly observer: NodeObserver;
   readonly gateway: GatewayCounts | undefined;
-  readonly servesEtcd: boolean;
+  readonly servesCalls: boolean;
   /** Absent for an in-memory node. */
   readonly dataDir: string | undefined;
 }
@@ -170,6 +172,14 @@ const addResults = (figures: Figures, { observer }: Measured, status: ObservedNo
       figures.add('results_differ_batch', help, Math.max(1, batch), { peer: observer.nameOf(peer), request });
 };
 
+const addConsumers = (figures: Figures, service: ObservedNode['service']): void => {
+  for (const { name: consumer, lag, lagBytes, lagMs } of service?.consumers ?? []) {
+    figures.add('consumer_lag_events', "A service's events that a consumer has not passed", lag, { consumer });
+    figures.add('consumer_lag_bytes', 'What those events count toward the memory quota', lagBytes, { consumer });
+    figures.add('consumer_lag_seconds', 'Age of the oldest of those events', lagMs / 1000, { consumer });
+  }
+};
+
 const addStorage = (figures: Figures, { observer, dataDir }: Measured, pendingMs = 0): void => {
   if (dataDir === undefined) return;
   figures.add('sync_pending_seconds', 'Age of the write-ahead log sync in flight, or 0', pendingMs / 1000);
@@ -179,7 +189,10 @@ const addStorage = (figures: Figures, { observer, dataDir }: Measured, pendingMs
   if (bytes !== undefined) figures.add('storage_bytes', 'Size of the files in the data directory', bytes);
   try {
     const { length } = setAsideAmong(readdirSync(dataDir));
-    figures.add('storage_set_aside', 'Sets of damaged or rolled-back files in the data directory', length);
+    const diverged = divergedSetsIn(systemDisk, dataDir).length;
+    figures.add('storage_set_aside', 'Sets of damaged or rolled-back files in the data directory', length - diverged);
+    const help = "Sets of files in the data directory whose state differed from the other replicas'";
+    figures.add('storage_diverged', help, diverged + Number(isMarkedDiverged(systemDisk, dataDir)));
   } catch (error) {
     // The directory does not exist yet, or the node is about to report what is wrong with it.
     if (!isSystemError(error)) throw error;
@@ -210,7 +223,9 @@ const addSignals = (figures: Figures, { about, dataDir }: Measured, signals: Sig
   }
   const refused = { ...signals.refusedLogins, key: stats?.network.droppedKey ?? 0 };
   for (const [credential, count] of Object.entries(refused))
-    figures.add('logins_refused_total', 'Passwords, keys and certificates that were refused', count, { credential });
+    figures.add('logins_refused_total', 'Passwords, tokens, keys and certificates that were refused', count, {
+      credential,
+    });
   const requests = [...signals.requests];
   for (const [request, { outcomes }] of requests)
     for (const [outcome, count] of Object.entries(outcomes))
@@ -238,6 +253,7 @@ export const metricsOf = async (measured: Measured, signals: SignalCounts) => {
   addSignals(figures, measured, signals, node?.stats());
   addMonitor(figures, observed?.monitor);
   addResults(figures, measured, observed?.confirmation);
+  addConsumers(figures, observed?.service);
   addStorage(figures, measured, observed?.syncs?.pendingMs);
   for (const [event, count] of observer.eventCounts)
     figures.add('events_total', 'Log events by name, whatever the log level', count, { event });
@@ -252,7 +268,11 @@ export const metricsOf = async (measured: Measured, signals: SignalCounts) => {
     figures.add('gateway_commands_total', 'Redis commands received', gateway.commands);
     figures.add('gateway_held_bytes', 'Memory held by Redis client connections', gateway.heldBytes);
   }
-  if (gateway !== undefined || measured.servesEtcd)
-    figures.durations('command_seconds', 'Time from a Redis command or an etcd call to its reply', times.command);
+  if (gateway !== undefined || measured.servesCalls)
+    figures.durations(
+      'command_seconds',
+      'Time from a Redis command, or an etcd or HTTP call, to its reply',
+      times.command,
+    );
   return { text: await figures.registry.metrics(), contentType: figures.registry.contentType };
 };

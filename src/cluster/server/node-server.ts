@@ -6,6 +6,7 @@ import type { Runner } from '../../define/define-system.js';
 import type { EtcdPort } from '../../etcd/server/port.js';
 import { directoryProblem, privateFileMode } from '../../host/directories.js';
 import { systemDisk } from '../../host/disk.js';
+import type { HttpPort } from '../../http/port.js';
 import { hasIdentity } from '../../node/storage/identity.js';
 import { groupWarnings } from '../../operations/config/groups.js';
 import {
@@ -44,12 +45,12 @@ import { monitorModeOf, respTimeoutMsDefault, type ServeFlags } from './flags.js
 import { consentFor } from './founding.js';
 import { startElection } from './gateway-election.js';
 import { openGatewayPort } from './gateway-port.js';
-import { gatewayCanServe, healthAtStart } from './gateway-start.js';
+import { healthAtStart, nodeCanServe } from './gateway-start.js';
 import { assertDistinctAddresses, logNameEvents } from './host-names.js';
+import { attachHttpPort, openHttpPort } from './http-port.js';
 import { JoinProgress, withPlaces } from './join-progress.js';
 import { openMetricsPort } from './metrics-flag.js';
 import type { OpenPort } from './metrics-port.js';
-import { firstVersionAgreed } from './new-cluster.js';
 import { trustedNetwork } from './trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
@@ -97,6 +98,7 @@ export class NodeServer {
   #port: RespPort | undefined;
   #gateway: RespGateway | undefined;
   #etcd: EtcdPort | undefined;
+  #http: HttpPort | undefined;
   #observer: NodeObserver | undefined;
   #metrics: OpenPort | undefined;
   #joinProgress: JoinProgress | undefined;
@@ -136,18 +138,18 @@ export class NodeServer {
     this.#joinProgress = joinProgress;
     const observer = this.#observe(loaded, node, dataDir, joinProgress);
     this.#warn(loaded, node, trusted);
-    const { times } = observer;
     const descriptors = processDescriptors();
     // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
-    const onAnswered = (ms: number): void => times.command.add(ms);
+    const onAnswered = (ms: number): void => observer.times.command.add(ms);
     const gatewayParts = { loaded, dataDir, runner: this.#runner, descriptors, log: this.#log, onAnswered };
     const port = await openGatewayPort(this.#flags, gatewayParts);
     this.#port = port;
     port?.loading(joinProgress.publicWaitingWords);
     try {
       this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
+      this.#http = await openHttpPort(this.#flags, gatewayParts);
       if (metrics !== undefined) {
-        const gateways = { gateway: port?.counts, servesEtcd: this.#etcd !== undefined };
+        const gateways = { gateway: port?.counts, servesCalls: (this.#etcd ?? this.#http) !== undefined };
         const measured = { about: aboutOf(loaded, node), me: node.address, observer, ...gateways, dataDir };
         this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
       }
@@ -158,7 +160,7 @@ export class NodeServer {
         check: this.#check,
         journal,
         join: join === true,
-        times,
+        times: observer.times,
         report: observer.report,
         dataDir,
         consent,
@@ -186,7 +188,7 @@ export class NodeServer {
     } catch (error) {
       joinProgress.end();
       observer.stop();
-      await Promise.all([port?.close(), this.#etcd?.close(), this.#metrics?.close()]);
+      await Promise.all([port?.close(), this.#etcd?.close(), this.#http?.close(), this.#metrics?.close()]);
       if (!(error instanceof InitViolation)) throw error;
       this.#logViolation(`Node ${node.id} did not start`, error.violation, 0);
       return exitCodes.violation;
@@ -224,7 +226,7 @@ export class NodeServer {
   }
 
   get #hasGateway(): boolean {
-    return (this.#port ?? this.#etcd) !== undefined;
+    return (this.#port ?? this.#etcd ?? this.#http) !== undefined;
   }
 
   #whyGatewayUnready(): string | undefined {
@@ -264,6 +266,10 @@ export class NodeServer {
       },
       onAwaitingWitnesses: (peers) => {
         joinProgress.awaitsWitnesses(peers);
+        updateGateway();
+      },
+      onRepairDelayed: (delay) => {
+        joinProgress.delaysRepair(delay);
         updateGateway();
       },
       onAwaitingConsent: (isAwaiting) => {
@@ -356,13 +362,12 @@ export class NodeServer {
       acceptChangedCode: this.#flags.acceptChangedCode,
       onCodeChanged: (message) => this.#log('warn', 'codeChanged', { message }),
       onCodeUnchecked: (message) => this.#log('warn', 'codeUnchecked', { message }),
-      onAwaitingSwitch: (message) => this.#log('warn', 'waiting', { message, for: [] }),
       switchWithMajority: this.#flags.switchWithMajority,
       repair: this.#flags.repair,
       onMigrated: (versions) => this.#log('info', 'migrated', versions),
       onTooOld: (found) => this.#excluded(joinProgress.tooOld(found)),
       onOutdatedPeer: (found) => joinProgress.outdatedPeer(found),
-      onOldRelease: (peer) => joinProgress.oldRelease(peer),
+      onOldRelease: (peer, release) => joinProgress.oldRelease(peer, release),
     };
   }
 
@@ -371,26 +376,29 @@ export class NodeServer {
     if (port !== undefined) await this.#openGateway(port, node);
     const served = this.#node && (await this.#etcd?.serve(this.#node));
     if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
+    if (this.#http !== undefined && this.#node !== undefined) await attachHttpPort(this.#http, this.#node);
     const isEnding = (): boolean => this.#ending || this.#stopping;
     if (this.#node !== undefined && !isEnding()) {
       this.#observer?.enter(this.#node);
-      await firstVersionAgreed(this.#node, isEnding);
       this.#owner.onJoined?.();
-      await gatewayCanServe(() => this.#whyGatewayUnready(), isEnding, this.#log);
+      await nodeCanServe(this.#node, () => this.#whyGatewayUnready(), isEnding, this.#log);
     }
     if (isEnding()) return;
+    // The events of the start, such as the quota, must precede `ready`.
+    this.#observer?.look();
     this.#isReady = true;
     port?.release();
     this.#etcd?.release();
+    this.#http?.release();
     const { address } = node;
     const { cluster, application } = config;
-    // Only now, because a stored build may be the cause.
     const message = extraRunNotice();
     if (message !== undefined) this.#log('info', 'extraRun', { message });
     this.#log('info', 'ready', {
       address,
       ...(port !== undefined && { resp: port.port }),
       ...(this.#etcd !== undefined && { etcd: this.#etcd.port }),
+      ...(this.#http !== undefined && { http: this.#http.port }),
       cluster,
       system: system.name,
       ...groupOf(node),
@@ -483,10 +491,11 @@ export class NodeServer {
     }
   }
 
-  #refused({ violation, goesOn }: RefusedStep): void {
+  #refused({ violation, goesOn, isRepairable }: RefusedStep): void {
     if (goesOn) return;
-    // A disk failure is not a bug in the host code, so it has a different exit code.
-    this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);
+    // A supervisor restarts the node after this exit code, but not after a violation, which would only repeat.
+    const restartHelps = violation.code === 'JOURNAL_NOT_WRITTEN' || isRepairable === true;
+    this.#finish(restartHelps ? exitCodes.internal : exitCodes.violation);
   }
 
   #noteProblem(code: ProblemCode): void {
@@ -543,7 +552,7 @@ export class NodeServer {
     this.#stopping = true;
     this.#log('info', 'stopping', { why });
     this.#observer?.stop();
-    const draining = drained({ node, gateway: this.#port ?? this.#etcd, isOver: () => this.#ending });
+    const draining = drained({ node, gateway: this.#port ?? this.#etcd ?? this.#http, isOver: () => this.#ending });
     void draining.then(() => this.#stop(why));
   }
 
@@ -570,6 +579,7 @@ export class NodeServer {
     const closed = Promise.all([
       this.#gateway?.close(),
       this.#etcd?.close(),
+      this.#http?.close(),
       this.#node?.close(),
       this.#metrics?.close(),
     ]);

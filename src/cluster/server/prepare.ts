@@ -6,6 +6,7 @@ import { reviewOf } from '../registry/deployed.js';
 import { checkEtcdFlags } from './etcd-port.js';
 import { checkLevelOf, monitorModeOf, type ServeFlags } from './flags.js';
 import { checkGatewayFlags } from './gateway-port.js';
+import { checkHttpFlags } from './http-port.js';
 import { metricsAddress } from './metrics-flag.js';
 import { type NodeOwner, NodeServer } from './node-server.js';
 import { runnerOf } from './run-flag.js';
@@ -35,6 +36,7 @@ export const prepareNode = async (flags: ServeFlags): Promise<PreparedNode> => {
   monitorModeOf(flags);
   checkGatewayFlags(flags);
   checkEtcdFlags(flags);
+  checkHttpFlags(flags);
   if (flags.metrics !== undefined) metricsAddress(flags.metrics);
   const text = configText(flags.config);
   const loaded = await clusterToServe(flags.config, text, flags.inMemory === true);

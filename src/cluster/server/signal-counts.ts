@@ -13,16 +13,20 @@ interface RequestCounts {
 
 /** The counts since the process started. */
 export class SignalCounts {
-  readonly refusedLogins = { password: 0, certificate: 0 };
+  readonly refusedLogins = { password: 0, certificate: 0, token: 0 };
   /** By the names that the service declares. A client cannot add one. */
   readonly requests = new Map<string, RequestCounts>();
   /** When a complete backup was last reported to this node, in ms since 1970; 0 if none was. */
   backupAtMs = 0;
   readonly #isInHost: () => boolean;
+  #isCounted = false;
   #beganAtMs = 0;
   #result: Extract<Signal, { tag: 'requestResult' }> | undefined;
 
-  /** The judge executes every request again, and so does recovery. Only a request within `isInHost` counts. */
+  /**
+   * The judge executes every request again, and so does recovery. Of a step's requests, only those within `isInHost`
+   * count.
+   */
   constructor(isInHost: () => boolean) {
     this.#isInHost = isInHost;
   }
@@ -30,13 +34,13 @@ export class SignalCounts {
   receive(signal: Signal): void {
     if (signal.tag === 'loginRefused') this.refusedLogins[signal.credential]++;
     else if (signal.tag === 'backupSaved') this.backupAtMs = Date.now();
-    else if (!this.#isInHost()) return;
-    else if (signal.tag === 'requestResult') this.#result = signal;
-    else if (signal.tag === 'requestEnded') this.#count();
-    else {
+    else if (signal.tag === 'requestBegan') {
+      this.#isCounted = signal.isOnLeader || this.#isInHost();
       this.#result = undefined;
       this.#beganAtMs = nowMs();
-    }
+    } else if (!this.#isCounted) return;
+    else if (signal.tag === 'requestResult') this.#result = signal;
+    else this.#count();
   }
 
   #count(): void {

@@ -5,7 +5,7 @@ import { isReachableByAll, nodeKeyFile } from '../../operations/config/key-file.
 import { UsageError } from '../../platform/outcome.js';
 import { addressOf, isLoopback } from '../../spec/endpoint.js';
 
-const ports = ['nodes', 'resp', 'etcd'] as const;
+const ports = ['nodes', 'resp', 'etcd', 'http'] as const;
 
 /** A port that `--trust-network` can name. `nodes` is the UDP port. */
 export type TrustedPort = (typeof ports)[number];
@@ -22,6 +22,10 @@ export interface TrustFlags {
   readonly etcd?: string;
   readonly etcdCa?: string;
   readonly etcdKey?: string;
+  readonly http?: string;
+  readonly httpCa?: string;
+  readonly httpCert?: string;
+  readonly httpKey?: string;
   readonly acceptReadableKey?: boolean;
   readonly trustNetwork?: boolean | readonly TrustedPort[];
 }
@@ -41,7 +45,7 @@ export const trustedPortsIn = (text: string, earlier: TrustFlags['trustNetwork']
   const named = text.split(',').map((word) => {
     const port = ports.find((known) => known === word.trim());
     if (port !== undefined) return port;
-    throw new UsageError(`--trust-network takes nodes, resp or etcd, separated by commas, not "${word}".`);
+    throw new UsageError(`--trust-network takes nodes, resp, etcd or http, separated by commas, not "${word}".`);
   });
   return earlier === true || [...(earlier || []), ...named];
 };
@@ -56,6 +60,7 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
     ...ofNodes(config, flags),
     ...ofRedis(config, flags),
     ...ofEtcd(config, flags),
+    ...ofHttp(config, flags),
     ...ofKeyFiles(config, flags),
   ];
   const refused = exposures.filter(
@@ -73,9 +78,11 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
 };
 
 /** The credential that an open port would bypass, as a clause; `undefined` if the node asks for none. */
-const credentialOf = ({ users }: ClusterConfig, { respCa, etcdCa }: TrustFlags): string | undefined => {
+const credentialOf = ({ users, tokens }: ClusterConfig, { respCa, etcdCa, httpCa }: TrustFlags): string | undefined => {
   if (users !== undefined) return 'Redis users need a password';
   if (respCa !== undefined) return 'Redis clients need a certificate';
+  if (tokens !== undefined) return 'HTTP clients need a token';
+  if (httpCa !== undefined) return 'HTTP clients need a certificate';
   return etcdCa === undefined ? undefined : 'etcd clients need a certificate';
 };
 
@@ -140,6 +147,28 @@ const ofEtcd = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] =
   ];
 };
 
+const ofHttp = (config: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
+  const hasTokens = config.tokens !== undefined;
+  if (hasTokens ? flags.httpCert !== undefined : flags.httpCa !== undefined) return [];
+  const reason = reasonOf(hostsIn(flags.http), hasTokens ? undefined : credentialOf(config, flags));
+  if (reason === undefined) return [];
+  return [
+    hasTokens
+      ? {
+          port: 'http',
+          finding: `The HTTP port has no TLS, ${reason}`,
+          fix: 'Add --http-cert FILE and --http-key FILE',
+          risk: 'tokens and data of HTTP clients cross the network unencrypted',
+        }
+      : {
+          port: 'http',
+          finding: `${flags.config} has no tokens, ${reason}`,
+          fix: `Run ironkeel credential add token NAME --config ${flags.config}`,
+          risk: 'anyone who can reach the HTTP port can send every request',
+        },
+  ];
+};
+
 const ofKeyFiles = ({ keys }: ClusterConfig, flags: TrustFlags): readonly Exposure[] => {
   const nodeKey = keys && (flags.key ?? nodeKeyFile(flags.config, flags.node));
   // Docker's secrets, and tools that issue certificates, protect the directory of a key instead of the file.
@@ -147,6 +176,7 @@ const ofKeyFiles = ({ keys }: ClusterConfig, flags: TrustFlags): readonly Exposu
     { port: 'nodes', path: nodeKey },
     { port: 'resp', path: flags.respKey },
     { port: 'etcd', path: flags.etcdKey },
+    { port: 'http', path: flags.httpKey },
   ] as const;
   return files
     .filter(({ path }) => path !== undefined && isReachableByAll(path))

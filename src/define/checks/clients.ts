@@ -13,7 +13,7 @@ export const checkedClients = <M extends Tagged>(parts: ClientParts<M>, asks: re
     const byTag: typeof call = ({ message: { tag } }) => (tags.includes(tag) ? { op: tag, args: [] } : undefined);
     return { ...parts, ...checkedBy('none'), call: call ?? byTag };
   }
-  if (!modelNames.includes(model))
+  if (typeof model === 'string' ? !modelNames.includes(model) : !model)
     throw new ModuleFault(
       `the clients of a system need "model" for the linearizability check, and it is ${JSON.stringify(model)}: choose from ${modelNames.join(', ')}, or write ...checkedBy(yourModel), or ...checkedBy('none') if the service is not linearizable`,
     );

@@ -99,7 +99,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
     groups: undefined,
     libraries: undefined,
     hasQuotas: undefined,
-    inputAfter: undefined,
+    constantsOf: undefined,
     onProcess: (process) => onProcess?.({ ...process, state: () => process.state().inner }),
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
     ...(progress && {

@@ -62,7 +62,7 @@ const liftedResults = <S, M, OM>(
 
 /** The inner system's switchover for the outer states and messages. A layer must deliver every input of the runtime. */
 export const liftedSwitchover = <S, M, OM>(
-  { message, active, skipsVersions, quota, results, firstRequests, runningService }: Switchover<S, M>,
+  { message, active, skipsVersions, quota, results, runningService }: Switchover<S, M>,
   envelope: NumberedEnvelope<M, OM>,
   codecs: Codecs<M, OM>,
 ): Switchover<Wrapped<S>, OM> => ({
@@ -71,14 +71,5 @@ export const liftedSwitchover = <S, M, OM>(
   ...(skipsVersions && { skipsVersions }),
   ...(quota && { quota: { ...quota, message: (limitBytes) => envelope.wrap(quota.message(limitBytes), 0) } }),
   ...(results && { results: liftedResults(results, envelope, codecs) }),
-  ...(firstRequests && {
-    firstRequests: {
-      until: firstRequests.until,
-      isRequest: (outer) => {
-        const inner = envelope.unwrap(outer);
-        return inner !== undefined && firstRequests.isRequest(inner);
-      },
-    },
-  }),
   ...(runningService && { runningService: ({ inner }) => liftedService(runningService(inner), envelope) }),
 });

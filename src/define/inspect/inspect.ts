@@ -1,9 +1,20 @@
 /** Lists and exports stored files of any release without judging them, so it works after a protocol has changed. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { isSystemError } from '../../host/disk.js';
 import { magic as journalMagic } from '../../host/journal/format.js';
 import { E } from '../../spec/prelude.js';
 import type { InspectedFile, SystemLookup } from './inspected-file.js';
+
+/** Whether `path` is a state file, in blocks or in JSON lines, or a directory of snapshots. */
+export const isSnapshotPath = (path: string): boolean => {
+  try {
+    if (statSync(path).isDirectory()) return readdirSync(path).some((name) => name.endsWith('.snapshot'));
+    return /^\{"(encoding|head)":/.test(startOf(path));
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    return false;
+  }
+};
 
 const startOf = (path: string): string => {
   const file = openSync(path, 'r');

@@ -1,15 +1,27 @@
 /** A stored file as plain JSON values: a header and a sequence of records. */
 import type { StoredMessages } from '../earlier-files.js';
 
-/** The kinds of files that `inspectFile` opens. A write-ahead log is a journal. */
-export type InspectedKind = 'journal' | 'node trace' | 'counterexample' | 'checkpoint';
+/** The kinds of files that `inspectFile` opens. A write-ahead log is a journal. Only the command opens a snapshot. */
+export type InspectedKind = 'journal' | 'node trace' | 'counterexample' | 'checkpoint' | 'snapshot';
 
 /**
  * One record. `step`: a host step. `state`: a state that the model checker found. `mark`, `returned` and `ended`: the
- * other blocks of a journal. `torn`: a journal ends in an incomplete write. `damaged`: it fails a checksum here.
+ * other blocks of a journal. `torn`: a journal ends in an incomplete write. `damaged`: it fails a checksum here. The
+ * remaining types are the parts of a service's snapshot.
  */
 export interface InspectedRecord {
-  readonly type: 'step' | 'state' | 'mark' | 'returned' | 'ended' | 'torn' | 'damaged';
+  readonly type:
+    | 'step'
+    | 'state'
+    | 'mark'
+    | 'returned'
+    | 'ended'
+    | 'torn'
+    | 'damaged'
+    | 'entry'
+    | 'value'
+    | 'timer'
+    | 'event';
   readonly [field: string]: unknown;
 }
 

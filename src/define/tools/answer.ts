@@ -23,6 +23,9 @@ export interface RequestFailure {
   readonly message: string;
   /** Whether the request was executed. */
   readonly known?: Known;
+  /** The code of a service's refusal, and the details that come with it. */
+  readonly code?: string;
+  readonly details?: unknown;
 }
 
 /** Exit codes by the tag of a failure. */

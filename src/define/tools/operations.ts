@@ -13,6 +13,8 @@ export interface OperationContext extends ToolContext {
   readonly hex: boolean;
   /** Whether `--absent` was given. */
   readonly absent: boolean;
+  /** Given only to an operation that `takesIdempotencyKey`. */
+  readonly idempotencyKey?: string | undefined;
   /** For an engine's operation `request`: the service declares the request as a read that does not use the time. */
   readonly isRead?: boolean;
 }
@@ -29,6 +31,7 @@ export interface ClientOperation {
   readonly application?: string | undefined;
   /** Whether a read-only key may use it. */
   readonly isRead?: boolean;
+  readonly takesIdempotencyKey?: boolean;
   /** The timeout if `--timeout` is not given; by default 5000. */
   readonly timeoutMs?: number;
   run(context: OperationContext): Promise<ToolResult>;

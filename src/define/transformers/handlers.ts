@@ -9,20 +9,19 @@ import type { ActionStep } from '../../protocol/actions.js';
 import type { ClusterModel, Evidence, Tagged } from '../../refinement/cluster/cluster.js';
 import type { UserCode } from '../../refinement/user-code.js';
 import type { AnyService } from '../../services/api.js';
-import type { Carrier } from '../../services/clients.js';
-import { definitionOf, languageOf } from '../../services/definition.js';
+import { definitionOf } from '../../services/definition.js';
 import { assertFields } from '../../services/known-fields.js';
 import { ModuleFault } from '../../services/modules/modules.js';
-import { defaultsIn, type Members, type ParameterTable } from '../../spec/constants.js';
+import type { Members, ParameterTable } from '../../spec/constants.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ShortSimulation } from '../checks/short-simulation.js';
 import { type AskArguments, wordsOf } from '../clients/ask-words.js';
 import type { ClientParts } from '../clients/asked-system.js';
+import type { Carrier } from '../clients/service-clients.js';
 import { type Promises, withDefaults } from '../defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../define-system.js';
 import { assertRecovery, type Recovery } from '../recovery.js';
 import { keepingWrites } from './handlers/hidden-writes.js';
-import { handlerInstance } from './handlers/instance.js';
 import { inputGuard, limitParts, type TryInput } from './handlers/limits.js';
 import {
   type ClientMessage,
@@ -225,14 +224,9 @@ export const handlers = <
   const own = isShort ? adapted(kept, api !== undefined) : kept;
   const guard = api && inputGuard(definitionOf(api), parts.sendTo);
   const protocol = handlerProtocol(name, peerTags, own, guard);
-  const inputOf = (line: string): unknown => (api ? languageOf(api).parse(line) : clients?.parse(wordsOf(line)));
   const userCode: UserCode<Members<P>, Types['state'], unknown> = {
     stateOf: ({ state }) => state,
-    // Node-local parameters may differ between nodes and between starts.
-    instanceOf: (constants) =>
-      handlerInstance(protocol, { ...constants, parameters: defaultsIn(parts.parameters ?? ({} as P)) }, inputOf),
     api,
-    asks: clients?.asks,
     requestSchema: api?.request,
     peerSchema: messages,
   };

@@ -33,14 +33,11 @@ export type PrimaryBackupTypes<A> = Bundle<
   Entry
 >;
 
-const versionsOf = <A>(limits: MachineLimits<A>): Versions<unknown, PairNode<A>, PairMessage> => {
-  const versions = limits.versions<PairNode<A>, PairMessage>(
+const versionsOf = <A>(limits: MachineLimits<A>): Versions<unknown, PairNode<A>, PairMessage> =>
+  limits.versions<PairNode<A>, PairMessage>(
     ({ usage }) => usage,
     (s) => ({ screen: (packet, rehearser) => limits.screen(s.machine, packet, rehearser) }),
   );
-  const firstRequests = { until: limits.confirmedSince, isRequest: ({ tag }: PairMessage) => tag === 'request' };
-  return { ...versions, ...(versions.switchover && { switchover: { ...versions.switchover, firstRequests } }) };
-};
 
 /**
  * Replicates a service or a state machine on a primary and a backup. The result is called `NAME-primary-backup`. It is

@@ -4,7 +4,7 @@
  */
 
 import protobuf, { type Long, type Reader } from 'protobufjs/minimal.js';
-import { textMethods } from '../../platform/byte-text.js';
+import { latin1Of } from '../../platform/byte-text.js';
 import { EtcdError, errors } from './errors.js';
 import { intSize, natSize, writeInt, writeNat } from './varint.js';
 
@@ -96,13 +96,11 @@ const readInt = (reader: Reader): number => {
   return numberOf(reader.int64());
 };
 
-const { slice: latin1Slice } = textMethods('latin1');
-
 const readKey = (reader: Reader): string => {
   const length = reader.uint32();
   // This throws if the input ends earlier.
   reader.skip(length);
-  return latin1Slice.call(reader.buf, reader.pos - length, reader.pos);
+  return latin1Of(reader.buf, reader.pos - length, reader.pos);
 };
 
 /** A 64-bit integer as a decimal. */

@@ -19,6 +19,7 @@ import { isDeleting, isDeletingOf, keysOf } from '../store/deletions.js';
 import { execute } from '../store/operations.js';
 import type { EtcdState } from '../store/state.js';
 import { Budget, type Work } from '../store/work.js';
+import { HistoryEviction } from './history-eviction.js';
 import { type ClockReading, isRecent, secondsLeft, timeOfCall } from './lease-clock.js';
 import { type Done, onSuccess, Replica } from './replica.js';
 import { Scheduler, type Turns } from './scheduler.js';
@@ -130,12 +131,19 @@ export class Gateway {
   readonly #longReads: Work<void>[] = [];
   readonly #turns: Turns;
   #reading: ClockReading | undefined;
+  #commands: Pick<HistoryEviction, 'command'>;
 
   constructor(service: Omit<LocalService, 'close'>, steps: JudgedSteps, turns: Turns) {
     this.#turns = turns;
     this.replica = new Replica(service, steps, turns);
     this.scheduler = new Scheduler(turns);
     this.hub = new WatchHub(this.replica, this.scheduler);
+    this.#commands = this.replica;
+  }
+
+  /** From now on, compacts the oldest revisions when writes need their memory. */
+  evictHistory(): void {
+    this.#commands = new HistoryEviction(this.replica, this.scheduler);
   }
 
   /** Range, Put, DeleteRange or Txn. A request that cannot write does not enter the log. */
@@ -241,7 +249,7 @@ export class Gateway {
 
   /** Executes a call as a command of the log. */
   forward(kind: CommandKind, { request, done }: Call): void {
-    this.replica.command(
+    this.#commands.command(
       kind,
       request,
       onSuccess(done, ({ revision, body }) => done({ revision, body: [body] })),

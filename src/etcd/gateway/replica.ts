@@ -97,6 +97,11 @@ export class Replica {
     this.#waiters.clear();
   }
 
+  /** The latest state, which may not be durable yet. No client may see it. */
+  get executed(): EtcdState {
+    return this.#executed;
+  }
+
   /** The length of a key's value in the latest state, which may not be durable yet. */
   sizeOf(key: string): number {
     return this.#executed.live.get(key)?.value.length ?? 0;

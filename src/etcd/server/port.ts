@@ -169,6 +169,7 @@ export class EtcdPort {
 
   #start(service: LocalService, steps: JudgedSteps): void {
     const gateway = new Gateway(service, steps, { soon: setImmediate, nowMs: () => performance.now(), isSteady: true });
+    gateway.evictHistory();
     steps.onStep(() => this.#info.stepped());
     this.#info.stepped();
     this.#service = service;

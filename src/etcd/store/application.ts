@@ -148,6 +148,7 @@ export const etcd = {
   },
   quota: {
     isShared: true,
+    isRefusing: ({ alarm }: EtcdState): boolean => alarm === alarms.refusedWrite,
     of: ({ limitBytes, usedBytes }: EtcdState) => (limitBytes < 0 ? undefined : { limitBytes, usedBytes }),
     set: (state: EtcdState, limitBytes: number): EtcdState => {
       const isRelieved = limitBytes > state.limitBytes && state.alarm === alarms.refusedWrite;

@@ -61,8 +61,8 @@ export interface JournalWriterOptions<W> {
   readonly preallocatedBytes?: number | undefined;
   /** For a WAL: whether it keeps only checksums of sent messages. An audit needs the messages. */
   readonly abridgesSends?: boolean;
-  /** For a WAL: whether the next file's header has that field. */
-  readonly needsReloads?: () => boolean;
+  /** For a WAL: whether its header has that field. */
+  readonly needsReloads?: boolean;
 }
 
 const fileBytesDefault = 64 * 1024 * 1024;
@@ -108,7 +108,7 @@ export class JournalWriter<W> {
   readonly #durable: boolean;
   readonly #preallocatedBytes: number;
   readonly #abridgesSends: boolean;
-  readonly #needsReloads: (() => boolean) | undefined;
+  readonly #needsReloads: boolean;
   readonly #nodes: ReadonlySet<string>;
   /** The length and the checksum of the last abridged message, which a broadcast repeats. */
   readonly #abridgement = Buffer.alloc(abridgedBytes);
@@ -148,7 +148,7 @@ export class JournalWriter<W> {
     this.#durable = durable === true;
     this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
     this.#abridgesSends = options.abridgesSends === true;
-    this.#needsReloads = options.needsReloads;
+    this.#needsReloads = options.needsReloads === true;
     this.#nodes = new Set(identity.nodes.map(({ address }) => address));
     try {
       this.#disk.makeFolder(directory);
@@ -205,9 +205,6 @@ export class JournalWriter<W> {
    */
   end(why: string): void {
     this.suspend();
-    // Release 0.8.0 reports a file of a later version as damaged, unless a sync has left this mark in it.
-    if (this.#markedBlock < 0 && this.#needsReloads?.() === true)
-      this.#mark(blockKinds.durable, this.#durableBlock, Buffer.from(this.#salt));
     this.#mark(blockKinds.ended, this.#lastStep, Buffer.from(why));
     try {
       this.flush();
@@ -384,7 +381,7 @@ export class JournalWriter<W> {
       firstBlock: this.#block + 1,
       ...(this.#durable && { salt: this.#salt }),
       ...(this.#abridgesSends && { abridgesSends: true }),
-      ...(this.#needsReloads?.() === true && { needsReloads: true }),
+      ...(this.#needsReloads && { needsReloads: true }),
     };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
     this.#fileBytes = header.length;

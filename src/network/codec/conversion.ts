@@ -1,7 +1,7 @@
 /**
  * Rewrites values according to their schema. An invalid value passes through, and validation or encoding rejects it.
  */
-import { type IronSchemable1, interpret } from './schema.js';
+import { bigintIn, type IronSchemable1, interpret } from './schema.js';
 
 type Convert = (value: unknown) => unknown;
 
@@ -37,6 +37,7 @@ export const conversionWords: IronSchemable1<'IronConversion'> = {
   boolean: unchanged,
   int: () => unchanged,
   nat: unchanged,
+  bigint: () => unchanged,
   text: () => unchanged,
   bytes: () => unchanged,
   endPoint: unchanged,
@@ -56,3 +57,10 @@ export const conversionWords: IronSchemable1<'IronConversion'> = {
 
 /** Fills in defaults, removes optional fields that are `undefined`, and turns -0 into 0. */
 export const normalizerOf = interpret(conversionWords);
+
+/** Turns the decimal strings that stand for bigints into bigints. Omitted fields stay omitted. */
+export const bigintParserOf = interpret({
+  ...conversionWords,
+  bigint: (min, max) => (value) => bigintIn(value, min, max) ?? value,
+  defaulted: (present) => present,
+});

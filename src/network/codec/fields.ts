@@ -1,7 +1,7 @@
 /** Schemas as plain values, for the fields of messages and requests. */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { normalizerOf } from './conversion.js';
-import { guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.js';
+import { bigintLengthMax, guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.js';
 
 /** Schemas by field name. */
 export type Fields = Readonly<Record<string, Schema<unknown>>>;
@@ -34,7 +34,8 @@ type Accepting<Input> = {
   readonly input: Input;
 };
 
-type InputOf<T> = T extends Accepting<infer Input> ? Input : TypeOf<T>;
+/** `TypeOf` before the defaults are filled in. */
+export type InputOf<T> = T extends Accepting<infer Input> ? Input : TypeOf<T>;
 
 /** `ObjectOf` before the defaults are filled in. */
 export type InputsOf<F> = WithOptional<{ readonly [K in keyof F]: InputOf<F[K]> }, OptionalIn<F, boolean>>;
@@ -65,6 +66,7 @@ export const assertSchema = (place: string, given: unknown): void => {
   const builders: readonly unknown[] = [
     S.text,
     S.int,
+    S.bigint,
     S.bytes,
     S.literal,
     S.nullable,
@@ -168,6 +170,15 @@ export const S = {
   int: (min: number, max: number): Schema<number> => {
     assertRange('S.int(1, 100)', min, max);
     return (words) => words.int(min, max);
+  },
+  /** A bigint from `min` to `max`. In JSON and on the command line, it is a string of decimal digits. */
+  bigint: (min: bigint, max: bigint): Schema<bigint> => {
+    const isBound = (bound: unknown): boolean => typeof bound === 'bigint' && String(bound).length <= bigintLengthMax;
+    if (!isBound(min) || !isBound(max) || min > max)
+      throw new TypeError(
+        `S.bigint needs two bigints of at most ${bigintLengthMax} digits: write it like S.bigint(0n, 2n ** 63n - 1n)`,
+      );
+    return (words) => (words.bigint ?? missingWord('bigint'))(min, max);
   },
   /** A string of at most `lengthMax` UTF-16 units. */
   text: (lengthMax: number): Schema<string> => {

@@ -35,8 +35,9 @@ export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' |
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
   /** Use it through `withOptional`. */
   readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
-  /** Use this building block and the following ones through `S.float`, `S.optional` and `S.union`. */
+  /** Use this building block and the following ones through `S.float`, `S.bigint`, `S.optional` and `S.union`. */
   readonly float?: HKT<S, number>;
+  readonly bigint?: (min: bigint, max: bigint) => HKT<S, bigint>;
   readonly omittable?: <A>(present: HKT<S, A>) => HKT<S, A | undefined>;
   readonly defaulted?: <A>(present: HKT<S, A>, fallback: A) => HKT<S, A>;
   readonly firstOf?: <A>(members: readonly HKT<S, A>[], indexOf: (value: unknown) => number) => HKT<S, A>;
@@ -59,6 +60,8 @@ export interface IronSchemable1<S extends URIS>
   readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
   /** A finite number. -0 equals 0. */
   readonly float?: Kind<S, number>;
+  /** A bigint from `min` to `max`. */
+  readonly bigint?: (min: bigint, max: bigint) => Kind<S, bigint>;
   /** A field of a struct that may be missing or `undefined`. */
   readonly omittable?: <A>(present: Kind<S, A>) => Kind<S, A | undefined>;
   /** A field with the default `fallback`. An interpreter that omits this function sees only `present`. */
@@ -105,6 +108,20 @@ export const interpret =
 export const isInt = (value: unknown, min: number, max: number): value is number =>
   Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max && !Object.is(value, -0);
 
+export const isBigint = (value: unknown, min: bigint, max: bigint): value is bigint =>
+  typeof value === 'bigint' && value >= min && value <= max;
+
+/** The bigint from `min` to `max` whose `String` is `text`, if there is one. */
+export const bigintIn = (text: unknown, min: bigint, max: bigint): bigint | undefined => {
+  // Parsing takes more than linear time, so the length comes first.
+  if (typeof text !== 'string' || text.length > bigintLengthMax || !/^(0|-?[1-9]\d*)$/.test(text)) return undefined;
+  const value = BigInt(text);
+  return isBigint(value, min, max) ? value : undefined;
+};
+
+/** The most characters of a bigint in decimal. That is enough for 256 bits. */
+export const bigintLengthMax = 100;
+
 const loneSurrogate = /\p{Surrogate}/u;
 
 /** Whether `value` is a string of at most `lengthMax` UTF-16 units. Rejects lone surrogates, which UTF-8 would lose. */
@@ -124,6 +141,7 @@ const guardWords: IronSchemable1<Guard.URI> = {
   boolean: Guard.boolean,
   nullable: Guard.nullable,
   float: { is: (u): u is number => Number.isFinite(u) },
+  bigint: (min, max) => ({ is: (u): u is bigint => isBigint(u, min, max) }),
   omittable: <A>(present: Guard.Guard<unknown, A>) => ({
     is: (u: unknown): u is A | undefined => u === undefined || present.is(u),
   }),
@@ -177,6 +195,7 @@ const eqWords: IronSchemable1<EqSchema.URI> = {
       return isLonger === field in (b as object) && (isLonger ? longer : base).equals(a, b);
     }),
   float: Eq.eqStrict,
+  bigint: () => Eq.eqStrict,
   omittable: (present) => Eq.fromEquals((a, b) => a !== undefined && b !== undefined && present.equals(a, b)),
   firstOf: (members, indexOf) =>
     Eq.fromEquals((a, b) => indexOf(a) === indexOf(b) && members[indexOf(a)]?.equals(a, b) === true),

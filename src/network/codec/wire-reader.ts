@@ -9,7 +9,7 @@ import { type EndPoint, endPointLengthMax } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
 import { endPointInText, unpackEndPoint } from './packed-endpoint.js';
-import { type IronSchemable1, interpret } from './schema.js';
+import { bigintIn, bigintLengthMax, type IronSchemable1, interpret } from './schema.js';
 
 /** A reader's result for invalid bytes. A sentinel avoids the cost of an allocation or an exception. */
 export const FAIL: unique symbol = Symbol('the bytes do not match the schema');
@@ -160,6 +160,11 @@ const text = (lengthMax: number): WireReader<string> => ({
     return value.length <= lengthMax ? value : FAIL;
   },
 });
+
+const bigint = (min: bigint, max: bigint): WireReader<bigint> => {
+  const digits = text(bigintLengthMax);
+  return { read: () => bigintIn(digits.read(), min, max) ?? FAIL };
+};
 
 const endPoint: WireReader<EndPoint> = {
   read: () => {
@@ -332,6 +337,7 @@ const readerWords: IronSchemable1<'IronWireReader'> = {
   boolean,
   nullable,
   float,
+  bigint,
   omittable,
   firstOf,
   sum,

@@ -1,15 +1,16 @@
 /**
  * The wire form of a schema: positional arrays of whole numbers, booleans, nulls and byte strings. A sum is
  * `[member's index, ...its other fields]`, a struct the array of its fields, both in declared order; a literal is its
- * index, text its UTF-8 bytes, an IPv4 endpoint one number and any other its text. A float is its eight bytes, an
- * optional field `[]` or `[value]`, and a union `[member's index, value]`. wire-reader.ts reads this form.
+ * index, text its UTF-8 bytes, an IPv4 endpoint one number and any other its text. A float is its eight bytes, a
+ * bigint its decimal text, an optional field `[]` or `[value]`, and a union `[member's index, value]`. wire-reader.ts
+ * reads this form.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
 import { Bin } from './bin.js';
 import { endPointText, packEndPoint } from './packed-endpoint.js';
-import { type IronSchemable1, interpret, isInt, isText } from './schema.js';
+import { type IronSchemable1, interpret, isBigint, isInt, isText } from './schema.js';
 
 /** Thrown on an attempt to encode a value that its schema does not allow. */
 export class WireError extends Error {
@@ -192,6 +193,10 @@ const wireWords: IronSchemable1<'IronWire'> = {
   },
   nullable,
   float,
+  bigint: (min, max) => ({
+    toWire: (value) =>
+      isBigint(value, min, max) ? new Bin(Buffer.from(String(value))) : refuse(`a bigint from ${min} to ${max}`),
+  }),
   omittable: (present) => ({
     toWire: (value) => (value === undefined ? [] : [present.toWire(value)]),
     isOptional: true,

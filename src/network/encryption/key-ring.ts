@@ -7,7 +7,7 @@ import type { KeyNews, TransportKeys } from './sealing.js';
 /** A public key as written in the cluster configuration: 32 bytes in base64. */
 export type PublicKey = string;
 
-/** All that a limited key may do: read, save backups, or send the named requests of a service. */
+/** All that a limited key may do: read, save backups, or act as the named requests and consumers of a service. */
 export type KeyLimit = 'read' | 'backup' | readonly string[];
 
 /** The keys that a client needs to connect to an encrypted cluster. */
@@ -34,6 +34,8 @@ export interface KeyRing extends Pick<ClientKeys, 'members'> {
   readonly spareKeys?: ReadonlyMap<EndPoint, PublicKey>;
   /** The limited keys. They are admitted as clients, and never as administrators. */
   readonly limits?: ReadonlyMap<PublicKey, KeyLimit>;
+  /** The name under which the configuration lists each key that is not a node's. */
+  readonly names?: ReadonlyMap<PublicKey, string>;
   /** Whether `clients` is empty only because the configuration does not mention it. */
   readonly omitsClients?: boolean;
 }

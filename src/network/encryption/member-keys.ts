@@ -1,5 +1,6 @@
 /** The keys that a running node accepts. They follow its configuration and its cluster's membership. */
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { SenderIdentity } from '../sender-identity.js';
 import { type ClientKeys, type KeyLimit, type KeyRing, keysOfClient, objectionTo, type PublicKey } from './key-ring.js';
 import type { KeyPair } from './noise.js';
 import type { TransportKeys } from './sealing.js';
@@ -81,6 +82,15 @@ export class MemberKeys {
     return this.#ring.limits?.get(key);
   }
 
+  /** The holder of `key`. A node's key is trusted only while that node is a member. */
+  senderWith(key: PublicKey): SenderIdentity {
+    const { names, administrators, spareKeys } = this.#ring;
+    const name = names?.get(key) ?? null;
+    const isOfMember = (): boolean =>
+      this.ring.members.entries().some(([node, own]) => own === key || spareKeys?.get(node) === key);
+    return { name, isTrusted: name === null && isOfMember(), isAdministrator: administrators.keys.has(key) };
+  }
+
   /** Applies the keys of a new configuration. Without `ownKeys`, the node keeps its secret keys. */
   replace(ring: KeyRing & Pick<ClientKeys, 'ownKeys'>): void {
     this.#own = ring.ownKeys?.() ?? this.#own;
@@ -117,6 +127,12 @@ export class MemberKeys {
   renewGrace(node: EndPoint, nowMs: number): void {
     const removal = this.#removals.get(node);
     if (removal !== undefined) removal.graceUntilMs = nowMs + removalGraceMs;
+  }
+
+  /** Ends a removed node's grace period, at the next `follow`. */
+  endGrace(node: EndPoint): void {
+    const removal = this.#removals.get(node);
+    if (removal !== undefined) removal.graceUntilMs = -Infinity;
   }
 
   #keyOf(node: EndPoint): PublicKey | undefined {

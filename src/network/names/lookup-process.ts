@@ -4,7 +4,6 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
-import { ownNode } from '../node-executable.js';
 
 type Answer = { readonly addresses: readonly string[] } | { readonly code: string };
 
@@ -24,35 +23,33 @@ const program = `
 export class LookupProcess {
   /** The callbacks of pending lookups, by ID. Each gets `undefined` if the child exits before it answers. */
   readonly #waiting = new Map<number, (answer: Answer | undefined) => void>();
-  readonly #executable: string | undefined;
+  readonly #executable: string;
   #child: ChildProcess | undefined;
   #nextId = 0;
 
-  constructor(executable?: string) {
+  constructor(executable = process.execPath) {
     this.#executable = executable;
   }
 
   /** The addresses of `host`. Rejects with an error that has a `code`. */
   async lookUp(host: string): Promise<readonly string[]> {
     const answer = await this.#ask(host).catch(() => undefined);
-    // Resolve in this process if no child can run: in a packaged program, in a sandbox, or at the process limit.
+    // Resolve in this process if no child can run: in a sandbox, or at the process limit.
     if (answer === undefined) return (await lookup(host, { all: true })).map(({ address }) => address);
     if ('code' in answer) throw Object.assign(new Error(`getaddrinfo ${answer.code} ${host}`), answer);
     return answer.addresses;
   }
 
   #ask(host: string): Promise<Answer | undefined> {
-    const executable = this.#executable ?? ownNode();
-    if (executable === undefined) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      this.#child ??= this.#start(executable);
+      this.#child ??= this.#start();
       this.#waiting.set(this.#nextId, resolve);
       this.#child.send([this.#nextId++, host]);
     });
   }
 
-  #start(executable: string): ChildProcess {
-    const child = spawn(executable, ['--eval', program], {
+  #start(): ChildProcess {
+    const child = spawn(this.#executable, ['--eval', program], {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
       windowsHide: true,

@@ -2,10 +2,11 @@
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { Revocations } from './revocations.js';
 
 /** The part of a cluster configuration that concerns clients' certificates. */
 export interface ClientRules {
-  /** Serial numbers, in hexadecimal. */
+  /** As `Revocations` takes them. */
   readonly revoked?: readonly string[] | undefined;
   /** As DER in base64. A node that does not know such an authority refuses its clients, so the limit fails closed. */
   readonly readOnlyAuthorities?: readonly string[] | undefined;
@@ -18,9 +19,6 @@ const readOnlyMark = Symbol('read-only');
 
 /** Whether the client of this socket may only read. */
 export const isReadOnlyClient = (socket: Socket): boolean => Reflect.get(socket, readOnlyMark) === true;
-
-/** Tools differ in case and in leading zeros. */
-export const canonicalSerial = (serial: string): string => serial.toUpperCase().replace(/^0+/, '');
 
 /** The client's certificate, followed by its issuers. */
 const chainOf = (socket: TLSSocket): readonly X509Certificate[] => {
@@ -44,7 +42,7 @@ const leadsTo = ([first, ...rest]: readonly X509Certificate[], authorities: read
 /** The clients of one port that requires certificates. OpenSSL has verified each at its handshake. */
 export class ClientCertificates {
   readonly #open = new Map<TLSSocket, Access>();
-  #revoked: ReadonlySet<string> = new Set();
+  #revoked = new Revocations([]);
   #full: readonly X509Certificate[];
   #readOnly: readonly X509Certificate[] = [];
   /** Until OpenSSL has trusted an authority outside `#full`, its verdict is enough. */
@@ -65,7 +63,7 @@ export class ClientCertificates {
     this.#checksIssuer ||= readOnlyAuthorities.length > 0 || this.#full.some(isDropped);
     this.#full = authorities;
     this.#readOnly = readOnlyAuthorities.map((text) => new X509Certificate(Buffer.from(text, 'base64')));
-    this.#revoked = new Set(revoked.map(canonicalSerial));
+    this.#revoked = new Revocations(revoked);
     for (const [socket, access] of this.#open) if (this.#accessOf(socket) !== access) socket.destroy();
   }
 
@@ -80,9 +78,9 @@ export class ClientCertificates {
   }
 
   #accessOf(socket: TLSSocket): Access {
-    if (!this.#checksIssuer && this.#revoked.size === 0) return 'full';
+    if (!this.#checksIssuer && this.#revoked.isEmpty) return 'full';
     const chain = chainOf(socket);
-    if (chain.some(({ serialNumber }) => this.#revoked.has(canonicalSerial(serialNumber)))) return 'none';
+    if (this.#revoked.refuses(chain)) return 'none';
     if (!this.#checksIssuer) return 'full';
     if (leadsTo(chain, this.#readOnly)) return 'read';
     return leadsTo(chain, this.#full) ? 'full' : 'none';

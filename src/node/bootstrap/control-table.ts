@@ -13,18 +13,19 @@ export interface ControlProtocol {
  */
 const receiversOf = {
   // A query for code travels with an inquiry, whose answer would say that the node has no code to describe.
-  bootstrap: ['search', 'outdated', 'codeGuard', 'peers', 'outsiders'],
+  bootstrap: ['search', 'fence', 'codeGuard', 'peers', 'outsiders'],
   voters: ['peers', 'outsiders'],
   witness: ['witness'],
+  founding: ['founding'],
   versions: ['versions'],
   memory: ['quota'],
   budget: ['quota'],
   joiner: ['quota'],
   stored: ['quota'],
   digest: ['confirmation', 'comparison'],
-  service: ['codeGuard', 'rollout'],
+  evaluator: ['service'],
   code: ['codeGuard'],
-  report: ['outdated', 'reports'],
+  report: ['fence', 'reports'],
   access: ['access'],
   backup: ['originCopy', 'copies'],
   watch: ['watches'],

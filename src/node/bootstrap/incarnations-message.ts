@@ -7,7 +7,7 @@ import { membersMax } from './messages.js';
 
 /**
  * An `inquire` with this question asks for the message. A node must never answer it with an ordinary status, because
- * its peers would take it for an outdated release (outdated-peers.ts).
+ * a peer of release 0.9.0 would then ignore the node.
  */
 export const incarnationsQuestion = 0x7_07e5_0000_0000;
 

@@ -117,6 +117,15 @@ export class VersionAgreement {
     return members.filter((member) => member !== me && (this.#of(member, digest)?.supported ?? baseVersion) < proposed);
   }
 
+  /**
+   * Adopts the version on which the members agreed in the bootstrap. It needs no pins: a member that is rolled back
+   * before it has stored the version has taken no step, and the version in the datagrams keeps it out.
+   */
+  adopt(version: number): void {
+    const { pinned, agreed } = this.#versions;
+    if (version > agreed) this.#raise({ pinned: Math.max(pinned, version), agreed: version });
+  }
+
   /** The node has joined the cluster with this ID. */
   start(birth: number): void {
     this.#birth = birth;
@@ -171,7 +180,7 @@ export class VersionAgreement {
   /** Raises the versions as far as the advertisements allow, and at least to `reported`. Returns `true` on a change. */
   #advance(reported: number): boolean {
     if (this.#birth === undefined) return false;
-    const { me, proposed, store, onAgreed } = this.#parts;
+    const { me, proposed } = this.#parts;
     const before = this.#versions;
     let agreed = Math.max(before.agreed, reported);
     let pinned = Math.max(before.pinned, agreed);
@@ -183,12 +192,19 @@ export class VersionAgreement {
       agreed = Math.max(agreed, Math.min(pinned, ...others.map((other) => other?.pinned ?? baseVersion)));
     }
     if (pinned === before.pinned && agreed === before.agreed) return false;
-    if (!store({ pinned, agreed })) {
+    return this.#raise({ pinned, agreed });
+  }
+
+  /** Returns `false` if the disk failed. */
+  #raise(versions: AgreedVersions): boolean {
+    const { store, onAgreed } = this.#parts;
+    const before = this.#versions;
+    if (!store(versions)) {
       this.stop();
       return false;
     }
-    this.#versions = { pinned, agreed };
-    if (agreed > before.agreed) onAgreed(agreed);
+    this.#versions = versions;
+    if (versions.agreed > before.agreed) onAgreed(versions.agreed);
     return true;
   }
 

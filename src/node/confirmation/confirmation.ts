@@ -138,7 +138,7 @@ export class Confirmation<M> {
     const { count: heldReplies, bytes: heldBytes, waitedMs: heldMs } = this.held;
     return {
       isOn: this.#isOn,
-      isWanted: this.#parts.isWanted,
+      isWanted: this.#isWanted,
       isAwaited: this.#isAwaited,
       heldReplies,
       heldBytes,
@@ -148,6 +148,16 @@ export class Confirmation<M> {
       deadlock: this.#dispute?.deadlock,
       failedBatch: this.#now.trail?.failedAt || undefined,
     };
+  }
+
+  /** Whether a majority has computed every change of this replica's history. */
+  get isConfirmed(): boolean {
+    return this.#tally.confirmedPosition >= this.#tally.own.changedAt;
+  }
+
+  /** Where the log holds effects, no replica computes a result. */
+  get #isWanted(): boolean {
+    return this.#parts.isWanted && this.#now.logsEffects !== true;
   }
 
   stop(): void {
@@ -241,7 +251,7 @@ export class Confirmation<M> {
   /** A member with an earlier release, a held version or the opposite setting ends the wait. */
   get #isAwaited(): boolean {
     const { isNew, membership } = this.#now;
-    if (!isNew || this.#isOn || !this.#parts.isWanted) return false;
+    if (!isNew || this.#isOn || !this.#isWanted) return false;
     const { version = baseVersion } = membership;
     return (version === baseVersion || version >= this.#parts.since) && !this.#exchange.settings.includes(false);
   }
@@ -354,6 +364,7 @@ export class Confirmation<M> {
   /** One node's setting turns confirmation on, once that node leads. Only all that report can turn it off. */
   #offerSetting(): void {
     const { isWanted, since, access, offer } = this.#parts;
+    if (this.#now.logsEffects === true) return;
     if (isWanted === this.#isOn || (this.#now.membership.version ?? baseVersion) < since) return;
     const { settings } = this.#exchange;
     const hasHeardAll = this.#ticks > 2 * ticks.repeat && settings.length >= this.#tally.othersNeeded;

@@ -41,6 +41,8 @@ export interface NodeStart<T extends HostTypes> {
   readonly holdVersion: number | undefined;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
+  /** For a simulated upgrade: a new cluster starts at version 1, as those of earlier releases did. */
+  readonly foundsAtBaseVersion?: boolean;
 }
 
 /** A node goes through these in order, and may stop in any. */

@@ -1,23 +1,29 @@
-/** What a running node does beside its steps: it agrees on a quota, switches a service's code, and compares states. */
+/** What a running node does beside its steps: it agrees on a quota, runs a service's code, and compares states. */
 import { thrown } from '../../host/main-loop.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { GroupReplica, ReplicaState, RunningService } from '../../refinement/running-service.js';
+import type { StartedService } from '../../refinement/service-control.js';
 import type { HostTypes } from '../../refinement/system-types.js';
+import { baseVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { every } from '../environment.js';
+import { FirstEntries } from '../first-entries.js';
 import { limitUnder, MemoryQuota } from '../memory-quota.js';
-import { type NodeService, startService } from '../node-service.js';
+import { type NodeServiceParts, startService } from '../node-service.js';
 import type { NodeVersions } from '../node-versions.js';
 import { Rehearsals } from '../rehearsals.js';
 import { StateComparison } from '../state-comparison.js';
 import type { NodeContext } from './context.js';
+import type { Founding } from './entering.js';
 
-interface DutyParts<T extends HostTypes> {
+export interface DutyParts<T extends HostTypes> {
   /** The cluster ID. */
   readonly birth: number;
   readonly versions: NodeVersions<T> | undefined;
+  readonly founding: Founding | undefined;
+  readonly awaitsConfirmation: () => boolean;
   readonly health: () => NodeHealth | undefined;
-  readonly checkpoint: () => void;
+  readonly service: Omit<NodeServiceParts<T['message']>, 'birth' | 'health' | 'onStep' | 'stopNode'>;
   readonly onStep: (listener: () => void) => void;
 }
 
@@ -26,7 +32,8 @@ export class Duties<T extends HostTypes> {
   readonly #parts: DutyParts<T>;
   readonly #stops: (() => void)[] = [];
   #quota: MemoryQuota | undefined;
-  #service: NodeService<T['message']> | undefined;
+  #service: StartedService<T['message']> | undefined;
+  #firstEntries: FirstEntries | undefined;
 
   constructor(context: NodeContext<T>, parts: DutyParts<T>) {
     this.#context = context;
@@ -37,12 +44,17 @@ export class Duties<T extends HostTypes> {
     return this.#quota;
   }
 
-  get service(): NodeService<T['message']> | undefined {
+  get service(): StartedService<T['message']> | undefined {
     return this.#service;
+  }
+
+  get isFounding(): boolean {
+    return this.#firstEntries?.isPending === true;
   }
 
   start(): void {
     this.#keepQuota();
+    this.#logFirstEntries();
     this.#startService();
     this.#guardService();
     this.#compareGroup();
@@ -51,13 +63,14 @@ export class Duties<T extends HostTypes> {
 
   close(): void {
     for (const stop of this.#stops) stop();
+    this.#firstEntries?.stop();
     this.#service?.stop();
   }
 
   #keepQuota(): void {
     const { definition, judge, environment, listener, me, contacts, offer } = this.#context;
     const { transport, timers, askPeriodMs, memoryLimit, control } = environment;
-    const { birth, versions, health } = this.#parts;
+    const { birth, versions, founding, health } = this.#parts;
     const input = definition.versions?.switchover?.quota;
     if (input === undefined || memoryLimit === undefined) return;
     const active = (): number => versions?.status.active ?? 0;
@@ -67,6 +80,7 @@ export class Duties<T extends HostTypes> {
       get limit() {
         return limitUnder(memoryLimit, active());
       },
+      peerLimits: founding?.peerLimits,
       health: () => (active() >= input.since ? health() : undefined),
       send: (target, message) => transport.sendAside(target, message),
       offer: (limitBytes) => offer(input.message(limitBytes)),
@@ -77,24 +91,39 @@ export class Duties<T extends HostTypes> {
     this.#stops.push(every(timers, askPeriodMs, () => quota.tick()));
   }
 
-  #startService(): void {
-    const { definition, judge, environment, offer, isStopped, refused } = this.#context;
-    const { birth, versions, health, checkpoint } = this.#parts;
-    if (versions === undefined) return;
-    this.#service = startService({
-      access: definition.versions?.switchover?.service,
-      judge,
-      environment,
+  #logFirstEntries(): void {
+    const { definition, environment } = this.#context;
+    const { timers, askPeriodMs, afterStep } = environment;
+    const { versions, founding, health, awaitsConfirmation, onStep } = this.#parts;
+    if (versions === undefined || founding === undefined) return;
+    const since = definition.versions?.switchover?.quota?.since ?? Infinity;
+    const entries = new FirstEntries({
+      timers,
+      askPeriodMs,
+      afterStep,
       versions,
+      isVersionDecided: founding.version !== undefined || versions.proposed === baseVersion,
+      quota: this.#quota && { keeper: this.#quota, since },
+      health,
+      awaitsService: () => awaitsConfirmation() || this.#service?.isStarting === true,
+    });
+    this.#firstEntries = entries;
+    onStep(() => entries.stepped());
+  }
+
+  #startService(): void {
+    const { environment, isStopped, refused } = this.#context;
+    const { birth, health, onStep, service } = this.#parts;
+    this.#service = startService(this.#context, {
+      ...service,
       birth,
       health,
-      checkpoint,
-      offer,
-      onStop: (reason) => {
+      onStep,
+      stopNode: (reason) => {
         if (!isStopped()) refused(thrown(reason));
       },
     });
-    environment.control.set('rollout', this.#service?.rollout);
+    environment.control.set('service', this.#service);
   }
 
   #guardService(): void {

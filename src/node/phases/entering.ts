@@ -2,13 +2,15 @@
 
 import type { LoopTime } from '../../host/main-loop.js';
 import type { MembershipStatus } from '../../network/incarnation-filter.js';
-import { letsForgottenIn } from '../../refinement/definition.js';
+import { foundersOf, letsForgottenIn } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { ClusterSearch } from '../bootstrap/cluster-search.js';
+import { FoundingAgreement } from '../bootstrap/founding-agreement.js';
 import type { JoiningNode } from '../bootstrap/joining-node.js';
 import type { BootstrapRecord } from '../bootstrap/messages.js';
 import type { Participation } from '../bootstrap/participation.js';
+import { foundingLimit, type MemoryLimit } from '../memory-quota.js';
 import { participationOf } from '../participations.js';
 import { isNewAmong } from '../rejoin-rules.js';
 import type { DurableNode } from '../storage/durable-node.js';
@@ -18,6 +20,16 @@ import { restoredFrom } from '../storage/origin.js';
 import type { ClusterWatch } from './cluster-watch.js';
 import type { NodeContext, NodeStart } from './context.js';
 import type { ResumedHost } from './resumed-host.js';
+
+/** What an initial member knows from the bootstrap in which its process took part. */
+export interface Founding {
+  /** `undefined` if a member runs an earlier release, or a message was lost. */
+  readonly version: number | undefined;
+  readonly peerLimits: ReadonlyMap<EndPoint, MemoryLimit | undefined>;
+}
+
+/** A waiting member repeats its proposal in each period. */
+const proposalPeriodsMax = 10;
 
 interface EnteringParts<T extends HostTypes> {
   readonly durable: DurableNode<T> | undefined;
@@ -32,6 +44,8 @@ export class Entering<T extends HostTypes> {
   readonly #context: NodeContext<T>;
   readonly #parts: EnteringParts<T>;
   #participation: Participation | JoiningNode | undefined;
+  #agreement: FoundingAgreement | undefined;
+  #isFounding = false;
   #search: ClusterSearch | undefined;
   #cancelConsentPoll: (() => void) | undefined;
 
@@ -43,6 +57,16 @@ export class Entering<T extends HostTypes> {
   /** It outlasts this phase, because it answers the nodes that start later. */
   get participation(): Participation | JoiningNode | undefined {
     return this.#participation;
+  }
+
+  /** `undefined` unless this process has helped to found a cluster that has protocol versions to switch to. */
+  get founding(): Founding | undefined {
+    if (!this.#isFounding) return undefined;
+    const { cluster, me } = this.#context;
+    const { version, limits = [] } = this.#agreement?.decision ?? {};
+    const peerLimits = new Map(foundersOf(cluster.nodes).map(({ address }, i) => [address, limits[i] ?? undefined]));
+    peerLimits.delete(me);
+    return { version, peerLimits };
   }
 
   /** `state` is the recovered one. */
@@ -120,11 +144,11 @@ export class Entering<T extends HostTypes> {
     const isSearching = this.#search !== undefined;
     const { definition, cluster, terms, environment, listener, me, contacts, isStopped, passed } = this.#context;
     const { durable, host, watch, time, onBegin } = this.#parts;
-    const { transport, draw, codeCheck } = environment;
-    const { writing } = this.#context;
+    const { transport, draw } = environment;
     const store = durable?.store;
     const { life = draw(), birth = null } = store ?? {};
     const isNewIncarnation = ({ lives }: BootstrapRecord): boolean => lives[contacts.indexOf(me)] !== life;
+    const agreement = this.#newAgreement(start, life);
     this.#participation = participationOf({
       environment,
       time,
@@ -133,7 +157,10 @@ export class Entering<T extends HostTypes> {
         me,
         counters: transport.counters,
         onAside: (callback) => this.#listen(callback),
-        sendAside: (target, bytes) => transport.sendAside(target, bytes),
+        sendAside: (target, bytes) => {
+          if (birth === null) agreement?.accompany(target, bytes);
+          transport.sendAside(target, bytes);
+        },
         enter: (standing) => this.#speakAs(standing),
       },
       terms: store?.terms ?? terms,
@@ -144,6 +171,8 @@ export class Entering<T extends HostTypes> {
       forgotten: hasLostState,
       members: () => host.members,
       onTake: (taken) => {
+        agreement?.take(taken);
+        this.#isFounding = agreement !== undefined && taken.lives.includes(life);
         this.#endSearch();
         if (durable !== undefined && !passed(durable.begin())) return;
         const marked = autoJoins && isNewIncarnation(taken) ? storage?.parts : undefined;
@@ -155,9 +184,7 @@ export class Entering<T extends HostTypes> {
       },
       onBegin: (taken) => {
         if (storage !== undefined) clearInitMark(storage.parts, storage.parts.owner.cluster);
-        const joins = start.joins === true || isNewIncarnation(taken);
-        if (joins && codeCheck?.beforeJoin !== undefined) codeCheck.beforeJoin(() => writing(() => onBegin(taken)));
-        else onBegin(taken);
+        onBegin(taken);
       },
       onRefused: isSearching ? (refusal) => this.#search?.refused(refusal) : listener.onExcluded,
       onWaiting: listener.onWaiting,
@@ -165,6 +192,24 @@ export class Entering<T extends HostTypes> {
     });
     this.publishUnderstudy();
     this.#participation.start();
+  }
+
+  #newAgreement({ foundsAtBaseVersion }: NodeStart<T>, life: number): FoundingAgreement | undefined {
+    const { definition, cluster, environment, me } = this.#context;
+    const { transport, timers, askPeriodMs, memoryLimit, control } = environment;
+    const version = this.#parts.watch?.versions.proposed;
+    if (version === undefined || definition.versions?.switchover === undefined || foundsAtBaseVersion === true)
+      return undefined;
+    this.#agreement = new FoundingAgreement({
+      me,
+      life,
+      members: foundersOf(cluster.nodes).map(({ address }) => address),
+      proposal: { version, limit: memoryLimit === undefined ? null : foundingLimit(memoryLimit, version) },
+      nowMs: () => timers.nowMs(),
+      freshMs: proposalPeriodsMax * askPeriodMs,
+      send: (target, message) => transport.sendAside(target, message),
+    });
+    return control.set('founding', this.#agreement);
   }
 
   #listen(callback: (source: EndPoint, bytes: Uint8Array) => void): void {
@@ -180,6 +225,10 @@ export class Entering<T extends HostTypes> {
   #speakAs(standing: MembershipStatus): void {
     if (this.#context.isStopped()) return;
     const { watch } = this.#parts;
+    // The transport releases the requests of waiting clients next, and the version's input must precede them.
+    const version = this.founding?.version;
+    if (version !== undefined) watch?.versions.adopt(version);
+    if (this.#context.isStopped()) return;
     const configuration = watch?.versions.agreed ?? standing.configuration;
     watch?.enter(standing.birth);
     this.#context.environment.transport.enter({ ...standing, configuration });

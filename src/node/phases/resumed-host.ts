@@ -10,7 +10,6 @@ import { E } from '../../spec/prelude.js';
 import type { AuditJournal } from '../audit-journal.js';
 import { type Understudy, violationMax } from '../bootstrap/messages.js';
 import { hostGuard } from '../host-guard.js';
-import { SwitchFollower } from '../switch-follower.js';
 import type { NodeContext } from './context.js';
 import type { Recovering } from './recovering.js';
 
@@ -25,8 +24,8 @@ export class ResumedHost<T extends HostTypes> {
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
   #journal: AuditJournal<T['action']> | undefined;
-  #follower: SwitchFollower<T> | undefined;
   #understudy: Understudy | undefined;
+  #successors: readonly EndPoint[] | undefined;
   #restartInput: T['message'] | undefined;
 
   constructor(context: NodeContext<T>, storage: Recovering<T>, onTakeOver: () => void) {
@@ -37,16 +36,11 @@ export class ResumedHost<T extends HostTypes> {
     this.lastSteps = new Journal(environment.trace.stepsMax, environment.trace.bytesMax);
     const guard = hostGuard(listener.onHostThrew);
     this.#healthOfHost = guard(() => definition.health?.host?.(judge.host), undefined);
-    this.#handsOver = guard(() => definition.handOver?.(judge.host) === true, false);
+    this.#handsOver = guard(() => definition.handOver?.(judge.host, this.#successors) === true, false);
   }
 
   get journal(): AuditJournal<T['action']> | undefined {
     return this.#journal;
-  }
-
-  /** Present if the node has recovered a state that its judge does not follow. */
-  get follower(): SwitchFollower<T> | undefined {
-    return this.#follower;
   }
 
   get understudy(): Understudy | undefined {
@@ -79,7 +73,7 @@ export class ResumedHost<T extends HostTypes> {
 
   /** Brings the host into the recovered state. Returns whether the start goes on. */
   resume(state: T['state'] | undefined): boolean {
-    const { definition, judge, environment, me, passed, isStopped } = this.#context;
+    const { judge, environment, passed, isStopped } = this.#context;
     const { openJournal, shortStart, codeCheck } = environment;
     const { durable: kept, recovery } = this.#storage;
     this.#startHost(state);
@@ -92,7 +86,6 @@ export class ResumedHost<T extends HostTypes> {
       judge.monitor?.restarted();
     }
     if (codeCheck && !passed(codeCheck.admit(this.#isAloneIn(state), kept?.store.recovered.step ?? 0))) return false;
-    if (state !== undefined && judge.state === undefined) this.#follower = new SwitchFollower(definition, me, state);
     const journal = openJournal?.(kept) ?? E.right(undefined);
     if (!passed(journal)) return false;
     this.#journal = journal.right;
@@ -104,7 +97,6 @@ export class ResumedHost<T extends HostTypes> {
   rejoin(life: number, origin: T['state'] | undefined): boolean {
     const { judge, environment, isStopped } = this.#context;
     const state = judge.rejoinState(life, origin);
-    this.#follower = undefined;
     this.#restartInput = undefined;
     this.#startHost(state);
     if (isStopped()) return false;
@@ -118,7 +110,8 @@ export class ResumedHost<T extends HostTypes> {
   }
 
   /** Asks the host code to transfer its leadership. Returns whether it has any. */
-  handOver(): boolean {
+  handOver(successors?: readonly EndPoint[]): boolean {
+    this.#successors = successors;
     return this.#context.judge.hostActs && this.#handsOver();
   }
 

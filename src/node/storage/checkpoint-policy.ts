@@ -26,13 +26,15 @@ export interface SinceState {
   readonly workMs: number;
   /** The store's memory quota, if the size of the files should follow it. */
   readonly quotaBytes?: number | undefined;
+  /** The space on the volume that the checkpoints and the WAL can take, if it is known. */
+  readonly roomBytes?: number | undefined;
 }
 
 /** The share of the quota that the log for lagging replicas may take by default. */
 export const retainedShare = 1 / 4;
 
 /** The size of a data directory in quotas (docs/guides/deploy.md, "Size the disk"). */
-const directoryQuotas = { usually: 5, inTransfer: 10 } as const;
+export const directoryQuotas = { usually: 5, inTransfer: 10 } as const;
 
 /**
  * A store's checkpoint writes this many bytes for each byte that the WAL gains meanwhile. That bounds the WAL, and the
@@ -55,17 +57,32 @@ const walBytesMax = (since: SinceState): number => {
   return Math.min(2 * stateBytes, Math.max(room, stateBytes / 2));
 };
 
+/** A byte of WAL can add almost three to the next checkpoint: in the store, in the retained log, and by Base64. */
+const roomPerWalByte = 1 + 3 * (1 + 1 / pace);
+
+/** On a volume that is too small, checkpoints must not run without a break. */
+const walBytesMin = 256 * 1024;
+
+/** Whether a longer WAL might leave the volume no room for the next checkpoint. */
+export const isVolumeTight = (since: SinceState): boolean => {
+  const { stateBytes, recordBytes, roomBytes } = since;
+  if (roomBytes === undefined || recordBytes < Math.max(walBytesMin, stateBytes / 8)) return false;
+  return roomPerWalByte * recordBytes >= walRoom(since, roomBytes, stateBytes) - walBytesMin;
+};
+
 /** The bytes that a checkpoint must write for each new byte of WAL. */
-export const checkpointPace = ({ quotaBytes }: SinceState): number => (quotaBytes === undefined ? 0 : pace);
+export const checkpointPace = (since: SinceState): number =>
+  since.quotaBytes === undefined && !isVolumeTight(since) ? 0 : pace;
 
 /**
  * The WAL's size bounds the disk space: a checkpoint is due once it reaches both `least` bytes and twice the state's
- * size, or less in a store near its quota. Work bounds the restart: a replay repeats every read and every computation,
- * however few bytes they have added to the WAL.
+ * size, or less near the quota or on a tight volume. Work bounds the restart: a replay repeats every read and every
+ * computation, however few bytes they have added to the WAL.
  */
 export const isCheckpointDue = (since: SinceState, least: number): boolean => {
   const { recordBytes, workMs, checkpointMs } = since;
   if (recordBytes >= least && recordBytes >= walBytesMax(since)) return true;
+  if (isVolumeTight(since)) return true;
   return workMs >= Math.max(workMsMin, workInCheckpoints * checkpointMs);
 };
 
@@ -75,7 +92,11 @@ export const isCheckpointDue = (since: SinceState, least: number): boolean => {
  * four times the state's size.
  */
 export const mayAwaitTransfer = (since: SinceState, least: number): boolean => {
-  const { stateBytes, recordBytes, quotaBytes } = since;
+  const { stateBytes, recordBytes, quotaBytes, roomBytes } = since;
+  // The state in transit is a sender's own, or has arrived through the WAL.
+  const nextBytes =
+    stateBytes + Math.max(stateBytes, Math.min((4 / 3) * recordBytes, fullStateBytes(quotaBytes ?? Infinity)));
+  if (roomBytes !== undefined && recordBytes >= (3 / 4) * walRoom(since, roomBytes, nextBytes)) return false;
   if (quotaBytes === undefined) return recordBytes < Math.max(256 * least, 4 * stateBytes);
   const room = walRoom(since, directoryQuotas.inTransfer * quotaBytes, 2 * fullStateBytes(quotaBytes));
   // Cached replies are transferred too, and no quota counts them.

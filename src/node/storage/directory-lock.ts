@@ -3,7 +3,6 @@
  * lock is released however the process exits. Binding the node's address is not enough, because containers may share a
  * volume but not their ports.
  */
-import { spawnSync } from 'node:child_process';
 import { closeSync, constants as fileFlags, openSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
@@ -18,26 +17,18 @@ interface Koffi {
   errno(): number;
 }
 
-const loadKoffi = (): Koffi => createRequire(import.meta.url)('koffi') as Koffi;
-
 /** `held`: by this process or another. `unavailable`: this machine or its file system cannot lock. */
 export type LockOutcome = 'taken' | 'held' | 'unavailable';
 
-/** The lock belongs to the open file, which the program shares with this process, so it outlasts the program. */
-const lockByProgram = (fd: number): LockOutcome => {
-  const { status } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] });
-  return status === 0 ? 'taken' : status === 1 ? 'held' : 'unavailable';
-};
-
-const lock = (fd: number, load: () => Koffi): LockOutcome => {
+const lock = (fd: number): LockOutcome => {
   try {
-    const koffi = load();
+    const koffi = createRequire(import.meta.url)('koffi') as Koffi;
     const flock = koffi.load(null).func('int flock(int, int)');
     if (flock(fd, exclusiveAtOnce) === 0) return 'taken';
     return koffi.errno() === constants.errno.EWOULDBLOCK ? 'held' : 'unavailable';
   } catch {
     // koffi is an optional dependency.
-    return lockByProgram(fd);
+    return 'unavailable';
   }
 };
 
@@ -46,12 +37,7 @@ const exclusiveOnWindows = fileFlags.O_CREAT | fileFlags.O_RDWR | 0x1000_0000 | 
 
 /** An exclusive lock on a data directory. */
 export class DirectoryLock {
-  readonly #load: () => Koffi;
   #fd: number | undefined;
-
-  constructor(load = loadKoffi) {
-    this.#load = load;
-  }
 
   /** Creates the directory if needed, and locks it. */
   take(directory: string): LockOutcome {
@@ -64,7 +50,7 @@ export class DirectoryLock {
       if (isSystemError(error)) return 'taken';
       throw error;
     }
-    return lock(this.#fd, this.#load);
+    return lock(this.#fd);
   }
 
   /** Windows cannot lock a directory. The file lies beside it, because a new data directory must be empty. */

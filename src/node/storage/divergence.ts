@@ -14,13 +14,13 @@ export const markDiverged = (disk: Disk, directory: string): void => {
 export const isMarkedDiverged = (disk: Disk, directory: string): boolean => disk.exists(join(directory, divergedFile));
 
 /**
- * Why a marked directory cannot be used. Only an operator may declare it lost, with `repairs`: if all replicas differ,
- * each would otherwise discard its data and wait for the others'.
+ * Why a marked directory cannot be used. With `repairs` it counts as lost: a majority runs without this replica
+ * (repair-wait.ts), or an operator has said so.
  */
 export const divergenceIn = (disk: Disk, directory: string, repairs: boolean): StorageProblem | undefined => {
   if (!isMarkedDiverged(disk, directory)) return undefined;
   const finding = `the state in ${directory} differed from the other replicas' (STATE_DIFFERS)`;
   return repairs
     ? damaged(finding)
-    : `${finding}. Remove the cause. If a majority is running, start this node with --repair to copy their state. Otherwise restore a new cluster from one node's data (docs/guides/handle-a-violation.md)`;
+    : `${finding}. Remove the cause. This node cannot rejoin its cluster, so restore a new cluster from one node's data (docs/guides/handle-a-violation.md)`;
 };

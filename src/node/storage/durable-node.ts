@@ -8,7 +8,6 @@ import { type JournalIdentity, JournalWriteError, JournalWriter } from '../../ho
 import { nextIncarnation } from '../../host/journal/writer.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { type Problem, problemText, thrownProblem } from '../../platform/problem.js';
-import { storesExactForms } from '../../protocol/values/exact-forms.js';
 import { actionText } from '../../refinement/host/action-text.js';
 import { type StoredMonitor, toAdopt, unstarted } from '../../refinement/monitor/history.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -40,10 +39,7 @@ export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
   readonly identity: Omit<JournalIdentity, 'incarnation'>;
   /** The user's part of the state after the last step. With it, each step in the WAL gets a digest. */
   readonly userState?: (() => unknown) | undefined;
-  /**
-   * Whether a user's steps follow the rule of reloaded.ts without a protocol version. Release 0.8.0 would replay them
-   * under its own rules, so it must refuse the WAL unless the node has stopped cleanly.
-   */
+  /** Whether a user's steps follow the rule of reloaded.ts without a protocol version. The WAL's header says so. */
   readonly hasUnversionedSteps?: boolean;
   /** Calls back after the current step. */
   readonly afterStep: (callback: () => void) => void;
@@ -65,8 +61,6 @@ export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
 /** A node's durable storage, from the start of a process to its exit. */
 export class DurableNode<T extends HostTypes> {
   readonly store: NodeStore<T>;
-  /** Set for the WAL file after the final checkpoint, which gets no steps. */
-  #allowsRollback = false;
   /** Holds back packets until their steps are durable. */
   readonly gate: GroupCommit;
   /** Whether the node resumes from a recovered state instead of the protocol's initial state. */
@@ -143,7 +137,7 @@ export class DurableNode<T extends HostTypes> {
       // With `--check off`, this is the node's only chance to write a checkpoint.
       const continues = this.#parts.keeper.state !== undefined && this.store.inherit(own);
       const identity = continues ? { ...own, followsStep: this.store.recovered.step } : own;
-      const needsReloads = (): boolean => this.#parts.hasUnversionedSteps === true && !this.#allowsRollback;
+      const needsReloads = this.#parts.hasUnversionedSteps === true;
       const wal = { ...limits, durable: true, abridgesSends: true, needsReloads };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...wal });
       if (!continues) this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
@@ -204,6 +198,7 @@ export class DurableNode<T extends HostTypes> {
   /** Appends an accepted step to the WAL. The caller must pass its packets to `gate`. Throws a `JournalWriteError`. */
   keep(record: StepRecord<T['action']>): void {
     const state = this.#parts.userState?.();
+    if (state === undefined && this.#parts.userState !== undefined) this.#digestOf = stepDigests(undefined);
     this.#writer.append(state === undefined ? record : { ...record, stateDigest: this.#digestOf(state) }, false);
     this.#lastStep = record.step;
     this.store.kept(record, this.#writer, () => this.#parts.keeper.state, this.#notWritten);
@@ -224,11 +219,8 @@ export class DurableNode<T extends HostTypes> {
   rest(): void {
     const { state } = this.#parts.keeper;
     if (state === undefined) return;
-    const blocksRollback = this.#parts.hasUnversionedSteps === true && this.#records !== undefined;
     try {
-      this.#allowsRollback = blocksRollback && !storesExactForms(state);
-      if (this.#lastStep > 0 || this.store.hasInherited || (this.#allowsRollback && this.start > 1))
-        this.store.rest(this.#writer, this.#lastStep, state);
+      if (this.#lastStep > 0 || this.store.hasInherited) this.store.rest(this.#writer, this.#lastStep, state);
     } catch (error) {
       this.#notWritten(error);
     }

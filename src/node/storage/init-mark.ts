@@ -15,9 +15,12 @@ interface Place {
 
 const suffix = '.init';
 
+/** It only holds disk space (reserve-file.ts), so it is no content either. */
+export const reserveFileName = 'disk-reserve';
+
 /** The names in a data directory that make it non-empty. Throws on I/O errors. */
 export const contentsOf = ({ disk, directory }: Place): readonly string[] =>
-  withoutLostAndFound(disk.names(directory)).filter((name) => !name.endsWith(suffix));
+  withoutLostAndFound(disk.names(directory)).filter((name) => !name.endsWith(suffix) && name !== reserveFileName);
 
 export const hasInitMark = ({ disk, directory }: Place, cluster: string): boolean =>
   disk.exists(join(directory, `${cluster}${suffix}`));

@@ -24,6 +24,7 @@ import {
   checkpointPace,
   estimatedCheckpointMs,
   isCheckpointDue,
+  isVolumeTight,
   mayAwaitTransfer,
   recordBytesDefault,
   smallStateBytesMax,
@@ -73,6 +74,8 @@ export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
   readonly recordBytesMax?: number;
   /** The memory quota in a state. With one, the files stay within a multiple of it. */
   readonly quotaOf?: (state: T['state']) => number | undefined;
+  /** The space on the volume that the checkpoints and the WAL can take. */
+  readonly roomBytes?: () => number | undefined;
 }
 
 /** The quota is read again whenever the WAL has grown by this much. */
@@ -238,6 +241,9 @@ export class NodeStore<T extends HostTypes> {
       if (!mayContinue(this.#parts, wal, identity)) return false;
       const { stateBytes, walBytes } = sizesFrom(this.#parts, wal.first);
       if (stateBytes + walBytes < this.#recordBytesMax) return false;
+      // Otherwise each start of a node that keeps failing would add to the WAL, until no checkpoint fits.
+      const roomBytes = this.#parts.roomBytes?.();
+      if (isVolumeTight({ stateBytes, recordBytes: walBytes, checkpointMs: 0, workMs: 0, roomBytes })) return false;
       makeDurable(this.#parts, wal.last);
       this.#forgetBefore(wal.first);
       this.#stateBytes = stateBytes;
@@ -310,6 +316,7 @@ export class NodeStore<T extends HostTypes> {
       recordBytes: this.#inheritedBytes + writer.fileBytes,
       workMs: this.#workMs,
       quotaBytes: this.#quota(writer.fileBytes, state),
+      roomBytes: this.#parts.roomBytes?.(),
     };
     if (this.#isWriting || writer.isRotating) return;
     if (!(this.#isRequested || isCheckpointDue(since, this.#recordBytesMax))) return;

@@ -41,6 +41,13 @@ export const setAsideAmong = (names: readonly string[]): readonly string[] =>
 const directoryNameFor = ({ clockSinceMs, life }: Identity): string =>
   `${prefix}${new Date(clockSinceMs).toISOString().replace(/[-:]|\.\d+/g, '')}-${life.toString(36)}`;
 
+/** When the subdirectory `name` was created, to the second; NaN if the node did not name it. */
+export const setAsideAtMs = (name: string): number => {
+  const [, year, month, dayAndHour, minute, second] =
+    /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d)Z-[0-9a-z]+$/.exec(name.slice(prefix.length)) ?? [];
+  return year === undefined ? Number.NaN : Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${second}Z`);
+};
+
 /** Whether a file is set aside with its incarnation. */
 export const belongsToIncarnation = (name: string): boolean => {
   const finalName = name.replace(/\.draft$/, '');

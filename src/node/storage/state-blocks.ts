@@ -7,13 +7,14 @@ import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';
 import { Unpackr } from 'msgpackr/unpack-no-eval';
 import { type Disk, readInto } from '../../host/disk.js';
 import { checksumOf } from '../../network/checksum.js';
+import { Bin } from '../../network/codec/bin.js';
 import { latin1Of } from '../../platform/byte-text.js';
 import { BytesMap, stringBytesMax } from '../../protocol/maps/bytes-map.js';
 import type { MapKey } from '../../protocol/maps/persistent-map.js';
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
+import { TokenReader, TokenWriter } from '../../protocol/values/value-tokens.js';
 import { jsonParts } from './long-line.js';
 import type { AnyMap, Front, MapBuilder, StateBuilder } from './state-shape.js';
-import { TokenReader, TokenWriter } from './value-tokens.js';
 
 export const blockEncoding = 2;
 
@@ -31,10 +32,7 @@ const firstLineBytesMax = 256;
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
 
-/**
- * Releases up to 0.7.0 take this line for a `Front`. It repeats the format and the version of `head`, so that they
- * report a newer snapshot as such, and not as damaged.
- */
+/** Readers use only `encoding`. The other fields are part of the released format of encoding 2. */
 const firstLine = (head: unknown): string => {
   const { format, version } = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   return `${JSON.stringify({ encoding: blockEncoding, head: { format, version }, shape: { plain: null } })}\n`;
@@ -116,7 +114,7 @@ const addRun = (map: MapBuilder, run: Uint8Array, lengths: readonly number[]): v
 
 /** The bytes of a file before its digest, in pieces. */
 export function* blockPieces(front: Front, maps: readonly AnyMap[]): Generator<Buffer, Buffer> {
-  const writer = new TokenWriter(fileValues(front, maps));
+  const writer = new TokenWriter(fileValues(front, maps), { bytesToken: (bytes) => new Bin(bytes) });
   for (let number = 0; ; number++) {
     const packed = packr.pack(writer.take(blockBytes), REUSE_BUFFER_MODE | RESET_BUFFER_MODE);
     const { start, end } = packed as Buffer & { readonly start: number; readonly end: number };

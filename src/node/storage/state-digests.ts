@@ -68,10 +68,10 @@ export const replayDiffers = (symptom: string, evidence = ''): Problem => ({
   symptom,
 });
 
-/** That refusal, for a node that runs the `build` that has written the WAL. */
-export const withoutBlame = (symptom: string, build: string): Problem => ({
+/** That refusal, for a node that runs the code that has written the WAL. */
+export const withoutBlame = (symptom: string): Problem => ({
   code: 'replayDiffers',
-  message: `${symptom} depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The build ${build} is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
+  message: `${symptom} depends on something that a restart does not keep, such as which objects are the same, or a variable of the module. The code is unchanged. Run "ironkeel check" on the module to find the cause. If a majority of the members runs, move this node's data directory away and start it with --join. Otherwise --accept-changed-code computes the results again, and they may differ from the acknowledged ones`,
   symptom,
 });
 

@@ -7,10 +7,11 @@ import { createHash } from 'node:crypto';
 import { type Disk, isSystemError, readInto, writeAll } from '../../host/disk.js';
 import { osProblem, type Problem, problemText } from '../../platform/problem.js';
 import { currentDigest } from '../../protocol/maps/content-digest.js';
+import type { Allocate } from '../../protocol/values/value-tokens.js';
 import { E } from '../../spec/prelude.js';
 import { BlockReader, blockEncoding, blockPieces, namedEncoding } from './state-blocks.js';
 import { addLineEntry, readLines, readValue } from './state-lines.js';
-import { type Allocate, type AnyMap, type Front, numbersIn, StateBuilder, shapeOf } from './state-shape.js';
+import { type AnyMap, type Front, numbersIn, StateBuilder, shapeOf } from './state-shape.js';
 
 /** How a state file is written. */
 export interface WriteOptions {

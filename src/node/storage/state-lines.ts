@@ -6,9 +6,10 @@ import type { Disk } from '../../host/disk.js';
 import type { MapKey } from '../../protocol/maps/persistent-map.js';
 import type { PlainObject } from '../../protocol/values/kind.js';
 import { fromPlain } from '../../protocol/values/plain.js';
+import type { Allocate } from '../../protocol/values/value-tokens.js';
 import { E } from '../../spec/prelude.js';
 import { LongLineParser } from './long-line.js';
-import type { Allocate, MapBuilder, StateBuilder } from './state-shape.js';
+import type { MapBuilder, StateBuilder } from './state-shape.js';
 
 /** A line is parsed in parts only beyond this size. */
 const longLineBytes = 1 << 20;

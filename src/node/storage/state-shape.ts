@@ -12,6 +12,7 @@ import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.j
 import { SharedOrderedMap } from '../../protocol/maps/shared-ordered-map.js';
 import { isStoredBare } from '../../protocol/values/exact-forms.js';
 import { isPlainObject, type PlainObject } from '../../protocol/values/kind.js';
+import type { Allocate } from '../../protocol/values/value-tokens.js';
 import { withStoreCopies } from './store-models.js';
 
 /** A state's structure. Each map that is not inside an array or another map is replaced by a number. */
@@ -28,9 +29,6 @@ export interface Front {
 }
 
 export type AnyMap = MapValue<MapKey, unknown>;
-
-/** Provides the memory for a byte string. */
-export type Allocate = (length: number) => Uint8Array;
 
 /** Appends the maps of `value` to `maps`. */
 export const shapeOf = (value: unknown, maps: AnyMap[]): Shape => {

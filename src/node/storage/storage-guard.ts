@@ -91,6 +91,11 @@ export class StorageGuard<T extends HostTypes> {
     return this.#progress;
   }
 
+  /** Whether the node can replace its state with a copy from its peers. */
+  get mayRejoin(): boolean {
+    return this.#guard.mayRejoin;
+  }
+
   /** Opens or creates the data directory, after finishing a `setAside` that a crash interrupted. */
   open(): E.Either<StorageProblem, NodeStore<T>> {
     const { disk, directory } = this.#parts;

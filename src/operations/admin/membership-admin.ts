@@ -69,6 +69,8 @@ export interface MembershipAdmin {
     change: MemberChange,
     timeoutMs: number,
   ) => Promise<E.Either<string, ChangeEnd>>;
+  /** Whether a node can leave only while every member runs. */
+  readonly removalNeedsAll?: boolean;
   /** Sends `replicas` the command to fail a disputed batch. Their reports show whether it took effect. */
   readonly failBatch?: (
     config: ClusterConfig,

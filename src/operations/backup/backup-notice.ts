@@ -6,7 +6,7 @@ import { copyMessageIn, encodeCopyMessage } from './copy-messages.js';
 
 const retryMs = 200;
 
-/** Nodes of 0.8.0 and earlier never answer. */
+/** A node that has stopped since its copy never answers. */
 const attemptsMax = 10;
 
 /** Resolves once all `nodes` have confirmed, or after a few attempts. The backup is valid either way. */

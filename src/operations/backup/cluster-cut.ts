@@ -57,11 +57,7 @@ export class ClusterCut {
   /** `wantsLog`: whether the nodes freeze their logs too. `Left` says why there is no cut. */
   async make(nodes: readonly EndPoint[], wantsLog: boolean): Promise<E.Either<string, undefined>> {
     for (const patienceMs of patiencesMs) {
-      const tooOld = await this.#prepare(nodes.filter((node) => !this.failures.has(node)));
-      if (tooOld.length > 0)
-        return E.left(
-          `the release on ${tooOld.join(', ')} cannot pause for a backup. Until all nodes are upgraded, ${remedy}`,
-        );
+      await this.#prepare(nodes.filter((node) => !this.failures.has(node)));
       if (await this.#pauseAll(patienceMs, wantsLog)) return E.right(undefined);
       this.close();
       await sleep(retryMs);
@@ -78,21 +74,20 @@ export class ClusterCut {
     this.tokens.clear();
   }
 
-  /** Finds the nodes that answer, so that none pauses for a dead one. Returns those of releases without cuts. */
-  async #prepare(nodes: readonly EndPoint[]): Promise<readonly EndPoint[]> {
+  /** Finds the nodes that answer, so that none pauses for a dead one. */
+  async #prepare(nodes: readonly EndPoint[]): Promise<void> {
     this.#nonce = drawNumber();
     const request = preparation(this.#nonce);
     this.#keepAlive = setInterval(() => {
       for (const node of this.tokens.keys()) this.#send(node, request);
     }, keepAliveMs).unref();
-    const answers = await this.#ask(nodes, () => request, ['prepared', 'opened'], retryMs, this.#timeoutMs);
+    const answers = await this.#ask(nodes, () => request, ['prepared'], retryMs, this.#timeoutMs);
     for (const node of nodes) {
       const answer = answers.get(node);
-      if (answer?.tag === 'prepared' || answer?.tag === 'opened') this.tokens.set(node, answer.token);
+      if (answer?.tag === 'prepared') this.tokens.set(node, answer.token);
       else if (answer?.tag === 'refused') this.failures.set(node, { why: answer.why });
       else this.failures.set(node, { why: `no answer for ${this.#timeoutMs} ms`, isSilent: true });
     }
-    return nodes.filter((node) => answers.get(node)?.tag === 'opened');
   }
 
   /** Whether all nodes were paused at the same time. */

@@ -23,7 +23,7 @@ export const paddingBytes = 300;
 /** As the first byte of that padding, it asks for only the log. */
 export const prefersLog = 1;
 
-/** As that byte, it asks for `prepared`. Nodes before 0.8.0 ignore it, and answer `opened`. */
+/** As that byte, it asks for `prepared`. */
 export const preparesCut = 2;
 
 /** A paused node resumes by itself after this time. */

@@ -248,13 +248,13 @@ const withDoubts = (report: RestoreReport, snapshots: readonly SnapshotFile[]): 
 const isGivenUp = ({ staleRanges = [] }: RestoreReport, { lost, snapshots }: NewNode): boolean =>
   lost.length > 0 && staleRanges.every(({ missing }) => missing) && withDoubts({}, snapshots).lacks === undefined;
 
-/** A dry run of restoring these snapshots into a cluster like `config`, by default their own. It writes nothing. */
-export const tryRestore = async <T extends HostTypes>(
+/** The first state of a cluster like `config`, by default their own, that is restored from these snapshots. */
+export const restoredState = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   { restored, replicas }: SnapshotParts<T['state']>,
   config: ClusterConfig | undefined,
   from: Pick<NewNode, 'snapshots' | 'lost'>,
-): Promise<E.Either<string, RestoreReport>> => {
+): Promise<E.Either<string, RestoreReport & { readonly state: unknown }>> => {
   const wrong = mismatch(from.snapshots) ?? notLost(from.lost, from.snapshots);
   if (wrong !== undefined) return E.left(wrong);
   // A client's keys and name resolution have callbacks, which cannot be copied for the judge.
@@ -265,8 +265,19 @@ export const tryRestore = async <T extends HostTypes>(
   const initial = definition.refinement.protocol.init(constants.right, own.nodes[0]?.address as EndPoint);
   const beginning = readWith(definition, constants.right, initial, from, restored, replicas);
   if (E.isLeft(beginning)) return beginning;
-  const { lacks, staleRanges } = beginning.right;
-  return E.right(withDoubts({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) }, from.snapshots));
+  const { state, lacks, staleRanges } = beginning.right;
+  const report = withDoubts({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) }, from.snapshots);
+  return E.right({ ...report, state });
+};
+
+/** A dry run of a restore. It writes nothing, and does not keep the state. */
+export const tryRestore = async <T extends HostTypes>(
+  ...given: Parameters<typeof restoredState<T>>
+): Promise<E.Either<string, RestoreReport>> => {
+  const restored = await restoredState(...given);
+  if (E.isLeft(restored)) return restored;
+  const { state: _, ...report } = restored.right;
+  return E.right(report);
 };
 
 /** How other systems of the same service read the snapshots of this one. */

@@ -3,8 +3,8 @@
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';
 import { readOutline, readSnapshot } from '../../node/storage/state-file.js';
-import type { Allocate } from '../../node/storage/state-shape.js';
 import { problemText } from '../../platform/problem.js';
+import type { Allocate } from '../../protocol/values/value-tokens.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { E } from '../../spec/prelude.js';
 import { foreignFormatOf } from './foreign-files.js';

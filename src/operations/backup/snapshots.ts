@@ -11,7 +11,15 @@ import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import { withToolLimits } from '../limiter/tool-limits.js';
 import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
 import { trustedAmong } from './diverged-snapshots.js';
-import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
+import {
+  makeNode,
+  type NewNode,
+  type RestoreReport,
+  restoredState,
+  type SnapshotSource,
+  sourceOf,
+  tryRestore,
+} from './new-node.js';
 import type { CopyFailure } from './node-copy.js';
 import { withDataFiles } from './one-copy.js';
 import { type Saved, type SaveOptions, saveNode } from './saved-node.js';
@@ -31,6 +39,10 @@ export interface Snapshots {
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
   /** What a restore of one cluster's snapshots would report. It loads their data, and writes nothing. */
   examine?(snapshots: readonly SnapshotFile[]): Promise<E.Either<string, RestoreReport>>;
+  /** Like `examine`, and returns the protocol state that a restored node would start from. */
+  restoredState?(
+    snapshots: readonly SnapshotFile[],
+  ): Promise<E.Either<string, RestoreReport & { readonly state: unknown }>>;
   /** Saves all nodes of a running cluster over the network. */
   backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
   /** Present if other systems of the same service can restore these snapshots. */
@@ -45,10 +57,10 @@ const forRestore = <T extends HostTypes>(
   withToolLimits(withBuilds(definition, { terms: snapshots[0]?.facts.terms ?? [], isStrict: true }));
 
 /** Runs `restore` on the snapshots that can be trusted, and adds to its outcome which were left out. */
-const fromTrusted = async (
+const fromTrusted = async <Report extends RestoreReport>(
   files: readonly SnapshotFile[],
-  restore: (snapshots: readonly SnapshotFile[]) => Promise<E.Either<string, RestoreReport>>,
-): Promise<E.Either<string, RestoreReport>> => {
+  restore: (snapshots: readonly SnapshotFile[]) => Promise<E.Either<string, Report>>,
+): Promise<E.Either<string, Report>> => {
   const trusted = trustedAmong(files);
   if (E.isLeft(trusted)) return trusted;
   const { snapshots, warning } = trusted.right;
@@ -68,6 +80,10 @@ export const snapshotsOf = <T extends HostTypes>(
   examine: (files) =>
     fromTrusted(files, (snapshots) =>
       tryRestore(forRestore(definition, { snapshots }), parts, undefined, { snapshots, lost: [] }),
+    ),
+  restoredState: (files) =>
+    fromTrusted(files, (snapshots) =>
+      restoredState(forRestore(definition, { snapshots }), parts, undefined, { snapshots, lost: [] }),
     ),
   restore: async (config, node) => {
     const all = withDataFiles(node.snapshots);

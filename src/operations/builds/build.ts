@@ -1,7 +1,7 @@
-/** A build is a user's module with all its imports, except Ironkeel and Node (docs/adr/0060-stored-builds.md). */
+/** A build is a user's module with all its imports, except Ironkeel and Node. */
 import { hash } from 'node:crypto';
 import type { KeptFiles } from './kept-files.js';
-import type { Recording } from './recording/recording.js';
+import type { Recording } from './old-logs/recording.js';
 
 export interface BuildModule {
   /** The file's name without its directory, for stack traces. */

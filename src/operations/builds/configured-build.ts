@@ -7,6 +7,7 @@ import { commonJsOf, importApart, surroundingsOf } from '../../services/modules/
 import { E } from '../../spec/prelude.js';
 import { buildId, hasSloppyCode } from './build.js';
 import { type Captured, captureApart } from './capture.js';
+import { noteCodeIn } from './catches.js';
 import type { ConfiguredBuild, LoadedBuild } from './service-code.js';
 import { wrapService } from './wrap-service.js';
 
@@ -31,6 +32,7 @@ export const configuredBuild = async (
 ): Promise<readonly [AnyService, ConfiguredBuild]> => {
   const captured = await captureApart(file, copy);
   const { modules, further, kept, index } = captured;
+  noteCodeIn(modules);
   const source = { modules, exported, further, kept };
   const surroundings = surroundingsOf(file);
   const [id, formerId] = idsOf(captured, exported);
@@ -51,6 +53,18 @@ export const configuredBuild = async (
   const former = further === undefined ? undefined : { id: formerId, load };
   const around = requiringFrom(own, index, surroundings.sharedFiles);
   const api = former === undefined ? service : wrapService(service, around);
-  const origin = { file, source, captured, surroundings, former };
+  const origin = { source, surroundings, former };
   return [api, { id, latest: definitionOf(api), isSloppy: hasSloppyCode(source), origin }];
+};
+
+/** The build of an application over bytes, which is an export of the copy `copy` of `file`. */
+export const bytesBuild = async (
+  file: string,
+  exported: string,
+  copy: string,
+): Promise<Omit<LoadedBuild, 'latest'>> => {
+  const captured = await captureApart(file, copy);
+  const { modules } = captured;
+  noteCodeIn(modules);
+  return { id: idsOf(captured, exported)[0], isSloppy: hasSloppyCode({ modules, exported }) };
 };

@@ -1,4 +1,5 @@
-/** The builds of a service that one copy of its application can execute. */
+/** The code with which one copy of a service's application executes requests before protocol version 10. */
+import type { Problem } from '../../platform/problem.js';
 import { ImpureStep } from '../../protocol/purity/pure.js';
 import { type Definition, versionsOf } from '../../services/definition.js';
 import type { Surroundings } from '../../services/modules/shared-objects.js';
@@ -6,9 +7,7 @@ import { withRetired } from '../../services/retired.js';
 import { E } from '../../spec/prelude.js';
 import { StopNode } from '../../spec/stop-node.js';
 import type { Build } from './build.js';
-import type { OpenBuild } from './build-files.js';
-import type { Captured } from './capture.js';
-import { type ActiveCode, buildName, Deployment, isUnnamedAndExact, unstoredBuild } from './deployment.js';
+import { type ActiveCode, buildName, Deployment, unstoredBuild } from './deployment.js';
 
 /** A build that has been loaded. */
 export interface LoadedBuild {
@@ -17,47 +16,45 @@ export interface LoadedBuild {
   readonly latest: Definition;
   /** Whether some of its code is outside strict mode. */
   readonly isSloppy: boolean;
-  /** By default `id`. A switch between builds of one edition is not an edit, as between the simulator's copies. */
-  readonly edition?: number;
 }
 
 /** Where a configured build came from. */
 export interface BuildOrigin {
-  readonly file: string;
-  /** It has no recording yet. */
   readonly source: Build;
-  readonly captured: Captured;
   readonly surroundings: Surroundings;
   /**
    * Absent if the build cannot call `require`. Otherwise the same text is also a build of release 0.5.0, with another
    * ID, in which a request's `require` loads a second instance. Libraries remember what they have loaded, so one
-   * instance cannot serve both, and the cluster switches from that build to this one like in any deployment.
+   * instance cannot serve both.
    * `hasEarlierLog` also gives the copy the empty exports that some libraries had in that release.
    */
   former?: { readonly id: number; load(hasEarlierLog?: boolean): Promise<E.Either<string, LoadedBuild>> } | undefined;
 }
 
-/** The other builds of a process, for all its copies of the application. */
-export interface OtherBuilds {
-  /** Those that are open, or whose recording cannot be replayed here. The configured code stands in for them. */
-  readonly open: ReadonlyMap<number, OpenBuild>;
-  /** The IDs that earlier releases gave the configured code. */
-  readonly formerIds: ReadonlySet<number>;
-  /**
-   * Call it after recovery. From then on, other text stands in for no open build but `executing`, which the node
-   * checks.
-   */
-  admit(executing: number): void;
-  /** Loads the configured code once more, to run by the rules of release 0.5.0. `Left`: one clause. */
-  loadFormer(): Promise<E.Either<string, void>>;
-  /** Loads a build that was left out because the node has never executed it. */
-  loadPending(id: number): Promise<void>;
+/** The builds that an earlier release has stored, and that its log names. */
+export interface OldBuilds {
+  /** The build whose initial state a WAL without a checkpoint starts from, unless that is the configured one. */
+  readonly first: LoadedBuild | undefined;
+  /** `undefined` if there is none, and `Left` with a clause if it cannot be used. */
+  buildFor(active: ActiveCode): E.Either<string, LoadedBuild> | undefined;
+  /** Whether `build` is the configured code, which Node has loaded from its files, and not a stored copy. */
+  isConfigured(build: LoadedBuild): boolean;
+  /** Whether a received state predates these builds. */
+  isOutdated(active: ActiveCode): boolean;
+  /** Deletes their files, unless this process has executed one of them. `Left`: one sentence. */
+  removeUnlessUsed(): E.Either<Problem, void>;
 }
 
 /** The build that the cluster configuration names. */
 export interface ConfiguredBuild extends LoadedBuild {
   /** Absent unless it was loaded from a file. */
   readonly origin?: BuildOrigin;
+  /** Set if it has no code, and only stands for the module at this place. */
+  readonly missing?: string;
+  /** Set if `latest` only wraps an application over bytes. No release has stored a build of one. */
+  readonly isOverBytes?: boolean;
+  /** Whether the cluster ticks without timers, as for an application over bytes that takes the time. */
+  readonly needsTicks?: boolean;
 }
 
 const versionIn = (latest: Definition | undefined, version: number): Definition | undefined =>
@@ -77,10 +74,8 @@ export const definitionAt = (latest: Definition, version: number): Definition =>
 /** The methods that take an `ActiveCode` throw a `StopNode` if that code is missing. */
 export class ServiceCode {
   readonly configured: ConfiguredBuild;
-  /** The other builds. `Left` says why one cannot be used. */
-  stored = new Map<number, E.Either<string, LoadedBuild>>();
-  /** Where they came from, if a process has loaded them. */
-  store: OtherBuilds | undefined;
+  /** Absent unless the process has data of an earlier release. */
+  old: OldBuilds | undefined;
   deployment = new Deployment();
   readonly #named: (app: unknown) => ActiveCode | undefined;
   readonly #oldest: number;
@@ -103,61 +98,26 @@ export class ServiceCode {
     return this.firstVersion < this.#oldest;
   }
 
-  /** A WAL that has no checkpoint yet starts from the initial state of the node's first build. */
   get initial(): unknown {
-    const { record, renamed } = this.deployment;
-    const id = record.standIns[0] ?? unstoredBuild;
-    const first = this.stored.get(renamed.get(id) ?? id);
-    const isOther = first !== undefined && E.isRight(first) && !this.isConfigured(first.right);
-    return versionsOf((isOther ? first.right : this.configured).latest)[0].init;
+    return versionsOf((this.old?.first ?? this.configured).latest)[0].init;
   }
 
   activeIn(app: unknown): ActiveCode {
     return this.#named(app) ?? { version: this.firstVersion, isExact: false };
   }
 
-  /** Equal on nodes that want the same switch. The text of an unstored build matters only for a new version. */
-  fingerprint(active: ActiveCode): string {
-    const { id, latest } = this.configured;
-    // It says only that inputs have changed. A digest of their values would let others guess a secret.
-    const inputs = this.deployment.runsEarlierInputs(active) ? ['inputs'] : [];
-    return [active.version < latest.version ? id : this.deployment.own, active.switches, ...inputs].join();
-  }
-
-  /** Whether the state names a build that this node does not have. */
-  lacks({ build = unstoredBuild }: ActiveCode): boolean {
-    return !(
-      this.deployment.isLenient ||
-      [unstoredBuild, this.configured.id].includes(build) ||
-      this.stored.has(build) ||
-      this.deployment.unloaded.has(build)
-    );
-  }
-
-  /** Whether `build` is the configured code, which Node has loaded from its files, and not a stored copy. */
-  isConfigured(build: LoadedBuild): boolean {
-    return build === this.configured || this.store?.formerIds.has(build.id) === true;
-  }
-
   buildFor(active: ActiveCode): LoadedBuild {
     const { configured, deployment } = this;
-    const id = deployment.executing(active);
-    if (id === configured.id || this.#isRepairing) return configured;
-    // Code without a name is the configured text, under the rules by which the cluster has run it so far.
-    if (id === unstoredBuild && isUnnamedAndExact(active)) return configured;
-    const stored = this.stored.get(id === unstoredBuild ? (configured.origin?.former?.id ?? id) : id);
-    if (id === unstoredBuild && stored === undefined) return configured;
+    if (configured.missing !== undefined)
+      throw new StopNode(`${configured.missing} does not exist, and this data needs its code. Put that module back`);
+    const stored = this.#isRepairing ? undefined : this.old?.buildFor(active);
     if (stored !== undefined && E.isRight(stored))
       // A switch of protocol version 4 names only a version.
       return active.build === undefined && !versionIn(stored.right.latest, active.version) ? configured : stored.right;
-    if (deployment.isLenient) return configured;
-    const { name } = configured.latest;
-    if (deployment.unloaded.has(id))
-      throw new StopNode(
-        `the cluster has switched to build ${buildName(id)} of ${name}, which this node had not loaded because it was rolled back. Start the node again, with the same code`,
-      );
+    const { build = unstoredBuild } = active;
+    if (deployment.isLenient || this.#isRepairing || [unstoredBuild, configured.id].includes(build)) return configured;
     throw new StopNode(
-      `the data needs build ${buildName(id)} of version ${active.version} of ${name}, but ${stored?.left ?? `the configured code is build ${buildName(configured.id)}`}. Use the code of that build first, and deploy other code afterwards (docs/code-changes.md)`,
+      `the data needs build ${buildName(build)} of version ${active.version} of ${configured.latest.name}, but ${stored?.left ?? `the configured code is build ${buildName(configured.id)}`}. Use the code of that build first, and deploy other code afterwards (docs/code-changes.md)`,
     );
   }
 
@@ -183,7 +143,8 @@ export class ServiceCode {
     try {
       return step();
     } catch (error) {
-      if (!(error instanceof ImpureStep) || this.isConfigured(this.buildFor(this.activeIn(app)))) throw error;
+      if (!(error instanceof ImpureStep) || this.old?.isConfigured(this.buildFor(this.activeIn(app))) !== false)
+        throw error;
       this.#isRepairing = true;
       return step();
     } finally {

@@ -37,33 +37,3 @@ const textOf = (module: BuildModule): unknown =>
 /** Equal for two builds only if they differ in nothing but the comments and spaces of the application's own modules. */
 export const textDigest = ({ modules, exported, further }: Build): string =>
   hash('sha256', JSON.stringify([exported, modules.map((module) => [textOf(module), module.imports]), further]));
-
-/** `versions` is the number of its calls of `service`. */
-export type ModuleDigest = readonly [name: string, digest: string, versions: number];
-
-/** The entry comes first. */
-export const moduleDigests = ({ modules }: Build): readonly ModuleDigest[] =>
-  modules.map((module) => [
-    module.path?.replace(/.*[\\/](?=node_modules[\\/])/, '').match(/^node_modules.*/)?.[0] ?? module.name,
-    hash('sha256', JSON.stringify(textOf(module))).slice(0, 16),
-    'ironkeel' in module.imports ? module.source.split(/\bservice\s*[(<]/).length - 1 : 0,
-  ]);
-
-/**
- * A module of `before` that a release with a new version has edited or removed. The entry and the modules that gain or
- * lose a version must change, so only samples check them. With `hasRetired`, modules may go with their versions.
- */
-export const editedModule = (
-  before: readonly ModuleDigest[],
-  build: Build,
-  hasRetired: boolean,
-): string | undefined => {
-  const now = moduleDigests(build);
-  const [was, is] = [before, now].map((all) => new Set(all.map(([, digest]) => digest)));
-  return before.slice(1).find(([name, digest, versions]) => {
-    if (is?.has(digest)) return false;
-    const successor = now.find((one) => one[0] === name && !was?.has(one[1]));
-    if (successor === undefined) return !hasRetired;
-    return versions === 0 || (!hasRetired && successor[2] === versions);
-  })?.[0];
-};

@@ -9,17 +9,27 @@ const wrapDefinition = (service: Definition, around: Around): Definition => {
     <A extends unknown[], R>(run: (...args: A) => R) =>
     (...args: A): R =>
       around(() => run(...args));
-  const { requests, invariants, migrate, previous } = service;
+  const allInside = <A extends unknown[], R>(
+    claims: Readonly<Record<string, (...args: A) => R>> = {},
+  ): Record<string, (...args: A) => R> =>
+    Object.fromEntries(Object.entries(claims).map(([rule, holds]) => [rule, inside(holds)]));
+  const { requests, invariants, transitions, migrate, previous } = service;
   return {
     ...service,
-    requests: new Map([...requests].map(([tag, request]) => [tag, { ...request, apply: inside(request.apply) }])),
-    invariants: Object.fromEntries(Object.entries(invariants).map(([rule, holds]) => [rule, inside(holds)])),
+    requests: new Map(
+      [...requests].map(([tag, request]) => [
+        tag,
+        { ...request, apply: inside(request.apply), ensures: allInside(request.ensures) },
+      ]),
+    ),
+    invariants: allInside(invariants),
+    transitions: allInside(transitions),
     ...(migrate && { migrate: inside(migrate) }),
     ...(previous && { previous: wrapDefinition(previous, around) }),
   };
 };
 
-/** `api`, whose requests, invariants and migrations run inside `around`. */
+/** `api`, whose requests, claims and migrations run inside `around`. */
 export const wrapService = (api: AnyService, around: Around): AnyService => {
   const definition = wrapDefinition(definitionOf(api), around);
   return Object.create(Object.getPrototypeOf(api), {

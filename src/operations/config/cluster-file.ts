@@ -18,7 +18,15 @@ import { roleMistakes } from '../../spec/roles.js';
 import { groupMistakes, replicatedName } from './groups.js';
 import { keyRingOf } from './keys.js';
 import { splitParameters } from './runtime-parameters.js';
-import { clusterFileOf, isPath, oneOf, type SchemaError, type SystemShape, type WrittenCredential } from './schema.js';
+import {
+  clusterFileOf,
+  isPath,
+  nameText,
+  oneOf,
+  type SchemaError,
+  type SystemShape,
+  type WrittenCredential,
+} from './schema.js';
 
 export type { SystemShape } from './schema.js';
 
@@ -37,9 +45,24 @@ export interface User {
   readonly isReadOnly: boolean;
 }
 
+/** A bearer token of the HTTP port. */
+export interface Token {
+  /** The SHA-256 hash of each valid token. */
+  readonly hashes: readonly string[];
+  /** Allows only reads, or only the requests and consumers with these names. */
+  readonly only?: 'read' | readonly string[] | undefined;
+}
+
+/** Which web pages may call the HTTP port. */
+export interface HttpRules {
+  readonly origins?: readonly string[] | undefined;
+  /** Further names under which a port without tokens is reached. */
+  readonly hosts?: readonly string[] | undefined;
+}
+
 /** Which client certificates the gateways refuse or limit. */
 export interface CertificateRules {
-  /** Serial numbers, in hexadecimal. */
+  /** Serial numbers in hexadecimal, each alone or as `SERIAL from ISSUER`. */
   readonly revoked?: readonly string[] | undefined;
   /** Certificates of further authorities, as DER in base64. The etcd port lets their clients only read. */
   readonly readOnlyAuthorities?: readonly string[] | undefined;
@@ -61,6 +84,9 @@ export interface ClusterConfig extends ClusterDescription {
   /** The gateway's users, by name. If absent, gateways require no password. */
   readonly users?: ReadonlyMap<string, User>;
   readonly certificates?: CertificateRules;
+  /** The HTTP port's tokens, by name. If absent, it requires none. */
+  readonly tokens?: ReadonlyMap<string, Token>;
+  readonly http?: HttpRules;
   /** How the clients of the program that read the file treat host names. */
   readonly names?: NameOptions;
   /** Set under `connect`. `nodes` and `keys.members` then grow as the connection discovers members. */
@@ -91,7 +117,7 @@ const inboxMessagesMaxDefault = 65_536;
 const isText = ([section, field]: readonly string[]): boolean =>
   section === 'cluster' ||
   (section === 'nodes' && (field === 'id' || field === 'group')) ||
-  ((section === 'users' || section === 'certificates') && field !== undefined);
+  ((section === 'users' || section === 'tokens' || section === 'certificates') && field !== undefined);
 
 /** The result of `read`, or the error in the file `name` as one sentence. */
 const attempt = <A>(name: string, read: () => A): E.Either<readonly string[], A> => {
@@ -174,6 +200,22 @@ const usersOf = (written: Readonly<Record<string, WrittenCredential<'read'>>>): 
     ]),
   );
 
+type WrittenTokens = Readonly<Record<string, WrittenCredential<Token['only']>>>;
+
+const tokensOf = (written: WrittenTokens): ReadonlyMap<string, Token> =>
+  new Map(Object.entries(written).map(([name, { values, only }]) => [name, { hashes: values, only }]));
+
+/** A token is looked up by its hash alone, and its name is the `caller` of a request. */
+const tokenMistakes = (written: WrittenTokens, where: (path: Path) => string): readonly string[] => {
+  const owners = new Map<string, string>();
+  return Object.entries(written).flatMap(([name, { values }]) => {
+    const at = `${where(['tokens', name])}tokens.${name}`;
+    if (!nameText.is(name)) return `${at} must have a name of 1 to 64 letters, digits, "-", "_" or "."`;
+    const other = values.map((hash) => owners.getOrInsert(hash, name)).find((owner) => owner !== name);
+    return other === undefined ? [] : `${at} has the same token as tokens.${other}; give each name its own`;
+  });
+};
+
 /** Resolves the path of an application module relative to the configuration file. */
 const placeOf = (application: string, file: string): string =>
   isPath(application) ? resolve(dirname(file), application) : application;
@@ -230,7 +272,9 @@ export const parseConfig = (
       ...(group !== undefined && { group }),
     }),
   );
+  const { tokens, http } = file as { readonly tokens?: WrittenTokens; readonly http?: HttpRules };
   const mistakes = [
+    ...tokenMistakes(tokens ?? {}, where),
     ...nodeMistakes(nodes, where),
     ...(shape.groups === true ? groupMistakes(shape.name, nodes, where) : []),
     ...roleMistakes(shape.roles ?? {}, nodes).map((mistake) => `${where(['nodes'])}${mistake}`),
@@ -246,6 +290,8 @@ export const parseConfig = (
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),
     ...(file.users && { users: usersOf(file.users) }),
     ...(file.certificates && { certificates: file.certificates }),
+    ...(tokens && { tokens: tokensOf(tokens) }),
+    ...(http && { http }),
     ...splitParameters(shape, (file.parameters ?? {}) as Readonly<Record<string, number>>),
     network: {
       datagramBytesMax: file.network?.datagramBytesMax ?? datagramBytesMaxOf({ nodes }),

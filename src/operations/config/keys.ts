@@ -47,6 +47,15 @@ const limitsIn = (
   return E.right(limits);
 };
 
+/** A node's key gets no name, even if it is also listed as a client's: its gateways name their own callers. */
+const namesIn = ({ nodes, keys }: WrittenKeys): ReadonlyMap<PublicKey, string> => {
+  const holders = [keys?.clients === 'any' ? {} : keys?.clients, keys?.administrators];
+  const entries = holders.flatMap((group) => Object.entries(group ?? {}));
+  const names = new Map(entries.flatMap(([name, { values }]) => values.map((key) => [key, name] as const)));
+  for (const key of nodes.flatMap((node) => node.key ?? [])) names.delete(key);
+  return names;
+};
+
 /** Whether `key` is a low-order point, such as all zeros, which no secret key yields (RFC 7748, section 6.1). */
 const isOfLowOrder = (key: PublicKey): boolean => {
   const x = Buffer.from(key, 'base64').toString('base64url');
@@ -94,11 +103,13 @@ export const keyRingOf = (
   const limits = limitsIn({ nodes, keys }, where);
   if (E.isLeft(limits)) return limits;
   const spareKeys = new Map(nodes.flatMap(({ address, key }) => (key?.[1] === undefined ? [] : [[address, key[1]]])));
+  const names = namesIn({ nodes, keys });
   return E.right({
     members,
     administrators: { from: new Set(administrators), keys: ordering },
     clients: keys?.clients === 'any' ? undefined : unlimitedIn(keys?.clients),
     ...(spareKeys.size > 0 && { spareKeys }),
+    ...(names.size > 0 && { names }),
     ...(limits.right.size > 0 && { limits: limits.right }),
     ...(keys?.clients === undefined && { omitsClients: true }),
   });

@@ -279,6 +279,12 @@ const keys = section(exactly('keys', {}, { administrators: administratorKeys, cl
 
 const users = section(byName(credential('password', passwordHash, word('read')), 'password hashes'));
 
+const tokenHash = spelled(textOf(/^[0-9a-f]{64}$/, 'the SHA-256 hash of a token from ironkeel credential'), (u) =>
+  typeof u === 'string' ? u.toLowerCase() : u,
+);
+
+const tokens = section(byName(credential('token', tokenHash, clientLimit), 'token hashes'));
+
 const listOf = (item: t.Type<string, string, unknown>) => {
   const list = t.readonlyArray(item);
   const validate = (u: unknown, c: t.Context) =>
@@ -298,12 +304,36 @@ const authority = new t.Type<string, string, unknown>(
   t.identity,
 );
 
-const serialNumber = textOf(/^[0-9A-Fa-f]{1,64}$/, 'a serial number in hexadecimal');
+const serialNumber = textOf(
+  /^[0-9A-Fa-f]{1,64}(?: from [\w.]+ ?=.+)?$/,
+  'a serial number in hexadecimal, alone or as in "1A2B from CN=Issuing CA, O=Shop"',
+);
 
 /** See `CertificateRules`. */
 const certificates = section(
   exactly('certificates', {}, { revoked: listOf(serialNumber), readOnlyAuthorities: listOf(authority) }, {}),
 );
+
+/** Whether `text` is an origin as a browser sends it, which has no path and no default port. */
+export const isOrigin = (text: unknown): text is string =>
+  typeof text === 'string' &&
+  /^[a-z][a-z\d+.-]*:\/\/[^\s/*]+$/.test(text) &&
+  [text, 'null'].includes(URL.parse(text)?.origin ?? '');
+
+const origin = new t.Type<string, string, unknown>(
+  'origin',
+  isOrigin,
+  (u, c) =>
+    isOrigin(u)
+      ? t.success(u)
+      : fail(u, c, `must be an origin such as https://shop.example, without a path or "*", but is ${kindOf(u)}`),
+  t.identity,
+);
+
+const hostName = textOf(/^[\w-]+(?:\.[\w-]+)*\.?$/, 'a host name without a port, such as api.shop.example');
+
+/** See `HttpRules`. */
+const http = section(exactly('http', {}, { origins: listOf(origin), hosts: listOf(hostName) }, {}));
 
 const trueOrFalse = new t.Type<boolean, unknown, unknown>(
   'trueOrFalse',
@@ -456,6 +486,7 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[], ha
       keys,
       users,
       certificates,
+      ...(shape.applicationFiles === true && { tokens, http }),
       bootstrap: trueOrFalse,
       ...(hasDeployment && { deployment: t.unknown }),
       ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),

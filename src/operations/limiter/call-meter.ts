@@ -1,5 +1,6 @@
 /** Measures a slow call of users' code while it runs. */
 import { collectGarbage, oldSpaceBytes, usedHeapBytes } from '../../platform/heap.js';
+import { pollMs } from '../../platform/watchdog/settings.js';
 
 /** Bound now, because a stored build runs with other functions on `process`. */
 const cpuUsage = process.threadCpuUsage.bind(process);
@@ -34,9 +35,14 @@ const riskyShare = 0.25;
 /** A call that adds less than this share of the whole heap is not to blame for a full one. */
 const harmlessShare = 1 / 16;
 
+/** Ends a call that waits without using the CPU. It leaves room for a machine that is heavily overloaded. */
+export const elapsedMsMax = (cpuMsMax: number): number => 5 * cpuMsMax + 10_000;
+
 export class CallMeter {
   readonly #gauges: Gauges;
   #cpuEndMs: number;
+  /** Counted in looks, so that a pause of the whole process does not count. */
+  #looksLeft: number;
   #lowestBytes = Infinity;
   #liveBytes = 0;
   #isRisky = false;
@@ -44,6 +50,7 @@ export class CallMeter {
   constructor(gauges: Gauges, cpuMsMax: number) {
     this.#gauges = gauges;
     this.#cpuEndMs = gauges.cpuMs() + cpuMsMax;
+    this.#looksLeft = elapsedMsMax(cpuMsMax) / pollMs;
   }
 
   /** Whether the call has filled so much of the heap that it would be the cause of a crash. */
@@ -53,7 +60,7 @@ export class CallMeter {
 
   /** The limit that the call has exceeded since this meter was created, if any. */
   exceeded(): 'time' | 'memory' | undefined {
-    if (this.#gauges.cpuMs() > this.#cpuEndMs) return 'time';
+    if (this.#gauges.cpuMs() > this.#cpuEndMs || --this.#looksLeft < 0) return 'time';
     return this.#fillsHeap() ? 'memory' : undefined;
   }
 

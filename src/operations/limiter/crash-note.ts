@@ -11,6 +11,9 @@ import { E } from '../../spec/prelude.js';
 
 const fileName = 'crash-note';
 
+/** The watchdog thread writes the call to this file, before it kills a process whose main thread does not answer. */
+const hangFileName = 'hang-note';
+
 /** Bounds the file. A call that has dropped out costs its crashes again. */
 const crashesMax = 32;
 
@@ -36,9 +39,18 @@ const noteAt = (path: string): Note | undefined => {
   return note._tag === 'Right' ? note.right : undefined;
 };
 
+/** Reads and removes the watchdog's note. */
+const takeHang = (path: string): Note['running'] => {
+  const call = E.tryCatch((): unknown => JSON.parse(readFileSync(path, 'utf8')), String);
+  if (E.isLeft(call)) return null;
+  E.tryCatch(() => rmSync(path), String);
+  return callCodec.is(call.right) ? { call: call.right, cause: 'time' } : null;
+};
+
 export class CrashNote {
   readonly lastCrash: LastCrash | undefined;
   readonly #path: string | undefined;
+  readonly #hangPath: string;
   readonly #crashes: Map<string, AbortCause | null>;
   #file: number | undefined;
 
@@ -47,15 +59,22 @@ export class CrashNote {
     this.#path = directory && join(directory, fileName);
     const note = this.#path === undefined ? undefined : noteAt(this.#path);
     this.#crashes = new Map(note?.crashes.slice(-crashesMax));
-    if (!note?.running) return;
-    const { call } = note.running;
+    this.#hangPath = directory === undefined ? '' : join(directory, hangFileName);
+    const running = takeHang(this.#hangPath) ?? note?.running;
+    if (!running) return;
+    const { call } = running;
     // SIGKILL can strike during any call, so one crash proves nothing.
-    const cause = note.running.cause ?? (this.#crashes.has(call.key) ? 'crash' : null);
+    const cause = running.cause ?? (this.#crashes.has(call.key) ? 'crash' : null);
     this.#crashes.delete(call.key);
     this.#crashes.set(call.key, cause);
     if (cause !== null && call.rehearsalKey !== undefined) this.#crashes.set(call.rehearsalKey, cause);
     this.lastCrash = { call, cause: cause ?? undefined };
     this.write(undefined);
+  }
+
+  /** The `PostedCall.note` of a call. */
+  hangNoteOf({ key, name, kind }: UserCall): string {
+    return `${this.#hangPath}\n${JSON.stringify({ key, name, kind })}`;
   }
 
   causeOf(key: string): AbortCause | undefined {

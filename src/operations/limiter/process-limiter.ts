@@ -1,14 +1,29 @@
 /** The `CallLimiter` of a node in this process. */
 import Module from 'node:module';
+import type { PostedCall } from '../../platform/watchdog/call-board.js';
 import type { Decision } from '../../platform/watchdog/settings.js';
-import { awaitTermination, canWatch, useWatchdog, type Watchdog } from '../../platform/watchdog/watchdog.js';
+import {
+  awaitTermination,
+  canWatch,
+  useWatchdog,
+  type Watchdog,
+  type Watched,
+} from '../../platform/watchdog/watchdog.js';
+import { outsideProbe } from '../../protocol/purity/ambient.js';
+import {
+  outsideUserCall,
+  ownerOfRunningCode,
+  ownNextCalls,
+  refuseDetachedExit,
+} from '../../protocol/purity/detached-errors.js';
 import { savePurityState } from '../../protocol/purity/interruption.js';
 import type { AbortCause, AbortedCall, CallLimiter, LastCrash, UserCall } from '../../refinement/call-limiter.js';
 import { endsWithin } from '../../refinement/ends-within.js';
+import { outsideOtherClock } from '../../refinement/host/other-clock.js';
 import { isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
 import { leaveEnclosure } from '../builds/copy/enclosure.js';
-import { CallMeter, cpuMs, processGauges } from './call-meter.js';
+import { CallMeter, cpuMs, elapsedMsMax, processGauges } from './call-meter.js';
 import { CrashNote } from './crash-note.js';
 import { trapExits } from './exit-trap.js';
 
@@ -25,6 +40,8 @@ export interface LimiterSettings extends LimiterEvents {
   readonly directory: string | undefined;
   /** Whether an earlier process has used the directory. */
   readonly isRestart: boolean;
+  /** Whether the process is killed if a call exceeds its limit inside a built-in function, which takes no interrupt. */
+  readonly killsHangs?: boolean;
 }
 
 /**
@@ -38,6 +55,9 @@ const restartExitCode = 3;
 
 /** The watchdog needs about 40 ms to terminate a call, unless its thread has failed. */
 const terminationMsMax = 2000;
+
+/** Covers a garbage collection, which takes no interrupt either. */
+const hangGraceMs = 1000;
 
 /** Saves all that a call changes in the process, and that a termination would leave changed. */
 const saveProcessState = (): (() => void) => {
@@ -58,6 +78,8 @@ export class ProcessLimiter implements CallLimiter {
   readonly #watchdog: Watchdog | undefined;
   readonly #stops: (() => void)[] = [];
   readonly #watched = { inspect: () => this.#inspect(), end: () => this.#endProcess(), abandon: () => this.#abandon() };
+  readonly #busyListeners = new Set<() => void>();
+  readonly #busy: Watched = { ...this.#watched, inspect: () => this.#reportBusy() };
   #call: UserCall | undefined;
   #meter: CallMeter | undefined;
   /** Without a watchdog, the CPU time at which the running call got its limit. */
@@ -87,6 +109,9 @@ export class ProcessLimiter implements CallLimiter {
       () => clearTimeout(timer),
       () => process.off('exit', noteExit),
     );
+    const leftovers: Watched = { ...this.#watched, inspect: () => this.#inspectLeftover() };
+    if (settings.killsHangs && watchdog !== undefined)
+      this.#stops.unshift(watchdog.watchLoop(leftovers, () => this.renew()));
     if (this.lastCrash !== undefined) settings.onCrashFound?.(this.lastCrash);
   }
 
@@ -122,6 +147,21 @@ export class ProcessLimiter implements CallLimiter {
     }
   }
 
+  whileBusy<A>(work: () => A): A {
+    if (this.#call !== undefined) return work();
+    this.#watchdog?.watch(this.#busy);
+    try {
+      return work();
+    } finally {
+      this.#watchdog?.watch(undefined);
+    }
+  }
+
+  onBusy(listener: () => void): () => void {
+    this.#busyListeners.add(listener);
+    return () => void this.#busyListeners.delete(listener);
+  }
+
   attempt<A>(work: () => A): E.Either<AbortedCall, A> {
     const outer = this.#call;
     const attempts = this.#attempts;
@@ -140,7 +180,7 @@ export class ProcessLimiter implements CallLimiter {
       this.#aborted = undefined;
       this.#isInterruptDue = false;
       this.#enter(outer);
-      this.#settings.onCallAborted?.(aborted, false);
+      if (aborted.call.isTrial !== true) this.#settings.onCallAborted?.(aborted, false);
       return E.left(aborted);
     }
     if (outcome === undefined) throw new Error("the inspector did not run the call of the user's code");
@@ -155,11 +195,25 @@ export class ProcessLimiter implements CallLimiter {
 
   #enter(call: UserCall | undefined): void {
     this.#call = call;
+    ownNextCalls(call);
     this.renew();
-    this.#watchdog?.watch(call && this.#watched);
+    this.#watchdog?.watch(call && this.#watched, call && this.#posted(call));
     const needsNote = call !== undefined && (this.#notesAll || this.#note.isSuspect(call.key));
     if (needsNote || this.#isNoted) this.#note.write(needsNote ? call : undefined);
     this.#isNoted = needsNote;
+  }
+
+  /**
+   * Killing the process costs far more than an abort, so a reduced limit does not apply. A replay cannot skip a call.
+   */
+  #posted(call: UserCall): PostedCall | undefined {
+    if (call.position !== undefined || !this.#settings.killsHangs) return undefined;
+    const cpuMsMax = Math.max(this.#cpuMsMaxOf(call), this.#settings.cpuMsMax);
+    return {
+      note: this.#note.hangNoteOf(call),
+      cpuMsMax: cpuMsMax + hangGraceMs,
+      elapsedMsMax: elapsedMsMax(cpuMsMax),
+    };
   }
 
   #leave(call: UserCall, outer: UserCall | undefined): void {
@@ -171,6 +225,13 @@ export class ProcessLimiter implements CallLimiter {
     this.#enter(outer);
   }
 
+  #reportBusy(): Decision {
+    // With a fake clock, a listener would note that the node is busy for years, and no election would begin.
+    // The timers that a listener starts are the node's own, and so are their errors and exits.
+    for (const listener of this.#busyListeners) outsideUserCall(() => outsideOtherClock(() => outsideProbe(listener)));
+    return 'continue';
+  }
+
   #inspect(): Decision {
     const call = this.#call;
     if (call === undefined || this.#isInterruptDue) return 'continue';
@@ -179,10 +240,24 @@ export class ProcessLimiter implements CallLimiter {
     // If the heap runs out before the next look or the termination, the next process knows why.
     this.#note.write(call, cause ?? (this.#meter.isRisky ? 'memory' : undefined));
     this.#isNoted = true;
-    if (cause === undefined) return 'continue';
+    if (cause === undefined) return this.#reportBusy();
     this.#aborted = { call, cause };
     this.#isInterruptDue = true;
     return this.#attempts > 0 ? 'terminate' : 'end';
+  }
+
+  /**
+   * A callback or a promise that a call has left behind gets a call's limit for each turn of the event loop. To
+   * terminate it would drop the node's own microtasks too, so the process ends.
+   */
+  #inspectLeftover(): Decision {
+    const call = ownerOfRunningCode() as UserCall | undefined;
+    if (call === undefined || this.#aborted !== undefined) return 'continue';
+    this.#meter ??= new CallMeter(this.#gauges, this.#settings.cpuMsMax);
+    const cause = this.#meter.exceeded();
+    if (cause === undefined) return 'continue';
+    this.#aborted = { call, cause };
+    return 'end';
   }
 
   #cpuMsMaxOf(call: UserCall | undefined): number {
@@ -191,7 +266,10 @@ export class ProcessLimiter implements CallLimiter {
 
   #preventExit(): void {
     const call = this.#call;
-    if (call === undefined) return;
+    if (call === undefined) {
+      refuseDetachedExit();
+      return;
+    }
     this.#aborted ??= { call, cause: 'exit' };
     if (this.#attempts === 0) this.#endProcess();
     // An exception would reach the `catch` blocks of the call, and be logged as a second, unrelated failure.

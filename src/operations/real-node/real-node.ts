@@ -14,8 +14,7 @@ import { AuditJournal } from '../../node/audit-journal.js';
 import { type ControlProtocol, type ControlReceiver, ControlTable } from '../../node/bootstrap/control-table.js';
 import { drawNumber } from '../../node/bootstrap/draw.js';
 import type { Term } from '../../node/bootstrap/messages.js';
-import { OutdatedPeers } from '../../node/bootstrap/outdated-peers.js';
-import { type Environment, every, type NodeStorage } from '../../node/environment.js';
+import type { Environment, NodeStorage } from '../../node/environment.js';
 import { realMachine } from '../../node/machine.js';
 import { Node } from '../../node/node.js';
 import { diskFailure, type NodeListener } from '../../node/node-events.js';
@@ -30,6 +29,7 @@ import { hasIdentity } from '../../node/storage/identity.js';
 import { isMarkedJoining } from '../../node/storage/joining-mark.js';
 import { replayFor } from '../../node/storage/replay.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
+import { Volume } from '../../node/storage/volume.js';
 import { processCpuMs } from '../../platform/cpu-time.js';
 import { isResourceFault, type Problem, reworded } from '../../platform/problem.js';
 import { letsForgottenIn, type Side, type SystemDefinition } from '../../refinement/definition.js';
@@ -44,11 +44,9 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { NodeAccess } from '../admin/access/node-access.js';
 import { clusterSettingsOf } from '../admin/cluster-settings.js';
-import { releaseQuestion } from '../admin/reports/release-question.js';
 import { ReportServer } from '../admin/reports/report-server.js';
 import { CopyServer } from '../backup/copy-server.js';
 import { copiedNode } from '../backup/log-snapshot.js';
-import type { CodeGuard } from '../builds/guard/code-guard.js';
 import { withBuilds } from '../builds/with-builds.js';
 import type { ClusterConfig, SystemShape } from '../config/cluster-file.js';
 import {
@@ -59,10 +57,11 @@ import {
   queueDefaults,
   spareMeter,
 } from '../config/memory-limit.js';
-import { runtimeParameterTable } from '../config/runtime-parameters.js';
-import type { ProcessLimiter } from '../limiter/process-limiter.js';
-import { diskQuotaOf, retentionDefaults } from './disk-quota.js';
+import type { CodeChecks } from './code-checks.js';
+import { diskQuotaOf, retentionDefaults, withinVolume } from './disk-quota.js';
 import { bootstrapProblem, rejoinProblem, type WithMembers } from './rejoin-check.js';
+import { ReleaseFence } from './release-fence.js';
+import { awaitSelfRepair } from './self-repair.js';
 import { InitViolation, reportedProblem, type ServeOptions } from './serve-options.js';
 
 /**
@@ -142,9 +141,10 @@ const withinBudget = (
   config: ClusterConfig,
   shape: SystemShape,
   isMonitored: boolean,
-  { memoryBytesMax }: ServeOptions,
+  { memoryBytesMax, dataDir, journal }: ServeOptions,
 ): ClusterConfig => {
-  const budget = memoryBudget();
+  // An audit needs equal parameters in all journals, and the nodes' volumes may differ.
+  const budget = withinVolume(memoryBudget(), journal === undefined ? dataDir : undefined);
   limitSlabs(budget.slabBytes);
   const ofMonitor = isMonitored ? monitorDefaults(shape.parameters, budget) : {};
   const ofDisk = retentionDefaults(shape.parameters, budget, memoryBytesMax);
@@ -154,7 +154,7 @@ const withinBudget = (
   };
 };
 
-/** The system with its stored builds, and the configuration with this process's defaults. */
+/** The system with what its data says about its code, and the configuration with this process's defaults. */
 const requestFor = <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape,
@@ -185,6 +185,7 @@ const openSocket = <T extends HostTypes>(
 ): Promise<E.Either<string, Transport<T['message']>>> => {
   const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
   const spareBytes = spareMeter();
+  const budget = withinVolume(memoryBudget(), options.dataDir);
   const clients = {
     bytesMax: memoryBudget().transferBytes,
     // Log, codecs and judge make about eight copies of a request.
@@ -195,7 +196,7 @@ const openSocket = <T extends HostTypes>(
     reassembly: { clients },
     pacing: {
       clients,
-      queuedBytesMax: peerQueueBytes(shape.parameters, memoryBudget(), pacingDefaults.queuedBytesMax),
+      queuedBytesMax: peerQueueBytes(shape.parameters, budget, pacingDefaults.queuedBytesMax),
     },
     bind: options.me,
     names: { ...options.names, known, members },
@@ -218,36 +219,56 @@ const openSocket = <T extends HostTypes>(
   });
 };
 
-const outdatedPollMs = 200;
-
-/** Cuts the node off from its peers of releases before 0.8.0. `members` may include the node itself. */
-const outdatedPeersOn = <M>(
+/** `members` may include the node itself. */
+const fenceOn = <M>(
   transport: Transport<M>,
   { nodes }: ClusterConfig,
   members: () => readonly EndPoint[],
   { me, onOldRelease }: ServeOptions,
-): OutdatedPeers =>
-  new OutdatedPeers({
+): ReleaseFence =>
+  new ReleaseFence({
     peers: () =>
       [...new Set([...nodes.map(({ address }) => address), ...members()])].filter((address) => address !== me),
     send: (target, message) => transport.sendAside(target, message),
-    release: releaseQuestion,
-    repeat: (work) => every(realTime, outdatedPollMs, work),
-    onChange: (peer, isOutdated) => {
-      transport.ignore(peer, isOutdated);
-      if (isOutdated) onOldRelease?.(peer);
+    onChange: (peer, release) => {
+      transport.ignore(peer, release !== undefined);
+      if (release !== undefined) onOldRelease?.(peer, release);
     },
   });
+
+/** The receivers of control messages that every node has. `servers` must be closed with the node. */
+const controlOn = <T extends HostTypes>(
+  transport: Transport<T['message']>,
+  access: NodeAccess<T>,
+  { definition, config, options }: Omit<Request<T>, 'terms'>,
+  snapshots: SnapshotParts<T['state']> | undefined,
+  node: () => Node<T> | undefined,
+): Pick<RealNode<T>, 'addServer'> & {
+  readonly control: ControlTable;
+  readonly servers: Pick<ControlServer, 'close'>[];
+  readonly fence: ReleaseFence;
+} => {
+  const control = new ControlTable();
+  const servers: Pick<ControlServer, 'close'>[] = [];
+  const addServer: RealNode<T>['addServer'] = (name, server) => void servers.push(control.set(name, server));
+  control.set('reports', new ReportServer(transport, access.readers, options.report));
+  const copied = copiedNode(definition, snapshots, node, options.me);
+  addServer('copies', new CopyServer(transport, access.readers, options.dataDir, copied));
+  addServer('access', access);
+  const fence = fenceOn(transport, config, () => node()?.versionMembers ?? [], options);
+  control.set('fence', fence);
+  transport.onAside((source, bytes) => control.receive(source, bytes));
+  return { control, servers, addServer, fence };
+};
 
 const environmentOn = <T extends HostTypes>(
   transport: Transport<T['message']>,
   control: ControlTable,
   { definition, config, options: { me, journal: directory, times, memoryBytesMax } }: Request<T>,
-  codeCheck: CodeGuard<T> | undefined,
+  volume: Volume | undefined,
 ): Environment<T> => ({
   transport,
   control,
-  codeCheck,
   wireVersion,
   machine: realMachine,
   timers: realTime,
@@ -257,6 +278,9 @@ const environmentOn = <T extends HostTypes>(
   memoryLimit: {
     bytes: memoryBytesMax ?? defaultStoreBytes(config.application),
     isDefault: memoryBytesMax === undefined,
+    get volumeBytes() {
+      return volume?.limitBytes;
+    },
     // Until then, each receiver gets its own snapshot, and a node may still roll back to a build that needs more heap.
     before: { version: packedChargesVersion, bytes: memoryBytesMax ?? memoryBudget().storeBytes },
   },
@@ -274,57 +298,60 @@ const environmentOn = <T extends HostTypes>(
   },
 });
 
-/** `undefined` for a system that runs no user's code. */
-const guardFor = async <T extends HostTypes>(
-  request: Request<T> & Pick<RealNode<T>, 'constants'>,
-  judge: NodeJudge<T>,
-  transport: Transport<T['message']>,
-  onLateObjection: (why: Problem) => void,
-): Promise<CodeGuard<T> | undefined> => {
-  const { userCode } = request.definition;
-  if (userCode === undefined || (userCode.machineOf && !userCode.machineOf(judge.constants))) return undefined;
-  const { CodeGuard } = await import('../builds/guard/code-guard.js');
-  const { constants } = judge;
-  return new CodeGuard({ ...request, constants, transport, userState: () => judge.userState, onLateObjection });
+const runsUserCode = <T extends HostTypes>({ userCode }: SystemDefinition<T>, constants: T['constants']): boolean =>
+  userCode !== undefined && (userCode.machineOf === undefined || userCode.machineOf(constants) !== undefined);
+
+/** A peer may have named a first version that the configured code has retired. */
+const settledTerms = <T extends HostTypes>({ definition, terms }: Request<T>, constants: T['constants']): Term[] => {
+  const agreed = definition.agreed(constants);
+  return terms.map((term) => ({ ...term, value: agreed[term.name] ?? term.value }));
 };
 
-/** For a system that runs a user's code. */
-const limiterFor = async <T extends HostTypes>(
-  { definition, config, options }: Request<T>,
-  constants: T['constants'],
-  closeWithNode: (limiter: ProcessLimiter) => void,
-): Promise<ProcessLimiter> => {
-  const { ProcessLimiter } = await import('../limiter/process-limiter.js');
-  const { serviceCodeOf } = await import('../builds/service-code.js');
-  const { dataDir: directory, onCallAborted, onCrashFound } = options;
-  const limiter = new ProcessLimiter({
-    cpuMsMax: config.requestCpuMsMax ?? runtimeParameterTable.requestCpuMsMax[0],
-    directory,
-    isRestart: directory !== undefined && hasIdentity(systemDisk, directory),
-    onCallAborted,
-    onCrashFound,
-  });
-  const code = serviceCodeOf(definition.userCode?.machineOf?.(constants));
-  if (code !== undefined) code.deployment.limiter = limiter;
-  closeWithNode(limiter);
-  return limiter;
+const mayReplaceState = <T extends HostTypes>({ definition, config, options }: Request<T>): boolean =>
+  letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true });
+
+/** Waits if the node's state differed. Call it before the code guard asks the peers, which may not run yet. */
+const withRepair = async <T extends HostTypes>(
+  request: Request<T>,
+  parts: Parameters<typeof awaitSelfRepair>[2],
+): Promise<Request<T>> => {
+  const { config, options } = request;
+  const repair =
+    options.repair === true || (mayReplaceState(request) && (await awaitSelfRepair(config, options, parts)));
+  return { ...request, options: { ...options, repair } };
 };
+
+const volumeOf = <T extends HostTypes>(
+  { dataDir: directory, times, check }: ServeOptions,
+  node: () => Node<T> | undefined,
+): Volume | undefined =>
+  directory === undefined
+    ? undefined
+    : new Volume({
+        disk: times ? timedDisk(times) : systemDisk,
+        directory,
+        storeBytes: () => node()?.health?.memory?.usedBytes ?? 0,
+        writesCheckpoints: check !== 'off',
+        isRunning: () => (node()?.steps ?? 0) > 0,
+      });
 
 const storageIn = <T extends HostTypes>(
   disk: Disk,
-  directory: string,
-  { definition, config, options, terms }: Request<T>,
+  volume: Volume,
+  request: Request<T>,
   judge: NodeJudge<T>,
-  guard: CodeGuard<T> | undefined,
+  code: CodeChecks<T> | undefined,
   { reject }: Outcome,
 ): NodeStorage<T> => {
+  const { directory } = volume;
+  const { definition, config, options, terms } = request;
   const { me, onStateNotWritten } = options;
   const identity = journalIdentity(config, me);
-  const userState = guard && judge.userState !== undefined ? () => judge.userState : undefined;
+  const userState = judge.userState === undefined ? undefined : code?.digestedState;
   const isSystem = (value: unknown): boolean => 'parts' in Object(value) && Object(value).name === config.system;
   const isUsersModule = findExport(isSystem) !== undefined;
   const replayOf = async (header: JournalHeader) =>
-    replayFor(definition, directory, (await guard?.replayHeader(header)) ?? header);
+    replayFor(definition, directory, (await code?.replayHeader(header)) ?? header);
   return {
     parts: {
       definition,
@@ -345,9 +372,10 @@ const storageIn = <T extends HostTypes>(
       waits: true,
       onStateNotWritten,
       quotaOf: (state) => diskQuotaOf(definition.health?.state?.(state), options.memoryBytesMax),
+      roomBytes: () => volume.roomBytes,
       onStateChanged: options.acceptChangedCode === true ? (message) => options.onCodeChanged?.(message) : undefined,
     },
-    mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
+    mayRejoin: mayReplaceState(request),
     repairs: options.repair,
     acceptsCopy: options.acceptCopy,
     overridesRefusal: (options.monitor ?? 'stop') !== 'stop',
@@ -450,7 +478,7 @@ const lockProblem = (
   if (outcome === 'taken') return undefined;
   if (outcome === 'held')
     return `its data directory ${dataDir} is in use by another process. Stop that process, or choose another directory`;
-  const why = `its data directory ${dataDir} cannot be locked, so a second process could corrupt it. Locking needs a file system with flock, and the package koffi or the program flock`;
+  const why = `its data directory ${dataDir} cannot be locked, so a second process could corrupt it. Locking needs a file system with flock, and the package koffi`;
   if (acceptUnlocked !== true) return `${why}. If no other process can use the directory, pass --accept-unlocked`;
   onUnlocked?.(why);
   return undefined;
@@ -494,31 +522,22 @@ export const startRealNode = async <T extends HostTypes>(
   isRelaunch: boolean,
   snapshots: SnapshotParts<T['state']> | undefined,
 ): Promise<E.Either<string, RealNode<T>>> => {
-  const { dataDir, times, holdVersion, versionMin } = options;
+  const { dataDir, holdVersion, versionMin } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
   const given = requestFor(definition, shape, withKeys, options);
   let node: Node<T> | undefined;
-  let guard: CodeGuard<T> | undefined;
   let watch: DirectoryWatch | undefined;
+  let volume: Volume | undefined;
   const opened = await openSocket(given, shape, access, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
   transport.inbox.crowdedBytes = memoryBudget().queueBytes;
   access.attach(transport);
-  const control = new ControlTable();
-  const servers: Pick<ControlServer, 'close'>[] = [];
-  const addServer: RealNode<T>['addServer'] = (name, server) => void servers.push(control.set(name, server));
-  control.set('reports', new ReportServer(transport, access.readers, options.report));
-  const copied = copiedNode(definition, snapshots, () => node, options.me);
-  addServer('copies', new CopyServer(transport, access.readers, dataDir, copied));
-  addServer('access', access);
-  const outdated = outdatedPeersOn(transport, withKeys, () => node?.versionMembers ?? [], options);
-  addServer('outdated', outdated);
-  transport.onAside((source, bytes) => control.receive(source, bytes));
+  const { control, servers, addServer, fence } = controlOn(transport, access, given, snapshots, () => node);
   const lock = new DirectoryLock();
   const close = async (): Promise<void> => {
     node?.close();
-    for (const server of servers) server.close();
+    for (const server of [...servers, volume]) server?.close();
     watch?.stop();
     await transport.close();
     lock.release();
@@ -528,36 +547,42 @@ export const startRealNode = async <T extends HostTypes>(
     const objection = await objectionTo(definition, shape, withKeys, options, isRelaunch);
     const entry = entryOf(definition, withKeys, options, objection);
     if (E.isLeft(entry)) return entry;
-    const { hasLostState, mayRejoin } = entry.right;
-    const prepared = await prepare(given, shape, access, hasLostState);
+    const prepared = await prepare(given, shape, access, entry.right.hasLostState);
     if (E.isLeft(prepared)) return prepared;
     const { constants, ...request } = prepared.right;
-    const cluster = request.config;
     const judge = await judgeFor(request, constants);
     const unlocked = lockProblem(lock, options);
     if (unlocked !== undefined) return E.left(unlocked);
-    guard = await guardFor(prepared.right, judge, transport, (why) => node?.refuseStart(why));
-    if (guard !== undefined) addServer('codeGuard', guard);
-    const checked = await guard?.prepare(mayRejoin);
-    if (checked !== undefined && E.isLeft(checked)) return checked;
-    const limiter = guard && (await limiterFor(request, constants, (made) => servers.push(made)));
-    const terms = guard?.settledTerms(request.terms) ?? request.terms;
+    volume = volumeOf(options, () => node);
+    const repaired = await withRepair(request, { transport, control });
+    const checked = runsUserCode(definition, judge.constants)
+      ? await (await import('./code-checks.js')).codeChecksFor({
+          ...request,
+          judge,
+          transport,
+          mayRejoin: entry.right.mayRejoin,
+          listen: (receiver) => control.set('codeGuard', receiver),
+          closeWithNode: (part) => servers.push(part),
+          onLateObjection: (why) => node?.refuseStart(why),
+        })
+      : E.right(undefined);
+    if (E.isLeft(checked)) return checked;
+    const code = checked.right;
+    const terms = settledTerms(request, judge.constants);
     if (dataDir !== undefined) access.store(dataDir);
+    const { senderOf } = access;
     return new Promise((resolve, reject) => {
       const started = () => E.right({ node: made, constants, transport, access, addServer, close });
-      const refused = (why: Problem) => E.left(reportedProblem(options, guard?.explain(why) ?? why));
+      const refused = (why: Problem) => E.left(reportedProblem(options, code?.explain(why) ?? why));
       const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : refused(why)), reject };
-      const setup = { definition, cluster, terms, judge, allowsUnderstudy: options.understudy === true };
-      const environment = { ...environmentOn(transport, control, request, guard), limiter };
+      const setup = { definition, cluster: request.config, terms, judge, allowsUnderstudy: !!options.understudy };
+      const environment = { ...environmentOn(transport, control, request, volume), ...code?.environment, senderOf };
       const made: Node<T> = new Node(setup, environment, listenerFor(request, outcome));
       node = made;
       access.watch(made);
-      let storage: NodeStorage<T> | undefined;
-      if (dataDir !== undefined) {
-        watch = new DirectoryWatch(times ? timedDisk(times) : systemDisk, dataDir, (error) => made.diskFailed(error));
-        storage = storageIn(watch.disk, dataDir, { ...request, terms }, judge, guard, outcome);
-      }
-      outdated.start();
+      watch = volume && new DirectoryWatch(volume.disk, volume.directory, (error) => made.diskFailed(error));
+      const storage = volume && watch && storageIn(watch.disk, volume, { ...repaired, terms }, judge, code, outcome);
+      fence.start();
       made.start({ ...entry.right, storage, holdVersion, versionMin });
     });
   };
@@ -567,6 +592,6 @@ export const startRealNode = async <T extends HostTypes>(
     throw error;
   });
   if (E.isLeft(recovered)) await close();
-  else watch?.start();
+  else for (const part of [watch, volume]) part?.start();
   return recovered;
 };

@@ -7,11 +7,12 @@ import type { NodeEvents } from '../../node/node-events.js';
 import type { CheckLevel } from '../../node/node-judge.js';
 import type { MonitorMode } from '../../node/node-monitor.js';
 import type { NodeTimes } from '../../node/node-times.js';
+import type { RepairDelay } from '../../node/repair-wait.js';
 import { type Problem, type ProblemCode, problemText } from '../../platform/problem.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ReportSource } from '../admin/reports/report-server.js';
-import type { GuardOptions } from '../builds/guard/guard-options.js';
+import type { GuardOptions } from '../builds/guard/code-guard.js';
 import type { LimiterEvents } from '../limiter/process-limiter.js';
 
 /** The operator's consent to found a new cluster. */
@@ -25,6 +26,16 @@ export interface FoundingConsent {
 /** A node's settings and event callbacks. */
 export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
   readonly check: CheckLevel;
+  /** Whether the node asks to join a running cluster, for example after losing its data directory. */
+  readonly join?: boolean;
+  /** Whether a durable node resumes, joins or bootstraps, whichever its data directory and its peers call for. */
+  readonly autoJoin?: boolean;
+  /** The directory for the audit journal. Without it, the node writes none. */
+  readonly journal?: string | undefined;
+  /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
+  readonly holdVersion?: number | undefined;
+  /** Lets a service switch to this node's latest version without the members that do not answer, if a majority does. */
+  readonly switchWithMajority?: boolean | undefined;
   /** What the node does if its monitor refuses a step; `stop` by default. Unchecked host code has no monitor. */
   readonly monitor?: MonitorMode | undefined;
   /** Another resolver for host names, and a callback for their events. */
@@ -64,10 +75,12 @@ export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
   readonly onUnlocked?: (message: string) => void;
   /** Called if a sender runs an incompatible build (`TransportOptions.onOtherBuild`). */
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
-  /** Called when the node begins to ignore `peer`, because that runs a release before 0.8.0. */
-  readonly onOldRelease?: (peer: EndPoint) => void;
+  /** Called when the node begins to ignore `peer`, because its `release` is too old. */
+  readonly onOldRelease?: (peer: EndPoint, release: string) => void;
   /** Replaces a state that differed from the other replicas', or whose monitor refused a step, with theirs. */
   readonly repair?: boolean | undefined;
+  /** The state differed from the other replicas', and the node waits before it replaces that with theirs. */
+  readonly onRepairDelayed?: (delay: RepairDelay) => void;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
   /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */

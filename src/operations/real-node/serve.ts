@@ -13,7 +13,6 @@ import type { JudgedSteps } from '../../node/judged-steps.js';
 import type { QuotaStatus } from '../../node/memory-quota.js';
 import type { MonitorStatus } from '../../node/node-monitor.js';
 import type { VersionStatus } from '../../node/node-versions.js';
-import type { ServiceStatus } from '../../node/service-rollout.js';
 import type { SnapshotParts } from '../../node/storage/snapshot-parts.js';
 import type { SyncStatus } from '../../node/storage/sync-status.js';
 import { processCpuMs } from '../../platform/cpu-time.js';
@@ -21,7 +20,9 @@ import type { GatewayChannel } from '../../redis/sentinel/election.js';
 import type { RespStore } from '../../redis/store.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
+import type { ServiceStatus } from '../../refinement/service-control.js';
 import type { HostTypes } from '../../refinement/system-types.js';
+import type { ServiceLink } from '../../services/link.js';
 import { isModulePath } from '../../services/modules/modules.js';
 import type { Watched } from '../../services/watch/watch-server.js';
 import type { Check } from '../../spec/check.js';
@@ -83,6 +84,11 @@ export interface ServedNode {
     timeoutMs: number,
     figures: () => NodeHealth['figures'],
   ) => Promise<E.Either<string, { readonly service: LocalService; readonly steps: JudgedSteps }>>;
+  /** Like `openService`, for the HTTP port. */
+  readonly openLink?: (
+    timeoutMs: number,
+    figures: () => NodeHealth['figures'],
+  ) => Promise<E.Either<string, ServiceLink>>;
 }
 
 /** A node's status, for monitoring. */
@@ -93,6 +99,8 @@ export interface ObservedNode {
   readonly isUnderstudy: boolean;
   /** Why and since when. */
   readonly understudy?: Understudy | undefined;
+  /** Whether a new cluster's protocol version and quota have yet to take effect on this node. */
+  readonly isFounding?: boolean;
   readonly versions?: VersionStatus;
   readonly quota?: QuotaStatus | undefined;
   readonly service?: ServiceStatus | undefined;
@@ -131,6 +139,8 @@ export interface GatewayParts<T extends HostTypes> {
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
   /** Opens the replicated application for the etcd gateway; `Left`: one sentence. */
   readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
+  /** Opens a user's service for the HTTP port; `Left`: one sentence. */
+  readonly link?: (parts: RespStoreParts<T>) => Promise<E.Either<string, ServiceLink>>;
   /** The application that clients can watch, as of the node's last step. */
   readonly watched?: (parts: RespStoreParts<T>) => Watched;
   /** Tests whether a message from the network may enter queues of this size now. */
@@ -160,6 +170,10 @@ const watchesFor = async <T extends HostTypes>(
       send: (target, bytes) => transport.sendAside(target, bytes),
       admits: (client, request) =>
         access.allows(client, (limit) => watched(parts).permits?.(request(), limit) === true),
+      attribute: (client, request) => {
+        const sender = access.senderOf(client);
+        return sender && (watched(parts).attributed?.(request, sender) ?? request);
+      },
     });
     addServer('watches', server);
     node.judgedSteps.onStep(() => server.wake());
@@ -229,7 +243,7 @@ const servedNodeOf = <T extends HostTypes>(
   serveWatches?.(real, gatewayParts(0));
   filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
   if (gateway?.resequencer) transport.inbox.resequence = gateway.resequencer(gatewayParts(0));
-  const openService = gateway?.service;
+  const { service: openService, link: openLink } = gateway ?? {};
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;
   return {
     ...(gateway && {
@@ -241,6 +255,12 @@ const servedNodeOf = <T extends HostTypes>(
         gatewayFigures = figures;
         const service = await openService(gatewayParts(timeoutMs));
         return E.isLeft(service) ? service : E.right({ service: service.right, steps: node.judgedSteps });
+      },
+    }),
+    ...(openLink && {
+      openLink: (timeoutMs, figures) => {
+        gatewayFigures = figures;
+        return openLink(gatewayParts(timeoutMs));
       },
     }),
     stats: () => ({
@@ -258,6 +278,7 @@ const servedNodeOf = <T extends HostTypes>(
       return {
         health,
         quota,
+        isFounding: node.isFounding,
         service: node.service,
         confirmation: node.confirmation,
         monitor: node.monitor,

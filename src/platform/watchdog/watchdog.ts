@@ -6,7 +6,8 @@ import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { runInThisContext } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
-import type { Decision, WatchdogHooks, WatchdogSettings } from './settings.js';
+import { CallBoard, type PostedCall } from './call-board.js';
+import { beatMs, type Decision, type WatchdogHooks, type WatchdogSettings } from './settings.js';
 
 /** The owner of a running call. Its methods run in the middle of that call. */
 export interface Watched {
@@ -42,12 +43,14 @@ export const canWatch = (): boolean =>
   isMainThread && process.features.inspector && !Reflect.has(process, 'permission');
 
 export class Watchdog {
-  readonly #running = new Int32Array(new SharedArrayBuffer(4));
+  readonly #running = new Int32Array(new SharedArrayBuffer(8));
+  readonly #board = new CallBoard();
   readonly #session = new (process.getBuiltinModule('node:inspector').Session)();
   readonly #call: { readonly expression: string };
   readonly #worker: Worker;
   #calls = 0;
   #watched: Watched | undefined;
+  #loopWatcher: Watched | undefined;
   #work: (() => void) | undefined;
 
   /** `onSigtermIgnored` must end the process. It is called if the event loop stays blocked after SIGTERM. */
@@ -55,8 +58,8 @@ export class Watchdog {
     // A declared variable is no property of the global object, whose properties the checks of users' code replace.
     const hooksName = `ironkeelWatchdog${Math.random().toString(36).slice(2)}`;
     const hooks: WatchdogHooks & { work(): void } = {
-      inspect: () => this.#watched?.inspect() ?? 'continue',
-      end: () => endQuietly(() => this.#watched?.end()),
+      inspect: () => (this.#watched ?? this.#loopWatcher)?.inspect() ?? 'continue',
+      end: () => endQuietly(() => (this.#watched ?? this.#loopWatcher)?.end()),
       endAfterSigterm: () => {
         this.#watched?.abandon();
         endQuietly(() => onSigtermIgnored?.());
@@ -67,7 +70,12 @@ export class Watchdog {
     this.#call = { expression: `${hooksName}.work()` };
     this.#session.connect();
     const watchesSigterm = onSigtermIgnored !== undefined;
-    const workerData: WatchdogSettings = { running: this.#running, hooksName, watchesSigterm };
+    const workerData: WatchdogSettings = {
+      running: this.#running,
+      board: this.#board.memory,
+      hooksName,
+      watchesSigterm,
+    };
     const execArgv = watchesSigterm ? ['--expose-internals', '--no-warnings'] : [];
     this.#worker = new Worker(new URL('./worker.js', import.meta.url), { workerData, execArgv, env: {} });
     this.#worker.on('message', () => this.#worker.postMessage('yes'));
@@ -76,10 +84,30 @@ export class Watchdog {
   }
 
   /** Announces the start of a call, or with `undefined` its end. */
-  watch(watched: Watched | undefined): void {
+  watch(watched: Watched | undefined, posted?: PostedCall): void {
+    this.#board.post(posted);
     this.#watched = watched;
     this.#calls = (this.#calls % 2 ** 30) + 1;
     this.#running[0] = watched === undefined ? 0 : this.#calls;
+  }
+
+  /**
+   * Has `watcher` inspect whatever blocks the event loop between calls. `onBeat` is called while that loop runs.
+   * Returns the function that stops this.
+   */
+  watchLoop(watcher: Watched, onBeat: () => void): () => void {
+    this.#loopWatcher = watcher;
+    const beat = (): void => {
+      this.#running[1] = ((this.#running[1] as number) % 2 ** 30) + 1;
+      onBeat();
+    };
+    beat();
+    const timer = setInterval(beat, beatMs).unref();
+    return () => {
+      clearInterval(timer);
+      this.#running[1] = 0;
+      if (this.#loopWatcher === watcher) this.#loopWatcher = undefined;
+    };
   }
 
   /**

@@ -26,10 +26,14 @@ export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly
     return this.get(key) !== undefined;
   }
 
-  /** The keys whose values differ (`!==`) or that only one of the maps has, in any order. */
-  diff(other: MapValue<K, V>): readonly K[] {
+  /**
+   * The keys whose values differ (`!==`) or that only one of the maps has, in any order. With `isExact`, values are
+   * compared by `Object.is`, so 0 differs from -0.
+   */
+  diff(other: MapValue<K, V>, isExact = false): readonly K[] {
     const keys: K[] = [];
-    for (const [key, value] of this) if (other.get(key) !== value) keys.push(key);
+    for (const [key, value] of this)
+      if (isExact ? !Object.is(other.get(key), value) : other.get(key) !== value) keys.push(key);
     for (const key of other.keys()) if (!this.has(key)) keys.push(key);
     return keys;
   }

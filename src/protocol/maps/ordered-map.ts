@@ -116,10 +116,10 @@ export class OrderedMap<V> extends MapValue<string, V> {
   }
 
   /** Like `MapValue.diff`, but skips the subtrees that both maps share. */
-  override diff(other: MapValue<string, V>): readonly string[] {
-    if (!(other instanceof OrderedMap) || other.storedForm !== this.storedForm) return super.diff(other);
+  override diff(other: MapValue<string, V>, isExact = false): readonly string[] {
+    if (!(other instanceof OrderedMap) || other.storedForm !== this.storedForm) return super.diff(other, isExact);
     const keys: string[] = [];
-    diffTrees(this.root, other.root as Node<V>, keys);
+    diffTrees(this.root, other.root as Node<V>, keys, isExact);
     return keys;
   }
 
@@ -151,6 +151,20 @@ export class OrderedMap<V> extends MapValue<string, V> {
     for (const { leaf, at } of leavesFrom(this.root, from)) {
       for (let i = at; i < leaf.keys.length; i++) yield leaf.keys[i] as string;
     }
+    return undefined;
+  }
+
+  /** The entries with keys below `before`, or else all, descending. Each costs a few descents of the tree. */
+  *entriesBefore(before?: string): Generator<readonly [string, V], undefined> {
+    for (const key of this.keysBefore(before)) yield [key, this.get(key) as V];
+    return undefined;
+  }
+
+  /** The keys below `before`, or else all, descending. */
+  *keysBefore(before?: string): Generator<string, undefined> {
+    const { root } = this;
+    const count = before === undefined ? sizeOf(root) : rankOf(root, before);
+    for (let rank = count - 1; rank >= 0; rank--) yield keyAtRank(root, rank) as string;
     return undefined;
   }
 

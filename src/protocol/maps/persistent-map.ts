@@ -217,10 +217,10 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /** Like `MapValue.diff`, but skips the subtrees that both maps share. */
-  override diff(other: MapValue<K, V>): readonly K[] {
-    if (!(hasTrie(this) && hasTrie(other))) return super.diff(other);
+  override diff(other: MapValue<K, V>, isExact = false): readonly K[] {
+    if (!(hasTrie(this) && hasTrie(other))) return super.diff(other, isExact);
     const keys: K[] = [];
-    diffTries(this.root, other.root, 0, keys);
+    diffTries(this.root, other.root, 0, keys, isExact);
     return keys;
   }
 

@@ -73,6 +73,31 @@ export class Probe {
   }
 }
 
+/** Bounds the memory of a call that polls a clock. Its later readings are not repeated. */
+const tapedMax = 10_000;
+
+/** Gives one run the real readings, and each later run the same ones. Bytes that a generator fills are not repeated. */
+class Tape extends Probe {
+  readonly #readings: (readonly [source: string, value: unknown])[] = [];
+  #next = 0;
+
+  constructor() {
+    super(0);
+  }
+
+  rewind(): void {
+    this.#next = 0;
+  }
+
+  read<A>({ name }: Source, real: () => A): A {
+    const known = this.#readings[this.#next++];
+    if (known?.[0] === name && typeof known[1] !== 'object') return known[1] as A;
+    const value = real();
+    if (known === undefined && this.#readings.length < tapedMax) this.#readings.push([name, value]);
+    return value;
+  }
+}
+
 type Reader = (...args: unknown[]) => unknown;
 type Fake = (probe: Probe, args: readonly unknown[]) => unknown;
 
@@ -93,6 +118,7 @@ const watched = <F>(real: F, source: Source, fake?: Fake): F =>
     apply: (target, self, args) => {
       const probe = probeFor(source);
       if (probe === undefined) return Reflect.apply(target, self, args);
+      if (probe instanceof Tape) return probe.read(source, () => Reflect.apply(target, self, args));
       return fake === undefined ? probe.secret(Reflect.apply(target, self, args), args) : fake(probe, args);
     },
   }) as F;
@@ -119,6 +145,7 @@ const watchedGlobals = ([date, random, now]: Globals): Globals => {
     get: (_, key) => (key === 'now' ? dateNow : Reflect.get(date, key)),
     construct: (_, args, target) => {
       const probe = args.length === 0 ? probeFor(clock('new Date()')) : undefined;
+      if (probe instanceof Tape) return Reflect.construct(date, [probe.read(clock('new Date()'), date.now)], target);
       return Reflect.construct(date, probe === undefined ? args : [probe.nowMs()], target);
     },
   });
@@ -193,6 +220,17 @@ export const underProbe = <A extends readonly unknown[], R>(probe: Probe, run: (
   }
 };
 
+/** Runs the node's own code in the middle of a user's call, with the real clocks. The call's probe notices nothing. */
+export const outsideProbe = (work: () => void): void => {
+  const outer = active;
+  active = undefined;
+  try {
+    work();
+  } finally {
+    active = outer;
+  }
+};
+
 /** Runs `trial` before a step's real call. That call must still get the extreme readings, which come first. */
 export const withoutUsingReadings = <R>(trial: () => R): R => {
   const rewind = active?.mark();
@@ -201,6 +239,17 @@ export const withoutUsingReadings = <R>(trial: () => R): R => {
   } finally {
     rewind?.();
   }
+};
+
+/** Returns a function under which every run gets the same readings as the first. Outside a probe, those are real. */
+export const sameReadings = (): (<R>(run: () => R) => R) => {
+  const rewind = active?.mark();
+  const tape = new Tape();
+  return (run) => {
+    tape.rewind();
+    rewind?.();
+    return rewind === undefined ? underProbe(tape, run, []) : run();
+  };
 };
 
 /** Returns the function that restores the present probe, clocks and random source after a step was terminated. */

@@ -5,10 +5,10 @@
 import { MapValue } from '../maps/map-value.js';
 
 /** Libraries such as uuid and nanoid fill a buffer of this many bytes or more, and hand them out over later calls. */
-const poolBytesMin = 128;
+export const poolBytesMin = 128;
 
 /** The bytes that a call drew. `randomFillSync` takes an offset and a size, in elements. */
-const bytesIn = (drawn: unknown, [, offset = 0, size]: readonly unknown[]): Uint8Array | undefined => {
+export const bytesIn = (drawn: unknown, [, offset = 0, size]: readonly unknown[]): Uint8Array | undefined => {
   const view = drawn instanceof ArrayBuffer ? new Uint8Array(drawn) : drawn;
   if (!ArrayBuffer.isView(view)) return undefined;
   const unit = (view as Partial<Uint8Array>).BYTES_PER_ELEMENT ?? 1;

@@ -140,6 +140,8 @@ export class Views {
   hasWrite = false;
   /** Whether a write threw, which the code may have caught. */
   hasThrownWrite = false;
+  /** Whether the code has assigned a property of a closed map, as `map[key] = value` does. No copy would store that. */
+  hasMapWrite = false;
   readonly #views = new Map<object, object>();
   readonly #reads = new Map<object, MapReads>();
   readonly #originals = new Map<unknown, object>();
@@ -227,6 +229,12 @@ export class Views {
     const incoming = (arg: unknown): unknown =>
       typeof arg === 'function' ? (...values: unknown[]) => (arg as Callable)(...values.map(outgoing)) : arg;
     return new Proxy(container, {
+      set: (_, key, value, receiver) => {
+        const isSet = Reflect.set(container, key, value, receiver);
+        // Lodash finds a value's type by hiding its `Symbol.toStringTag` for a moment, if it can.
+        this.hasMapWrite ||= !isSet && key !== Symbol.toStringTag;
+        return isSet;
+      },
       get: (_, key) => {
         const member: unknown = Reflect.get(container, key);
         if (typeof member !== 'function' || key === 'constructor') return member;

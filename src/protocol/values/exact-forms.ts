@@ -7,12 +7,10 @@ import { MapValue } from '../maps/map-value.js';
 import { isPlainObject } from './kind.js';
 
 const registered = new WeakSet<object>();
-let hasRegistered = false;
 
 /** Registers `value`, which has no prototype or has holes, and returns it. */
 export const keepingForm = <T extends object>(value: T): T => {
   registered.add(value);
-  hasRegistered = true;
   return value;
 };
 
@@ -29,9 +27,17 @@ export const isStoredSparse = (items: readonly unknown[]): boolean => registered
 /** Stands for a hole in a list of items that is being written or read. */
 export const hole = Symbol('hole');
 
+/** Whether `items` has a hole, be it registered or not. */
+export const hasHoles = (items: readonly unknown[]): boolean =>
+  items.includes(undefined) && items.findIndex((_, i) => !(i in items)) >= 0;
+
+/** A copy of `items` with `hole` for each hole. */
+export const itemsWithHoles = (items: readonly unknown[]): readonly unknown[] =>
+  Array.from(items, (item, i) => (i in items ? item : hole));
+
 /** The items to write for an array, with `hole` for each hole that is stored. */
 export const itemsToStore = (items: readonly unknown[]): readonly unknown[] =>
-  isStoredSparse(items) ? Array.from(items, (item, i) => (i in items ? item : hole)) : items;
+  isStoredSparse(items) ? itemsWithHoles(items) : items;
 
 /** Turns each `hole` in the new array `items` into a real one, and returns the array. */
 export const withHoles = (items: unknown[]): unknown[] => {
@@ -50,7 +56,3 @@ export function* exactFormsIn(value: unknown, seen = new Set<unknown>()): Genera
     for (const part of parts) if (typeof part === 'object') yield* exactFormsIn(part, seen);
   }
 }
-
-/** Whether a file that stores `value` has one of these forms. */
-export const storesExactForms = (value: unknown): boolean =>
-  hasRegistered && exactFormsIn(value).some((part) => registered.has(part));

@@ -32,7 +32,7 @@ const areEqualItems = (a: readonly unknown[], b: readonly unknown[]): boolean =>
 };
 
 /** The order of fields and the sign of zero count, and identity does not. */
-const isEqual = (a: unknown, b: unknown): boolean => {
+export const isEqual = (a: unknown, b: unknown): boolean => {
   if (Object.is(a, b)) return true;
   if (Array.isArray(a)) return Array.isArray(b) && areEqualItems(a, b);
   if (a instanceof Uint8Array) return b instanceof Uint8Array && equalBytes(a, b);

@@ -25,6 +25,10 @@ export const toPlain = (value: unknown): unknown => {
 export const toSortedPlain = (value: unknown): unknown =>
   typeof value === 'string' ? value : plainOf(value, toSortedPlain, sortedObject);
 
+/** The JSON of `toSortedPlain` for users, who write a bigint as a string of digits. Reading it back needs its type. */
+export const decimalJsonOf = (value: unknown): string =>
+  JSON.stringify(toSortedPlain(value), (_, plain) => plain?.['#bigint'] ?? plain);
+
 type Convert = (value: unknown) => unknown;
 
 const plainObject = (object: PlainObject, convert: Convert): unknown => {

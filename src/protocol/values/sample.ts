@@ -51,38 +51,23 @@ const chosenIn = (container: object, length: number, turn: number): Chosen => {
 const isContainer = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
 
-/** The number of turns in which `chosenIn` selects every entry of a container. */
-const windowsIn = (container: object, size: number, length: number): number => {
-  if (container instanceof OrderedMap || !(container instanceof MapValue)) return Math.max(1, Math.ceil(size / length));
-  let parts = 1;
-  while (size / parts > length) parts *= 32;
-  return parts;
-};
-
-/** Appends the sample of `value` to `into`. Returns the number of turns that cover the sampled paths. */
-const collect = (into: unknown[], value: unknown, budget: number, turn: number): number => {
+/** Appends the sample of `value` to `into`. */
+const collect = (into: unknown[], value: unknown, budget: number, turn: number): void => {
   if (isContainer(value)) {
     const length = Math.max(Math.min(budget, valuesPerEntry), Math.floor(budget / valuesPerEntry));
     const [size, entries, innerTurn] = chosenIn(value, length, turn);
     const share = Math.floor(budget / Math.max(1, entries.filter(([, item]) => isContainer(item)).length));
     into.push(size);
-    let turns = 1;
     for (const [key, item] of entries) {
-      const ofKey = collect(into, key, valuesPerEntry, innerTurn);
-      const ofItem = collect(into, item, isContainer(item) ? Math.max(1, share) : valuesPerEntry, innerTurn);
-      turns = Math.max(turns, ofKey, ofItem);
+      collect(into, key, valuesPerEntry, innerTurn);
+      collect(into, item, isContainer(item) ? Math.max(1, share) : valuesPerEntry, innerTurn);
     }
-    return turns * windowsIn(value, size, length);
-  }
-  if (typeof value === 'string' || value instanceof Uint8Array) {
+  } else if (typeof value === 'string' || value instanceof Uint8Array) {
     const length = valuesPerEntry * charactersPerValue;
     const [from] = windowOf(value.length, length, turn);
     if (value.length <= length) into.push(value);
     else into.push(value.length, value.slice(from, from + length));
-    return Math.max(1, Math.ceil(value.length / length));
-  }
-  into.push(value);
-  return 1;
+  } else into.push(value);
 };
 
 /**
@@ -94,9 +79,3 @@ export const sampleOf = (value: unknown, turn: number): readonly unknown[] => {
   collect(sample, value, valuesPerTurn, turn);
   return sample;
 };
-
-/**
- * How many successive turns cover `value`. The result is 1 only if one sample holds all of it. Any other result is an
- * estimate from the entries that `turn` selects.
- */
-export const turnsToCover = (value: unknown, turn: number): number => collect([], value, valuesPerTurn, turn);

@@ -17,7 +17,7 @@ import { matchAbridged } from './abridged-sends.js';
 import type { HostRefinement, StepContext, StepInvariant } from './host-refinement.js';
 import { reductionObligation } from './obligation.js';
 import { underOtherClock } from './other-clock.js';
-import { type OnSame, sendsDiffer } from './sends.js';
+import { indexOfSent, type OnSame, sendsDiffer } from './sends.js';
 import type { Transition } from './transition.js';
 
 /** A host step that the judge accepted, as the protocol steps that it refines, in order. The list may be empty. */
@@ -224,7 +224,7 @@ class MacroStep<T extends HostTypes> {
         action: showValue(action),
       });
     }
-    const i = this.#sentToSelf.findIndex((sent) => sendsDiffer([sent], [packet], this.#onSame) === undefined);
+    const i = indexOfSent(this.#sentToSelf, packet, this.#onSame);
     if (i < 0)
       return violated('SELF_NOT_SENT', 'a packet that a node delivers to itself was sent by an earlier step', {
         ...this.#layerOf(packet, 'sender'),

@@ -13,6 +13,7 @@ import { E } from '../../spec/prelude.js';
 import { type ClusterNode, clusterIn, type SystemDefinition, writtenNode } from '../definition.js';
 import { fieldError } from '../field-error.js';
 import { linkFor, Monitor, monitorRefused } from '../monitor/monitor.js';
+import { type ModuleAction, type MonitoredStep, recording } from '../monitor/recording.js';
 import type { HostTypes } from '../system-types.js';
 import { fromPlain, toPlain } from '../values/index.js';
 import { writtenNodeType } from '../written-node.js';
@@ -123,7 +124,12 @@ export interface Replayed {
 }
 
 /** Receives the protocol steps of each replayed step, and the protocol's states around them, without constants. */
-export type OnReplayedStep = (taken: readonly unknown[], before: unknown, after: unknown) => void;
+export type OnReplayedStep = (
+  taken: readonly unknown[],
+  before: unknown,
+  after: unknown,
+  monitored?: MonitoredStep,
+) => void;
 
 /**
  * Replays a trace against the protocol. A trace has no host state, so after a STATE_MISMATCH all its steps pass.
@@ -147,17 +153,21 @@ export const replayNodeTrace = async <T extends HostTypes>(
   try {
     let state = refinement.trace.restore(refinement.protocol.init(configured.right, me), base.right);
     const link = trace.violation.code === monitorRefused ? linkFor(ownLink, refinement.protocol) : undefined;
-    const monitor = link && new Monitor(link, configured.right, me, state, undefined);
+    const actions: ModuleAction[] = [];
+    const watched = link && onStep ? recording(link, (action) => actions.push(action)) : link;
+    const monitor = watched && new Monitor(watched, configured.right, me, state, undefined);
     for (const [passed, plain] of trace.steps.entries()) {
       const step = fromPlain(plain);
       if (E.isLeft(step)) return E.left(`step ${passed + 1} of the trace cannot be read: ${step.left}`);
       const taken: Transition<T>[] = [];
       const record = step.right as StepRecord<T['action']>;
+      const before = onStep && monitor?.save();
       const refined = refineStep(refinement, me, state, record, undefined, taken);
       const verdict = E.isLeft(refined) ? refined : (monitor?.check(record.events, taken, refinement) ?? refined);
       const after = taken.at(-1)?.after ?? state;
       const steps = taken.map((transition) => transition.step);
-      onStep?.(steps, refinement.trace.strip(state), refinement.trace.strip(after));
+      const monitored = before && monitor && { actions: actions.splice(0), before, after: monitor.save() };
+      onStep?.(steps, refinement.trace.strip(state), refinement.trace.strip(after), monitored);
       if (E.isLeft(verdict)) return E.right({ passed, steps: trace.steps.length, violation: verdict.left });
       state = after;
     }

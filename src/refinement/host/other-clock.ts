@@ -52,3 +52,14 @@ export const underOtherClock = <A>(run: () => A): A => {
     use(realDate, realRandom, realNow);
   }
 };
+
+/** For the node's own code when it interrupts a step, which may be under the fake clock at that moment. */
+export const outsideOtherClock = (work: () => void): void => {
+  const interrupted = [Date, Math.random, performanceMethods.now] as const;
+  use(realDate, realRandom, realNow);
+  try {
+    work();
+  } finally {
+    use(...interrupted);
+  }
+};

@@ -12,6 +12,19 @@ export interface SendsDifference {
 /** Called with each packet of the protocol and the host's matching packet. */
 export type OnSame<M> = (protocol: Packet<M>, host: Packet<M>) => void;
 
+/**
+ * The index of the protocol's first packet that equals the host's, or -1. A mismatch is normal in this search, so it
+ * builds no evidence, which would cost far more than the comparison.
+ */
+export const indexOfSent = <M>(protocol: readonly Packet<M>[], host: Packet<M>, onSame?: OnSame<M>): number => {
+  const index = protocol.findIndex(
+    ({ source, target, message }) =>
+      source === host.source && target === host.target && equalValues(message, host.message),
+  );
+  if (index >= 0) onSame?.(protocol[index] as Packet<M>, host);
+  return index;
+};
+
 const noMore = (): object => ({});
 
 /**

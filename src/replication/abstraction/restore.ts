@@ -34,7 +34,7 @@ const inboundOf = ({ supplier, opn, at, sessions, app, fresh, tries, offset }: I
 };
 
 const restoreExecutor = ({ executor }: ServiceRoles, { executor: e }: ServiceReplica): void => {
-  executor.install({ opn: e.opsComplete, app: e.machine.app, sessions: recordOf(e.machine), isOwn: true });
+  executor.install({ opn: e.opsComplete, app: e.machine.app, sessions: recordOf(e.machine) });
   executor.decided = e.decided ?? undefined;
   fill(executor.log, e.log);
   executor.logStart = e.logStart;

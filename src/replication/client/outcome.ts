@@ -1,5 +1,7 @@
 /** The outcomes and errors of a client's requests (README.md, "What clients add"). */
 import type { BadArgument, SessionFailure } from '../../client/failure.js';
+import { E } from '../../spec/prelude.js';
+import { replyIn } from '../shared/failed-reply.js';
 import { partHeaderBytes, wireMax } from '../shared/messages.js';
 
 /** Why a request has no reply. `known` says whether it was executed, and `message` explains the error to a user. */
@@ -9,6 +11,7 @@ export type ClientError =
   | { readonly tag: 'TooLarge'; readonly message: string; readonly known: 'not executed' }
   | { readonly tag: 'ReplyTooLarge'; readonly message: string; readonly known: 'not executed' }
   | { readonly tag: 'SeqnoReused'; readonly message: string; readonly known: 'not executed' }
+  | { readonly tag: 'Failed'; readonly message: string; readonly known: 'not executed' }
   | { readonly tag: 'NoRoom'; readonly message: string; readonly known: 'not executed' }
   | { readonly tag: 'ReplyGone'; readonly message: string; readonly known: 'executed' };
 
@@ -18,6 +21,13 @@ export type Outcome =
 
 /** An outcome without a reply. */
 export const failed = (error: ClientError): Outcome => ({ tag: 'failed', error });
+
+/** The outcome of an operation to which the application has replied with `value`. */
+export const replied = (value: Uint8Array): Outcome => {
+  const reply = replyIn(value);
+  if (E.isRight(reply)) return { tag: 'reply', value: reply.right };
+  return failed({ tag: 'Failed', known: 'not executed', message: reply.left });
+};
 
 /** The error for a request that exceeds the cluster's `requestBytesMax`. */
 export const tooLarge = (bytes: number): ClientError => ({

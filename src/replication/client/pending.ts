@@ -7,7 +7,7 @@ import type { WaitingQueue } from '../../client/waiting-queue.js';
 import { requestBudgetBytes } from '../../key-value/budget.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
-import type { Outcome } from './outcome.js';
+import { type Outcome, replied } from './outcome.js';
 
 /**
  * An encoded operation. Wrap a read-only operation in `reads`, so that it can bypass the log. One that may spend
@@ -127,7 +127,7 @@ export const repliesTo = ({ operations, open }: Pending, value: Uint8Array): rea
   for (let i = 0; i < operations.length; i++) {
     const operation = operations[i] as Operation;
     if (open !== operations && !open.includes(operation)) continue;
-    ended.push([operation.id, { tag: 'reply', value: replies[i] as Uint8Array }]);
+    ended.push([operation.id, replied(replies[i] as Uint8Array)]);
   }
   return ended;
 };

@@ -3,8 +3,11 @@ import { TurnoverMap } from '../../host/turnover-map.js';
 import type { ServiceParameters } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';
 
-/** Bytes of a request's value. */
-export const bytesOfRequest = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
+/** Bytes of a request's value, or of a command's payload. */
+export const bytesOfRequest = (request: Request): number => {
+  if (request.tag === 'execute') return request.value.length;
+  return request.tag === 'upgrade' ? (request.bytes?.length ?? 0) : 0;
+};
 
 /** Whether a table of `count` values, totaling `bytes`, has room for another of `length` bytes. */
 export const hasRoom = (parameters: ServiceParameters, count: number, bytes: number, length: number): boolean => {

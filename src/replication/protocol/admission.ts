@@ -8,6 +8,7 @@ import { type Limits, limitNames } from '../shared/configuration.js';
 import {
   type AdmittedMessage,
   isOfMembers,
+  isTooLarge,
   type MembersRequest,
   type Message,
   managedVersion,
@@ -48,7 +49,8 @@ const admitRequest = (s: ServiceReplica, client: EndPoint, m: Message<'request'>
   const live = sessions.live.get(session);
   if (live === undefined) return { answer: endedAnswer(sessions, session, time) };
   if (token !== live.token) return ignored;
-  if (value.length > requestBytesMax) return { answer: refusal(m, 'REQUEST_TOO_LARGE', time) };
+  if (isTooLarge(value, requestBytesMax, s.constants.configuration.app))
+    return { answer: refusal(m, 'REQUEST_TOO_LARGE', time) };
   if (seqno < live.floor) return ignored;
   const done = doneOf(sessions, session, seqno, sessionWindow);
   if (done !== undefined) return { answer: answerAgain(done, requestDigest(value), time) };

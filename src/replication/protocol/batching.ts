@@ -39,7 +39,7 @@ export const fittingCount = (
     const r = q.items.get(q.first + count);
     bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);
     for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
-    if (r?.tag === 'upgrade' && r.values !== undefined) bytes += r.values.length * natBytesMax;
+    if (r?.tag === 'upgrade' && r.values !== undefined) bytes += r.values.length * natBytesMax + (r.bytes?.length ?? 0);
     if (bytes > batchBytesMax && count > 0) return count;
   }
   return countMax;

@@ -1,4 +1,5 @@
 /** The bound on an engine's tables of requests and reads (README.md, "Admission"). Hosts have their own copy. */
+import type { Request } from '../shared/messages.js';
 import type { ServiceReplica } from './state.js';
 
 /**
@@ -13,4 +14,10 @@ export const isTableFull = <S extends Pick<ServiceReplica, 'constants'>>(
 ): boolean => {
   const { requestsHeldMax, heldBytesMax } = s.constants.configuration.parameters;
   return count >= requestsHeldMax || (length * requestsHeldMax > heldBytesMax && bytesOf(s) >= heldBytesMax);
+};
+
+/** The bytes that a request counts in such a table. */
+export const heldBytesOf = (r: Request): number => {
+  if (r.tag === 'execute') return r.value.length;
+  return r.tag === 'upgrade' ? (r.bytes?.length ?? 0) : 0;
 };

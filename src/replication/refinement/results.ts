@@ -30,7 +30,8 @@ export interface EngineResults<T extends EngineTypes> {
 
 /** An engine's parameters, with `confirmResults` added. An engine without that parameter confirms no results. */
 export const withConfirmResults = (table: ParameterTable): ParameterTable => {
-  const meaning = "whether a service's replies wait until a majority has computed the same results";
+  const meaning =
+    'whether replies wait until a majority has computed the same results, where each replica runs your code';
   return { ...table, confirmResults: rolledOut(choice(['false', 'true'], meaning, 'true')) };
 };
 
@@ -102,6 +103,7 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
     return {
       position: opsComplete,
       history: state.constants.configuration.app.historyOf?.(machine.app),
+      logsEffects: state.constants.configuration.app.effects?.areLogged(machine.app),
       life: state.life,
       membership: machine.membership,
       voters: voters?.inState(state) ?? machine.membership.members,
@@ -117,6 +119,7 @@ export const resultAccess = (table: ParameterTable, { guarded, voters }: EngineR
     const now: Executed = {
       position: executor.opsComplete,
       history: executor.application.historyOf?.(executor.app),
+      logsEffects: executor.application.effects?.areLogged(executor.app),
       life: members.life,
       membership: members.current,
       voters: voters?.inHost(host as ServiceTypes['host']) ?? members.current.members,

@@ -1,4 +1,4 @@
-/** A user's service as an engine's application, with versions, timers, a quota and state transfer in pieces. */
+/** A user's service under the protocol versions before effects, in which every replica executes its requests. */
 
 import { unstoredBuild } from '../../operations/builds/deployment.js';
 import { type ConfiguredBuild, definitionAt, missingCode, ServiceCode } from '../../operations/builds/service-code.js';
@@ -7,25 +7,26 @@ import { stackSlots } from '../../protocol/purity/call-stack.js';
 import { joinPiece, pieceOf, wholeOrPieceOf } from '../../protocol/values/pieces.js';
 import { buildsVersion } from '../../refinement/service-control.js';
 import type { UserMachine } from '../../refinement/user-code.js';
+import { equalValues } from '../../refinement/values/index.js';
 import { type AnyService, isService } from '../../services/api.js';
 import { type Definition, definitionOf, isTimed } from '../../services/definition.js';
 import { failureJsonStart } from '../../services/language.js';
 import { bytesOf } from '../../services/machine.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import type { AnyApplication, Expiry, QuotaAccess, StoredCopies } from '../shared/application.js';
+import { timersMistake } from '../effects/logged-code.js';
+import type { NamesRequests } from '../key-limits.js';
+import type { AnyApplication, Expiry, QuotaAccess } from '../shared/application.js';
 import { heldToContractWith } from '../shared/contract.js';
 import { joined, parted, wireMax } from '../shared/requests.js';
 import { applyingAlone, checkedTick } from './checked-calls.js';
 import { executeCommand, withCommandFailed } from './commands.js';
 import { containmentOf, unlessToolAborts } from './containment.js';
-import { editMistake } from './edits.js';
 import { applyOperation, withEntry } from './execution.js';
 import { recorded, settingIn, withHistory } from './history.js';
 import { admitsTick } from './rehearsal.js';
 import { requestNames } from './request-names.js';
 import { codeIn, isManaged, type ManagedState, managed, upgraded } from './state.js';
-import { timersMistake } from './switch.js';
 import { firstTimer } from './timers.js';
 import { type TracksReads, watchedReads } from './watched-reads.js';
 
@@ -61,7 +62,7 @@ export const compatiblePiece = wholeOrPieceOf(wireMax.pieceBytes);
 /** The service that `application` runs, if it is one. */
 export const serviceOf = (application: AnyApplication): Definition | undefined => {
   const { api } = application as { readonly api?: unknown };
-  return application.storedCopies !== undefined && isService(api) ? definitionOf(api) : undefined;
+  return application.containment !== undefined && isService(api) ? definitionOf(api) : undefined;
 };
 
 const failureStart = bytesOf(failureJsonStart);
@@ -73,23 +74,10 @@ const comparedReply = (reply: Uint8Array, protocolVersion: number): Uint8Array =
   return parts.some(isFailure) ? joined(parts.map((part) => (isFailure(part) ? failureStart : part))) : reply;
 };
 
-const storedCopiesOf = (code: ServiceCode): StoredCopies => ({
-  executesIn: (app) => {
-    if (code.stored.size === 0) return false;
-    let isCopy = false;
-    // A joining node can execute batches without requests in a state whose build it lacks.
-    missingCode(() => {
-      isCopy = !code.isConfigured(code.buildFor(code.activeIn(app)));
-    });
-    return isCopy;
-  },
-  recall: () => code.deployment.copied?.recall(),
-  remember: (copied) => code.deployment.copied?.remember(copied),
-});
-
 /** A backup holds no code, so a restored state names no build, and the new cluster starts with its configured one. */
 const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> => {
   const service = (): Definition => code.definitionFor(code.activeIn(app), code.configured);
+  if (code.configured.missing !== undefined) return E.left(`${code.configured.missing} does not exist`);
   const missing = code.hasRetired ? missingCode(service) : undefined;
   if (missing !== undefined) return E.left(missing);
   if (!isManaged(app) || app.build === undefined) return E.right(app);
@@ -98,20 +86,33 @@ const restored = (code: ServiceCode, app: unknown): E.Either<string, unknown> =>
   return mistake === undefined ? E.right(rest) : E.left(mistake);
 };
 
-interface CodeAccess extends TracksReads {
-  serviceCode(): ServiceCode;
-  /** Why a node must not start with the configured code, if it must not. */
-  editObjection(app: unknown): string | undefined;
-}
+const problemIn = (code: ServiceCode, app: unknown): string | undefined => {
+  const active = code.activeIn(app);
+  // A joining node starts from the initial state, or from a restored cluster's backup. It needs no code for either.
+  if (code.hasRetired && equalValues(app, code.initial)) return undefined;
+  return missingCode(() => [code.definitionFor(active, code.configured), code.definitionFor(active)]);
+};
+
+type Hook = 'version' | 'expiry' | 'quota' | 'command' | 'upgraded' | 'historyOf' | 'restoredService';
+
+export type ReexecutedService = AnyApplication &
+  Required<Pick<AnyApplication, Hook>> &
+  Required<Pick<UserMachine, 'api' | 'activeVersion'>> &
+  TracksReads &
+  NamesRequests & {
+    serviceCode(): ServiceCode;
+    /** Why a node with this state must not start with its code, if it must not. */
+    problemIn(app: unknown): string | undefined;
+  };
 
 /**
  * Wraps a service as an application. It always starts from the initial state of the service's oldest version, because
  * nodes with old and new code execute the same log and must reach the same state.
  */
-export const serviceApplication = (
+export const reexecutedService = (
   api: AnyService,
   configured: ConfiguredBuild = { id: unstoredBuild, latest: definitionOf(api), isSloppy: false },
-): AnyApplication & Pick<UserMachine, 'api' | 'activeVersion'> & CodeAccess => {
+): ReexecutedService => {
   const code = new ServiceCode(configured, (app) => (isManaged(app) ? codeIn(app) : undefined));
   const activeVersion = (app: unknown): number => code.activeIn(app).version;
   const checked = heldToContractWith<unknown>(withEntry, {
@@ -123,7 +124,7 @@ export const serviceApplication = (
       const received = joinPiece(app, bytes);
       if (E.isLeft(received) || !isManaged(received.right)) return received;
       const active = codeIn(received.right);
-      if (code.deployment.isOutdated(active)) return E.left('the state needs a build that is no longer active');
+      if (code.old?.isOutdated(active) === true) return E.left('the state needs a build that is no longer active');
       // This throws if the node lacks the received state's code. The node then stops before it installs that state.
       definitionAt(code.buildFor(active).latest, active.version);
       return received;
@@ -148,17 +149,15 @@ export const serviceApplication = (
     serviceCode: () => code,
     ...watchedReads(code),
     ...requestNames(code),
-    editObjection: (app) => editMistake(code, managed(app, code.firstVersion)),
+    problemIn: (app) => problemIn(code, app),
     activeVersion,
     takesTime: isTimed(configured.latest),
     expiry: timersOf(code),
     quota,
     comparedReply,
     containment,
-    storedCopies: storedCopiesOf(code),
     restoredService: (app) => restored(code, isManaged(app) ? withHistory(app, false) : app),
     upgraded: (app, protocolVersion) => upgraded(app, code.firstVersion, protocolVersion),
-    needsLeader: () => code.deployment.needsLeader,
     historyOf: (app) => (isManaged(app) ? app.history : undefined),
     command: (app, command, nowMs) => {
       const before = managed(app, code.firstVersion);
@@ -167,13 +166,5 @@ export const serviceApplication = (
       const after = unlessToolAborts(code, before, 'migration', () => executeCommand(code, before, command, nowMs));
       return recorded(before, after ?? withCommandFailed(before, command), `the command ${command.command}`);
     },
-    healthFigures: (app) => ({
-      service_version: [activeVersion(app), 'The active version of the service'],
-      service_timers: [isManaged(app) ? app.timers.queue.size : 0, 'Pending timers of the service'],
-      service_failed_timers: [
-        (isManaged(app) && app.timers.failed?.size) || 0,
-        'Pending timers whose last attempt failed',
-      ],
-    }),
   };
 };

@@ -4,28 +4,19 @@ import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { isRecursion, isStackOverflow, unoptimized, withLessStack } from '../../protocol/purity/call-stack.js';
 import { type Definition, type Executed, execute, overflowFailure } from '../../services/definition.js';
 import { reportFailure } from '../../services/failures.js';
+import { requestOf } from '../../services/logged-request.js';
 import { E } from '../../spec/prelude.js';
 import type { ServiceCommand } from '../shared/application.js';
 import { commandValuesMax, requestDigest } from '../shared/requests.js';
-import { editionsAfter, newEditions } from './edits.js';
-import { activeDefinition, requestOf, withTimers } from './execution.js';
+import { editionsAfter } from './edits.js';
+import { activeDefinition } from './execution.js';
+import { withTimers } from './quota.js';
 import type { Rehearsal } from './rehearsal.js';
 import type { ManagedState } from './state.js';
 import { switched } from './switch.js';
 import { withFailedDue } from './timers.js';
 
 const attemptsIn = ({ failedSwitches, switches = 0 }: ManagedState): number => failedSwitches + switches;
-
-/**
- * The command that switches to the configured version, and to its build if the node keeps builds. It carries the number
- * of attempts so far, so that a duplicate neither repeats a failed migration nor undoes a later switch.
- */
-export const switchCommand = (code: ServiceCode, app: ManagedState): ServiceCommand => {
-  const { own } = code.deployment;
-  const values = [code.configured.latest.version, attemptsIn(app)];
-  if (own !== undefined) values.push(own, ...newEditions(code, app));
-  return { command: 'switch', values };
-};
 
 /** Whether `command` is the next attempt to switch, and no duplicate of an earlier one. */
 const isNextSwitch = (
@@ -80,7 +71,8 @@ const overflowsIn = (
     if (E.isLeft(request)) return [];
     const { tag } = request.right;
     const digest = requestDigest(operation);
-    const work = (): Executed => execute(service, state, request.right, { nowMs, reloads: app.reloads === true });
+    const circumstances = { nowMs, reloads: app.reloads === true, isRehearsal: true };
+    const work = (): Executed => execute(service, state, request.right, circumstances);
     const executed = rehearsal === undefined ? work() : rehearsal.run(digest, { name: tag, kind: 'request' }, work);
     if (executed === undefined) {
       aborted.add(digest);

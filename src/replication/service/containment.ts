@@ -3,13 +3,14 @@
 import type { ServiceCode } from '../../operations/builds/service-code.js';
 import type { CallLimiter, Rehearser, UserCall } from '../../refinement/call-limiter.js';
 import { failure, jsonOf } from '../../services/language.js';
+import { requestOf } from '../../services/logged-request.js';
 import { bytesOf } from '../../services/machine.js';
 import { E } from '../../spec/prelude.js';
 import type { CallLimits, Containment, LoggedCall } from '../shared/application.js';
 import { requestDigest } from '../shared/requests.js';
 import { callKey } from './aborts.js';
 import { withCommandFailed } from './commands.js';
-import { activeDefinition, requestOf, timersPerTickMax, withTimerFailed } from './execution.js';
+import { activeDefinition, timersPerTickMax, withTimerFailed } from './execution.js';
 import { recorded, withReply } from './history.js';
 import { migrationScale, switchKey } from './rehearsal.js';
 import { isManaged, type ManagedState, seenStateOf } from './state.js';

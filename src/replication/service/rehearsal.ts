@@ -4,8 +4,7 @@
  */
 
 import type { ServiceCode } from '../../operations/builds/service-code.js';
-import { abortClause, type Rehearser, rehearse, type UserCall } from '../../refinement/call-limiter.js';
-import { misfitWords } from '../../refinement/service-control.js';
+import type { Rehearser, UserCall } from '../../refinement/call-limiter.js';
 import { type Executed, execute } from '../../services/definition.js';
 import { E } from '../../spec/prelude.js';
 import { OutsideRecording, StopNode } from '../../spec/stop-node.js';
@@ -14,7 +13,6 @@ import { commandValuesMax } from '../shared/requests.js';
 import { abortValue, callKey, loggedAbort, timerDigest } from './aborts.js';
 import { activeDefinition, checksIn, dueTimersFired } from './execution.js';
 import { type ManagedState, recordsAborts, seenStateOf } from './state.js';
-import { switchMistake } from './switch.js';
 
 /**
  * A tick that is already on its way through the log may fire a timer with a shorter delay. Such a timer is therefore
@@ -72,7 +70,7 @@ export class Rehearsal {
     for (const [key, timer] of new Map(timerChanges.map(({ key, timer }) => [key, timer]))) {
       if (timer === undefined || timer.afterMs >= shortDelayMs) continue;
       const { request, afterMs } = timer;
-      const circumstances = { nowMs: nowMs + afterMs + 1, ...checksIn(this.#code, app) };
+      const circumstances = { nowMs: nowMs + afterMs + 1, ...checksIn(this.#code, app), isRehearsal: true };
       const call = { name: request.tag, kind: 'timer' } as const;
       this.run(timerDigest({}, { key, request }), call, () => execute(service, state, request, circumstances));
     }
@@ -148,24 +146,3 @@ export const migrationScale = ({ usedBytes }: ManagedState): number => 1 + usedB
 /** The `UserCall.key` of a switch to the configured code. */
 export const switchKey = (code: ServiceCode, app: ManagedState): string =>
   `switch.${app.version}.${app.switches ?? 0}.${code.configured.id}`;
-
-/** The checks of the migrated state run outside `migrate`, and visit the state several times. */
-const checksScale = 4;
-
-/** `switchMistake`, under the node's limits. */
-export const rehearsedSwitchMistake = (
-  code: ServiceCode,
-  app: ManagedState,
-  nowMs: number,
-  rehearser: Rehearser,
-): string | undefined => {
-  seenStateOf(app);
-  const key = switchKey(code, app);
-  const scale = migrationScale(app);
-  const name = code.configured.latest.version > app.version ? 'migrate' : 'an invariant';
-  const migration: UserCall = { key, name, kind: 'migration', scale };
-  const whole = { ...migration, scale: checksScale * scale };
-  const limited = <A>(work: () => A): A => rehearser.run(migration, work);
-  const outcome = rehearse(rehearser, whole, () => switchMistake(code, app, nowMs, limited));
-  return E.isRight(outcome) ? outcome.right : misfitWords + abortClause(name, outcome.left);
-};

@@ -16,8 +16,8 @@ export interface Timer {
 }
 
 export interface TimerFailure {
-  /** `disputed`: no majority of the replicas had the same result. */
-  readonly cause: AbortCause | 'disputed' | 'nondeterministic';
+  /** `error`: it ended in an internal error. Only earlier protocol versions have the last two causes. */
+  readonly cause: AbortCause | 'error' | 'disputed' | 'nondeterministic';
   /** The attempts so far. */
   readonly count: number;
 }
@@ -35,7 +35,8 @@ export interface Timers {
 
 export const noTimers: Timers = { queue: OrderedMap.empty(), positions: PersistentMap.empty(), scheduled: 0 };
 
-const sortable = (value: number): string => value.toString(36).padStart(11, '0');
+/** A whole number as a key of an `OrderedMap`. */
+export const sortable = (value: number): string => value.toString(36).padStart(11, '0');
 
 /** The timer that fires next. */
 export const firstTimer = ({ queue }: Timers): Timer | undefined => queue.get(queue.keyAt(0) ?? '');
@@ -75,9 +76,12 @@ export const withFailed = (
   return { ...next, failed: (next.failed ?? PersistentMap.empty<string, TimerFailure>()).set(key, { cause, count }) };
 };
 
-/** The failed timers, in the order of their next attempts. */
-export const failedTimers = ({ queue, positions, failed }: Timers): readonly (Timer & TimerFailure)[] =>
-  [...(failed ?? [])]
+/** The failed timers, or any `countMax` of them, in the order of their next attempts. */
+export const failedTimers = (
+  { queue, positions, failed }: Timers,
+  countMax = Infinity,
+): readonly (Timer & TimerFailure)[] =>
+  [...Iterator.from(failed ?? []).take(countMax)]
     .map(([key, failure]) => ({ position: positions.get(key) as string, failure }))
     .sort((a, b) => (a.position < b.position ? -1 : 1))
     .map(({ position, failure }) => ({ ...(queue.get(position) as Timer), ...failure }));

@@ -3,12 +3,16 @@
 import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { asUserCall } from '../../protocol/purity/detached-errors.js';
 import { watchInheritedObjects } from '../../protocol/purity/inherited-objects.js';
-import { jsonOf } from '../../services/language.js';
-import { bytesOf } from '../../services/machine.js';
+import { requestContext } from '../../services/context.js';
+import type { Definition } from '../../services/definition.js';
+import { failureJsonStart, jsonOf } from '../../services/language.js';
+import { requestOf } from '../../services/logged-request.js';
+import { bytesOf, textOf } from '../../services/machine.js';
 import { type Holds, tracked } from '../../services/watch/dependencies.js';
 import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
-import { activeDefinition, requestOf } from './execution.js';
+import { isStore } from '../effects/store.js';
+import { activeDefinition } from './execution.js';
 import { readBetweenSteps } from './limited-reads.js';
 import { seenStateOf } from './state.js';
 
@@ -19,15 +23,33 @@ export interface TracksReads {
   limitedRead(app: unknown, operation: Uint8Array, read: () => Uint8Array): Uint8Array;
 }
 
-const holdsIn =
-  (code: ServiceCode, service: unknown, holds: Holds): Holds =>
-  (app) =>
-    holds(seenStateOf(app)) && activeDefinition(code, app) === service;
+/** Repeats a read on a view of `state`. Returns a test for the states in which its reply is still `reply`. */
+export const readDependencies = (
+  service: Definition,
+  state: unknown,
+  operation: Uint8Array,
+  reply: Uint8Array,
+  caller: string | null = null,
+): Holds | undefined => {
+  const request = requestOf(service, operation);
+  const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
+  if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
+  // The read may have failed for a write to bytes, from which this view would not protect the state.
+  if (textOf(reply).startsWith(failureJsonStart)) return undefined;
+  const { view, finish } = tracked(state);
+  const undoWrites = watchInheritedObjects();
+  // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
+  const isAlike = E.tryCatch(() => {
+    const args = service.language.argumentsOf(request.right);
+    const context = requestContext(service, request.right.tag, 0, caller, { timerChanges: [], events: [] });
+    const returned = asUserCall(request.right.tag, () => definition.apply(view, args, context));
+    return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
+  }, E.toError);
+  undoWrites();
+  return E.isRight(isAlike) && isAlike.right ? finish() : undefined;
+};
 
-/**
- * Repeats a read that gave `reply`, on a view of the state. Returns a test for the application states in which the
- * reply is still the same, or `undefined` if the read has to run again after every change.
- */
+/** A test for the application states in which the reply is the same; `undefined` if any change may alter it. */
 export const dependenciesOf = (
   code: ServiceCode,
   app: unknown,
@@ -35,19 +57,10 @@ export const dependenciesOf = (
   reply: Uint8Array,
 ): Holds | undefined => {
   const service = activeDefinition(code, app);
-  const request = requestOf(service, operation);
-  const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
-  if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
-  const { view, finish } = tracked(seenStateOf(app));
-  const undoWrites = watchInheritedObjects();
-  // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
-  const isAlike = E.tryCatch(() => {
-    const args = service.language.argumentsOf(request.right);
-    const returned = asUserCall(request.right.tag, () => definition.apply(view, args));
-    return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
-  }, E.toError);
-  undoWrites();
-  return E.isRight(isAlike) && isAlike.right ? holdsIn(code, service, finish()) : undefined;
+  const holds = readDependencies(service, seenStateOf(app), operation, reply);
+  return (
+    holds && ((later) => !isStore(later) && holds(seenStateOf(later)) && activeDefinition(code, later) === service)
+  );
 };
 
 export const watchedReads = (code: ServiceCode): TracksReads => {

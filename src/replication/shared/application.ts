@@ -2,15 +2,13 @@
 
 import type { Budget } from '../../key-value/budget.js';
 import type { Quota } from '../../key-value/quota.js';
-import type { CopiedRecord } from '../../spec/copied-batches.js';
 import type { E } from '../../spec/prelude.js';
 import type { ResultHistory } from '../../spec/result-history.js';
 
 /**
- * A deterministic state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes,
- * `PersistentMap` and `OrderedMap`. Replicas that apply the same requests at the same times must reach equal states and
- * replies. Reading a clock, a random source or anything else outside the arguments breaks this rule. A node that
- * detects this stops.
+ * A state machine. Its state `A` is immutable, and consists of plain objects, arrays, primitives, bytes,
+ * `PersistentMap` and `OrderedMap`. Only the leader runs a user's application, from protocol version 10 on. Under
+ * earlier versions and in the checkers it must be deterministic, and only those use `applyMany`, `piece` and `join`.
  */
 export interface Application<A> {
   readonly name: string;
@@ -21,8 +19,7 @@ export interface Application<A> {
   readonly version?: number;
   readonly initial: A;
   /**
-   * Applies one request, without modifying `state` or `request`. Answer an invalid request with an error reply, because
-   * throwing stops the node.
+   * Applies one request, without modifying `state` or `request`. If it throws, the request fails.
    *
    * For a read, return the same `state` object, so that the leader can answer without the log. If `apply` takes
    * `timeMs`, also mark that reply `timeless`.
@@ -80,6 +77,8 @@ export interface Applied<A> {
   readonly reply: Uint8Array;
   /** Set it if the reply does not depend on `timeMs`. If `apply` takes `timeMs`, only such reads bypass the log. */
   readonly timeless?: boolean;
+  /** Set if the memory quota refused the request. Only monitoring uses it. */
+  readonly isOverQuota?: boolean;
 }
 
 /** The result of `applyMany`: the state after the first `replies.length` operations, and their replies. */
@@ -119,6 +118,10 @@ export interface QuotaAccess<A> {
   readonly isShared?: boolean;
   /** Whether this state can have a quota; by default it can. */
   isSupported?(state: A): boolean;
+  /** Whether `apply` sets `isOverQuota`. */
+  readonly marksRefusals?: boolean;
+  /** See `NodeHealth`. */
+  isRefusing?(state: A): boolean;
   /** The state's quota, or `undefined` before the first `set`. */
   of(state: A): Quota | undefined;
   set(state: A, limitBytes: number): A;
@@ -126,14 +129,28 @@ export interface QuotaAccess<A> {
 
 /** A command that the leader's node appends to the log for a user's service (README.md, "Services"). */
 export interface ServiceCommand {
-  readonly command: 'switch' | 'fail' | 'allow';
+  /** Only the logs of protocol versions before effects hold the first three. */
+  readonly command: 'switch' | 'fail' | 'allow' | 'claim' | 'part' | 'effect';
   readonly values: readonly number[];
+  /** Only in a part or an effect: the service's time, and the payload. */
+  readonly timeMs?: number;
+  readonly bytes?: Uint8Array;
 }
 
-/** Tells a replica when a stored copy of a build executes its requests, and remembers that across restarts. */
-export interface StoredCopies extends CopiedRecord {
-  executesIn(state: unknown): boolean;
+/** How an application whose leader runs its code executes the log (README.md, "Effects"). */
+export interface Effects {
+  /** Whether the log holds effects in this state, and not requests. */
+  areLogged(state: unknown): boolean;
+  /**
+   * Executes the whole value of a request in such a state. `undefined` means that the request is void: it changes
+   * nothing, gets no reply, and may execute later.
+   */
+  apply(state: unknown, value: Uint8Array, timeMs: number): Applied<unknown> | undefined;
 }
+
+/** The application's `effects`, if they execute the requests in `state`. */
+export const effectsIn = ({ effects }: AnyApplication, state: unknown): Effects | undefined =>
+  effects?.areLogged(state) === true ? effects : undefined;
 
 /** One call of a user's code for the log. */
 export interface LoggedCall {
@@ -211,9 +228,9 @@ export interface AnyApplication extends Application<unknown> {
    */
   recorded?(before: unknown, after: unknown, reply: Uint8Array): unknown;
   /** Services only. */
+  readonly effects?: Effects;
+  /** Services only. */
   readonly containment?: Containment;
-  /** Services only: replicas trust a stored copy of a build less than the build itself. */
-  readonly storedCopies?: StoredCopies;
   /** Users' code only: a backup's state for a new cluster. `Left` says why the configured code cannot take it over. */
   restoredService?(state: unknown): E.Either<string, unknown>;
   /** Whether this node waits for a leader to switch the service's code. It is not a part of the replicated state. */
@@ -221,3 +238,8 @@ export interface AnyApplication extends Application<unknown> {
   /** Built-in applications and services only: further metrics, each with its description. */
   healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }
+
+export type Hooks<Name extends keyof AnyApplication> = Required<Pick<AnyApplication, Name>>;
+
+/** A user's application under the protocol versions in which every replica executes its requests. */
+export type Reexecuted = AnyApplication & Hooks<'command' | 'upgraded' | 'historyOf'>;

@@ -63,6 +63,7 @@ export const heldToContractWith = <A>(
     quota: _quota,
     command: _command,
     containment: _containment,
+    effects: _effects,
     ...fields
   } = application as AnyApplication;
   return {

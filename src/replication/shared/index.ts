@@ -5,7 +5,6 @@ export { valuePieces } from '../../protocol/values/pieces.js';
 export {
   type Configuration,
   defaultServiceParameters,
-  firstLimits,
   type ServiceParameters,
   serviceParameterTable,
 } from './configuration.js';
@@ -18,7 +17,6 @@ export {
   type Message,
   type PeerMessages,
   type ServiceMessage,
-  serviceCodec,
 } from './messages.js';
 export {
   applicationTime,

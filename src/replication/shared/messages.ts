@@ -135,6 +135,8 @@ export type ServiceMessage =
       readonly quotaBytes?: number;
       readonly command?: ServiceCommand['command'];
       readonly values?: readonly number[];
+      readonly timeMs?: number;
+      readonly bytes?: Uint8Array;
       readonly verdict?: NonNullable<UpgradeRequest['verdict']>;
       readonly position?: number;
     };

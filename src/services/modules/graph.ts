@@ -3,6 +3,7 @@ import { realpathSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type ModuleGraph, moduleHooks, ownDirectory, type VirtualModule } from './hooks.js';
+import { SourceError, syntaxErrorIn } from './typescript/source-error.js';
 import { mayHideWrites } from './write-hiding.js';
 
 let hasHooks = false;
@@ -14,12 +15,18 @@ const texts = new Map<string, string>();
 const suspects = new Map<string, string>();
 const imports = new Map<string, Map<string, string>>();
 
+/** Node compiles an ES module as soon as it has loaded, so a syntax error is in this one. */
+let lastModule: { readonly url: string; readonly text: string } | undefined;
+/** Node throws the same error at a later import, when other modules have loaded. */
+const placed = new WeakMap<SyntaxError, SourceError>();
+
 const withoutMark = (url: string): string => url.replace(/[?&]apart=[^&#]+/, '');
 
 const graph: ModuleGraph = {
   virtualModules,
   onImport: (parent, specifier, url) => imports.set(parent, (imports.get(parent) ?? new Map()).set(specifier, url)),
   onLoad: (url, format, text) => {
+    if (text !== undefined) lastModule = { url, text };
     if (formats.has(url)) return;
     formats.set(url, format);
     if (text === undefined) return;
@@ -32,6 +39,18 @@ const graph: ModuleGraph = {
 export const startHooks = (): void => {
   if (!hasHooks) registerHooks(moduleHooks(graph));
   hasHooks = true;
+};
+
+/** Adds the file and line to a syntax error that an import has just thrown, which Node leaves out. */
+export const withSourcePlace = (error: unknown): unknown => {
+  const compiling = /at compileSourceTextModule .*\n.*\.moduleStrategy /;
+  if (!(error instanceof SyntaxError && compiling.test(error.stack ?? '') && lastModule?.url.startsWith('file:')))
+    return error;
+  const { url, text } = lastModule;
+  return placed.getOrInsertComputed(
+    error,
+    () => new SourceError(fileURLToPath(url), error.message, syntaxErrorIn(text)?.position),
+  );
 };
 
 /** The module's format, and the URL of each of its imports. It has no format if it loaded without the hooks. */

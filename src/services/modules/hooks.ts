@@ -12,8 +12,9 @@ import {
   type ResolveHookContext,
   type ResolveHookSync,
 } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { codeUrl } from '../../spec/bundled.js';
+import { compileTypeScript, withoutTypes } from './typescript/compile.js';
 
 const mark = /[?&](apart=[^&#]+)/;
 const typescript = /\.m?ts(?=$|[?#])/;
@@ -42,16 +43,10 @@ const marked = (resolved: ResolveFnOutput, context: ResolveHookContext): Resolve
   return { ...resolved, url: `${url}${url.includes('?') ? '&' : '?'}${copy}` };
 };
 
-let sucrase: typeof import('sucrase') | undefined;
-
-/** Strips types and preserves line numbers. */
-const withoutTypes = (url: string, loaded: LoadFnOutput): LoadFnOutput => {
-  sucrase ??= createRequire(import.meta.url)('sucrase') as typeof import('sucrase');
-  const { code } = sucrase.transform(String(loaded.source), {
-    transforms: ['typescript'],
-    disableESTransforms: true,
-    filePath: fileURLToPath(url),
-  });
+/** A stored module must run as it did when it was logged, so it gets neither refusals nor corrections. */
+const compiled = (url: string, loaded: LoadFnOutput, isStored: boolean): LoadFnOutput => {
+  const source = String(loaded.source);
+  const code = isStored ? withoutTypes(source) : compileTypeScript(source, fileURLToPath(url));
   return { ...loaded, format: 'module', source: code };
 };
 
@@ -102,14 +97,20 @@ const resolveFile: ResolveHookSync = (specifier, context, next) => {
   }
 };
 
-/** The hooks leave `require` alone, because a marked URL would mean nothing to its cache. */
+/** Node's own `require` ignores another `parentURL`. */
+const resolveRequired: ResolveHookSync = (specifier, context, next) =>
+  ownPackage.test(specifier) && !context.parentURL?.startsWith(ownDirectory)
+    ? { url: pathToFileURL(createRequire(ownDirectory).resolve(specifier)).href, shortCircuit: true }
+    : next(specifier, context);
+
+/** The hooks neither mark nor record a `require`, because a marked URL would mean nothing to its cache. */
 const isRequire = ({ conditions }: { readonly conditions?: Iterable<string> }): boolean =>
   [...(conditions ?? [])].includes('require');
 
 /** The hooks for `module.registerHooks`. They report nothing about Ironkeel's own modules. */
 export const moduleHooks = (graph: ModuleGraph): { resolve: ResolveHookSync; load: LoadHookSync } => ({
   resolve: (specifier, context, next) => {
-    if (isRequire(context)) return next(specifier, context);
+    if (isRequire(context)) return resolveRequired(specifier, context, next);
     // `next` overwrites the fields of `context`.
     const { parentURL = '' } = context;
     const virtual = virtualImport(graph, specifier, parentURL);
@@ -125,7 +126,8 @@ export const moduleHooks = (graph: ModuleGraph): { resolve: ResolveHookSync; loa
       virtual === undefined
         ? next(url, withFormat(url, context))
         : { format: 'module', source: virtual.source, shortCircuit: true };
-    const result = typescript.test(url) && virtual?.isCompiled !== true ? withoutTypes(url, loaded) : loaded;
+    const needsCompiler = typescript.test(url) && virtual?.isCompiled !== true;
+    const result = needsCompiler ? compiled(url, loaded, virtual !== undefined) : loaded;
     if (!url.startsWith(ownDirectory))
       graph.onLoad(url, String(result.format), result.format === 'module' ? textOf(result.source) : undefined);
     return result;

@@ -11,12 +11,13 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { noteReadFailure } from '../../platform/text/file.js';
 import { codeUrl, isBundled } from '../../spec/bundled.js';
 import { E } from '../../spec/prelude.js';
-import { startHooks, urlOfCopy } from './graph.js';
+import { startHooks, urlOfCopy, withSourcePlace } from './graph.js';
 import { ownDirectory } from './hooks.js';
 import { loadingApart, type ModuleCache, type RequireCalls } from './late-require.js';
 import { type Surroundings, watchSurroundings } from './shared-objects.js';
 import { noteCodeOf, noticingSloppyFiles } from './strict-mode.js';
 import { importChecked } from './twin.js';
+import { SourceError } from './typescript/source-error.js';
 
 /** A module's exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;
@@ -54,11 +55,8 @@ export const packageFile = (folder: string, name: string): string | undefined =>
 /** Formats a load error as one line, with its location if that is in the user's code. */
 export const whyOf = (error: unknown, entry?: string): string => {
   if (!(error instanceof Error)) return String(error);
+  if (error instanceof SourceError) return error.describe(entry);
   const [line = ''] = error.message.split('\n');
-  const [, source, mistake = ''] = /^Error transforming (.+?\.m?ts): (.*)/.exec(line) ?? [];
-  // The position alone would seem to be in the entry, also if the mistake is in one of its imports.
-  if (source !== undefined)
-    return source === entry ? mistake : mistake.replace(/\((\d+:\d+)\)$/, (_, at) => `(${source}:${at})`);
   // Remove the message first, because a path in it could be mistaken for a stack frame.
   const stack = error.stack?.replace(error.message, '') ?? '';
   const [, file = '', at] = /(?:file:\/\/|\(|at )(\/[^\s()?:]+)(?:\?[^\s():]*)?:(\d+)/.exec(stack) ?? [];
@@ -81,7 +79,7 @@ const load = async (file: string, copy = ''): Promise<E.Either<string, Exports>>
     return E.right(exports);
   } catch (error) {
     noteReadFailure(error);
-    return E.left(`${file} cannot be loaded: ${whyOf(error, realpathSync(file))}`);
+    return E.left(`${file} cannot be loaded: ${whyOf(withSourcePlace(error), realpathSync(file))}`);
   }
 };
 

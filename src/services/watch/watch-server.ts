@@ -3,6 +3,7 @@
  * Only the leader evaluates the reads, between its steps.
  */
 import type { KeyLimit } from '../../network/encryption/key-ring.js';
+import type { SenderIdentity } from '../../network/sender-identity.js';
 import type { Timers } from '../../node/environment.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Holds } from './dependencies.js';
@@ -22,6 +23,8 @@ export interface Watched {
   readonly read: (request: Uint8Array) => Uint8Array;
   /** Whether a key with this limit may send `request`. */
   readonly permits?: (request: Uint8Array, limit: KeyLimit) => boolean;
+  /** `request` with the caller that its sender is entitled to. */
+  readonly attributed?: (request: Uint8Array, sender: SenderIdentity) => Uint8Array;
   /** A test for the states in which `request` still has this reply, if there is a cheap one. */
   readonly dependenciesOf?: (request: Uint8Array, reply: Uint8Array) => Holds | undefined;
 }
@@ -34,6 +37,8 @@ export interface WatchServerParts {
   readonly send: (target: EndPoint, bytes: Uint8Array) => void;
   /** Whether the key of `client` may watch a request now. By default it may. */
   readonly admits?: (client: EndPoint, request: () => Uint8Array) => boolean;
+  /** Adds the caller to a request, because a read's result may depend on it. */
+  readonly attribute?: (client: EndPoint, request: Uint8Array) => Uint8Array | undefined;
 }
 
 /** A watch counts once for each part of its request, so this also bounds the memory. */
@@ -140,8 +145,8 @@ export class WatchServer {
     if (watch === undefined || watch.query !== undefined) return;
     if (part < watch.parts.length) watch.parts[part] = Buffer.from(bytes).toString('latin1');
     if (!watch.parts.includes(undefined)) {
-      const key = watch.parts.join('');
-      if (!this.#isAdmitted(client, key)) {
+      const key = this.#attributed(client, watch.parts.join(''));
+      if (key === undefined || !this.#isAdmitted(client, key)) {
         this.#remove(name);
         return;
       }
@@ -232,6 +237,12 @@ export class WatchServer {
     }
     for (const [client, all] of byClient)
       for (const results of batchesOf(all)) this.#send(client, { tag: 'results', results });
+  }
+
+  #attributed(client: EndPoint, key: string): string | undefined {
+    if (this.#parts.attribute === undefined) return key;
+    const request = this.#parts.attribute(client, Buffer.from(key, 'latin1'));
+    return request && Buffer.from(request).toString('latin1');
   }
 
   #isAdmitted(client: EndPoint, key: string): boolean {

@@ -1,7 +1,6 @@
 /** `ironkeel/mpcal`: what the output of `ironkeel compile` imports, and what a resource of your own needs. */
-export type { Attempt, CompiledLabels, CompiledSpec } from './host/compiled.js';
+export type { Attempt, CompiledSpec } from './host/compiled.js';
 export { type ExternalResourceParts, externalResource } from './resources/external/kind.js';
-export type { SpecRuntime } from './shared/layout.js';
 export type {
   Access,
   ClientRequest,

@@ -92,7 +92,7 @@ const namedBy = (file: string, text: string): readonly string[] => {
 /** The `package.json` that resolves an import of `name`. The importing package's own resolves `#name`. */
 const manifestOf = (name: string, directory: string): string | undefined => {
   const manifest = join(directory, name.startsWith('#') ? '' : `node_modules/${name}`, 'package.json');
-  if (isFile(manifest)) return realpathSync(manifest);
+  if (isFile(manifest)) return manifest;
   return dirname(directory) === directory ? undefined : manifestOf(name, dirname(directory));
 };
 
@@ -104,9 +104,10 @@ export interface ModuleInput {
 
 /**
  * The contents of `entry`, its plants and every file that they name, and the versions of the installed packages that
- * they import. A linked package changes without a new version, so its sources count too.
+ * they import. A linked package changes without a new version, so its sources count too. `onPackage` gets the path at
+ * which an import finds its `package.json`.
  */
-export function* moduleInputs(entry: string): Generator<ModuleInput> {
+export function* moduleInputs(entry: string, onPackage?: (manifest: string) => void): Generator<ModuleInput> {
   const beside = entry.endsWith('.tla')
     ? ['cluster.yaml']
     : ['plants', 'checks/plants/plants'].map((name) => name + extname(entry));
@@ -118,8 +119,10 @@ export function* moduleInputs(entry: string): Generator<ModuleInput> {
     yield { file, bytes };
     for (const named of namedBy(file, text)) files.add(named);
     for (const [, name = ''] of script.test(file) ? text.matchAll(packageImport) : []) {
-      const manifest = name === 'ironkeel' ? undefined : manifestOf(name, dirname(file));
-      if (manifest === undefined) continue;
+      const found = name === 'ironkeel' ? undefined : manifestOf(name, dirname(file));
+      if (found === undefined) continue;
+      onPackage?.(found);
+      const manifest = realpathSync(found);
       if (manifest.split(sep).includes('node_modules'))
         yield {
           bytes: Buffer.from(

@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Runner } from '../../define/define-system.js';
-import { nodeExecutable } from '../../network/node-executable.js';
 import type { NodeStats } from '../../operations/real-node/serve.js';
 import { binFile } from '../../platform/package-root.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -128,7 +127,7 @@ export class NodeProcess {
       ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),
     ];
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];
-    this.#child = spawn(nodeExecutable(), [...execArgv, options.bin ?? binFile, ...flags], {
+    this.#child = spawn(process.execPath, [...execArgv, options.bin ?? binFile, ...flags], {
       stdio: ['ignore', log, log, 'ipc'],
       // The harness's clusters are disposable, so they need no `ironkeel init`.
       env: { ...withoutEnvironmentFlags(loaded?.env ?? process.env), IRONKEEL_BOOTSTRAP: 'true' },

@@ -2,7 +2,6 @@
  * Processes that run with a planted bug: the same command line, with the loader that patches the built code in memory.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { nodeExecutable } from '../../network/node-executable.js';
 import { binFile } from '../../platform/package-root.js';
 
 const loader = new URL('../../cli/plants/plant-loader.js', import.meta.url).href;
@@ -16,7 +15,7 @@ export const withPlant = (name: string) => ({
 /** Starts `ironkeel ARGS` with the plant `SYSTEM/ID`. The caller ends the process. */
 const spawnPlanted = (name: string, args: readonly string[], stdio: 'inherit' | 'pipe'): ChildProcess => {
   const { execArgv, env } = withPlant(name);
-  return spawn(nodeExecutable(), [...execArgv, binFile, ...args], {
+  return spawn(process.execPath, [...execArgv, binFile, ...args], {
     stdio: stdio === 'inherit' ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     env,
   });

@@ -4,7 +4,7 @@
  */
 
 import type { ShardsView } from '../../define/tools/shards-view.js';
-import type { FailedTimer } from '../../refinement/service-control.js';
+import type { ConsumerStatus, FailedTimer } from '../../refinement/service-control.js';
 
 /** Durations over the time since the previous poll. Percentiles are upper bounds, accurate to a factor of two. */
 export interface Latency {
@@ -89,10 +89,6 @@ export interface NodeView {
     /** The build that executes requests, and the one with which the node was started, if that is another. */
     readonly build?: string | undefined;
     readonly pendingBuild?: string | undefined;
-    /** The first files and variables whose change waits for a switch to the same build. */
-    readonly changedInputs?: readonly string[] | undefined;
-    /** The members whose samples of the pending build this node does not reproduce. */
-    readonly differsFrom?: readonly string[] | undefined;
     readonly waitingFor: readonly string[];
     /** Whether this node cannot switch, for example because `migrate` fails. */
     readonly isBlocked: boolean;
@@ -100,6 +96,7 @@ export interface NodeView {
     readonly misfit?: string | undefined;
     /** The pending timers whose last attempt failed, and the first ten that will run again. */
     readonly failedTimers?: { readonly count: number; readonly next: readonly FailedTimer[] } | undefined;
+    readonly consumers?: readonly ConsumerStatus[] | undefined;
   };
   /** The confirmation of a service's results. */
   readonly results?: {

@@ -56,6 +56,7 @@ export interface EventFields {
     address: EndPoint;
     resp?: number;
     etcd?: number;
+    http?: number;
     cluster: string;
     system: string;
     group?: string;

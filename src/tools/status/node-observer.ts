@@ -6,6 +6,7 @@ import { Durations } from '../../host/durations.js';
 import { drawNumber } from '../../node/bootstrap/draw.js';
 import { nonVoterWords, quorumOf } from '../../node/bootstrap/quorum.js';
 import { newNodeTimes } from '../../node/node-times.js';
+import { reserveFileName } from '../../node/storage/init-mark.js';
 import type { ReportedEvent, ReportedState } from '../../operations/admin/reports/report.js';
 import type { ReportSource } from '../../operations/admin/reports/report-server.js';
 import type { ClusterConfig } from '../../operations/config/cluster-file.js';
@@ -43,6 +44,9 @@ interface RecentEvent {
   readonly redacted: string;
 }
 
+/** Why a node of a new cluster is not ready yet. */
+export const foundingWords = 'the new cluster is setting its protocol version and quota';
+
 const recentEventsMax = 64;
 
 /** However many tools ask, the node reads its state at most once in this time. */
@@ -51,7 +55,7 @@ const stateMaxAgeMs = 50;
 const directoryBytes = (directory: string): number | undefined => {
   try {
     const sizeOf = (name: string): number => statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
-    return readdirSync(directory).reduce((sum, name) => sum + sizeOf(name), 0);
+    return readdirSync(directory).reduce((sum, name) => sum + (name === reserveFileName ? 0 : sizeOf(name)), 0);
   } catch (error) {
     // The directory does not exist yet, or the node is about to report what is wrong with it.
     if (isSystemError(error)) return undefined;
@@ -111,6 +115,11 @@ export class NodeObserver {
     this.#watch = new NodeWatch(node, this.#parts.events.log, (address) => this.nameOf(address), this.#parts.me);
   }
 
+  /** Logs the changes since the last poll at once. */
+  look(): void {
+    this.#watch?.look();
+  }
+
   /** Marks the node as stopping, and stops polling it. */
   stop(): void {
     this.#phase = 'stopping';
@@ -123,7 +132,7 @@ export class NodeObserver {
     return this.#parts.nodes.find((node) => node.address === address)?.id ?? address;
   }
 
-  /** The size of the files in the data directory; `undefined` if there is none. */
+  /** The size of the files in the data directory, without the reserve; `undefined` if there is none. */
   storageBytes(): number | undefined {
     const { dataDir } = this.#parts;
     return dataDir === undefined ? undefined : directoryBytes(dataDir);
@@ -133,12 +142,13 @@ export class NodeObserver {
   unready(): string | undefined {
     if (this.#phase === 'stopping') return 'the node is stopping';
     if (this.#node === undefined) return this.#parts.waitingFor();
-    const { health, peers, syncs } = this.#node.observed();
+    const { health, peers, syncs, isFounding } = this.#node.observed();
     if (syncs !== undefined && syncs.pendingMs >= unreadyStallMsMin) return stallWords(syncs.pendingMs);
     const { members = [], quorum = 0, behind, applied } = health ?? {};
     const found = quorumOf(this.#parts.me, health, peers);
     if (!found.isReached)
       return `no quorum: ${found.voters.length} of ${members.length} members are reachable, and ${quorum} are needed${nonVoterWords(found, (address) => this.nameOf(address))}`;
+    if (isFounding === true) return foundingWords;
     if (this.#watch?.hasLostLeader) return 'no leader: the node reaches a quorum, but not a leader';
     if (behind === undefined) return undefined;
     return `the node is catching up: it is ${behind} ${applied?.unit ?? 'batches'} behind`;
@@ -218,16 +228,15 @@ export class NodeObserver {
         supported: service.supported,
         build: service.build,
         pendingBuild: service.pendingBuild,
-        changedInputs: service.changedInputs?.slice(0, 3),
-        differsFrom: service.differsFrom?.map((address) => this.nameOf(address)),
         waitingFor: service.waitingFor.map((address) => this.nameOf(address)),
         // The reason may quote users' data, which not every reader of a report may see.
         isBlocked: service.obstacle !== undefined,
         misfit: service.obstacle?.startsWith(misfitWords) ? service.obstacle : undefined,
         failedTimers: service.failedTimers && {
-          count: service.failedTimers.length,
+          count: service.failedTimerCount ?? service.failedTimers.length,
           next: service.failedTimers.slice(0, 10),
         },
+        consumers: service.consumers,
       },
       results: confirmation && reportedResults(confirmation, (address) => this.nameOf(address)),
       understudy,

@@ -90,6 +90,14 @@ export interface Findings extends Pick<Poll, 'answers' | 'before'> {
 /** What the nodes' reports show by themselves. */
 export type Summary = MembersHealth & Pick<ClusterView, 'leader' | 'requestsPerSecond' | 'nodes' | 'groups'>;
 
+/** IronRSM and WormPaxos replace a leader only once it fails a request, so an idle cluster stays without one. */
+const lostLeaderOf = ({ answers, roster }: Poll, nodes: readonly NodeView[]): readonly string[] => {
+  const followed = [...statesIn(answers).values()].map(({ health }) => health?.leader?.address);
+  const lost = nodes.find(({ state, address }) => state === 'down' && followed.includes(address));
+  if (lost === undefined || roster.quorum === undefined) return [];
+  return [`node ${lost.id} was the leader, and another node takes over at the latest with the next request`];
+};
+
 const sectionSummary = (section: Section, roster: Roster, findings: Findings): Summary => {
   const { before, obstacle, canAsk } = findings;
   const poll = {
@@ -107,8 +115,11 @@ const sectionSummary = (section: Section, roster: Roster, findings: Findings): S
   const leaderAddress = isLost ? undefined : leaderIn(poll);
   const leader = nodes.find(({ address }) => address === leaderAddress)?.id;
   const requestsPerSecond = requestRateOf(nodes, roster, leader);
+  const { health, problems } = healthOf(nodes, roster, obstacle);
+  const isLeaderless = leader === undefined && health === 'degraded' && section.group === undefined;
   return {
-    ...healthOf(nodes, roster, obstacle),
+    health,
+    problems: isLeaderless ? [...problems, ...lostLeaderOf(poll, nodes)] : problems,
     ...(leader !== undefined && { leader }),
     ...(requestsPerSecond !== undefined && { requestsPerSecond }),
     nodes,

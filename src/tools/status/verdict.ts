@@ -5,6 +5,7 @@ import { exitCodes } from '../../platform/outcome.js';
 import { byteWords } from './byte-words.js';
 import { isMember, isServing } from './cluster-health.js';
 import type { ClusterView, NodeView } from './cluster-view.js';
+import { quotaAdvice } from './quota-watch.js';
 import type { Summary } from './sections.js';
 
 /** What the system's tools and earlier polls add to the nodes' reports. */
@@ -97,7 +98,7 @@ const refusalsOf = (cluster: Summary, shards: ShardsView | undefined): readonly 
       serving.find(({ role }) => role === 'leader') ?? serving.find((node) => node.quota?.isReached) ?? {};
     if (quota?.isReached !== true) return [];
     return [
-      `${name} has reached its memory quota of ${byteWords(quota.limitBytes)}, and refuses writes that do not fit: delete data, or raise the quota with more memory or --max-memory`,
+      `${name} has reached its memory quota of ${byteWords(quota.limitBytes)}, and refuses writes that do not fit: ${quotaAdvice(quota.limitBytes, quota.setBy)}`,
     ];
   };
   const owners = shards?.ranges.flatMap(({ owner }) => owner ?? []) ?? cluster.groups?.map(({ name }) => name);

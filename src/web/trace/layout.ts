@@ -215,6 +215,7 @@ class Layout implements Viewable {
     return [
       ...listOf('Received', step.received, received),
       ...listOf('Actions', step.actions, (action) => itemOf(action, lengthMax)),
+      ...listOf('Monitor', step.moduleActions ?? [], (action) => itemOf(action, lengthMax)),
       ...listOf(step.isWithheld === true ? 'Withheld' : 'Sent', step.sent, sent),
     ];
   }

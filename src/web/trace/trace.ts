@@ -23,6 +23,8 @@ export interface TraceStep {
   readonly sent: readonly TracePacket[];
   /** Protocol steps, which have a `tag`, or the host's records, which have an `action`. */
   readonly actions: readonly unknown[];
+  /** The actions of the proved module that the node's monitor took. Each has an `action`. */
+  readonly moduleActions?: readonly unknown[] | undefined;
   /** The step's packets did not leave the node. */
   readonly isWithheld?: boolean;
   /** The text in the diagram. By default it lists the actions. */

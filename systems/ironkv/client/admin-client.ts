@@ -162,4 +162,4 @@ const order: MembershipAdmin['order'] = async (config, told, change, timeoutMs) 
 };
 
 /** IronKV's admin client for membership changes. */
-export const ironkvMembershipAdmin: MembershipAdmin = { ask, order };
+export const ironkvMembershipAdmin: MembershipAdmin = { ask, order, removalNeedsAll: true };

@@ -230,9 +230,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
     return this.#members.hasLeft;
   }
 
-  /** Metrics: the requests for this host's keys, and those refused because their session had expired. */
+  /** Metrics: the requests for this host's keys, and those refused for an expired session or at the quota. */
   get asked() {
-    return { requests: this.#loads.total, expired: this.#expiredAsked };
+    return { requests: this.#loads.total, expired: this.#expiredAsked, overQuota: this.#memory.refusals };
   }
 
   /** The number of changes to this host's session entries. Each entry is stamped with this value when it changes. */

@@ -33,6 +33,8 @@ export class Memory {
   #limitBytes = Infinity;
   /** The bytes that all trials so far have spent. */
   triedBytes = 0;
+  /** How often `allows` has said no; only for monitoring. */
+  refusals = 0;
 
   constructor(cluster: Cluster, scope: StepScope, contents: Contents) {
     this.#cluster = cluster;
@@ -54,7 +56,9 @@ export class Memory {
   allows(writes: readonly KeyWrite[]): boolean {
     let bound = 0;
     for (const write of writes) bound += growthBytesMax(write);
-    return this.#fits(bound) || this.#fits(this.#try(writes, new Budget(Infinity)));
+    const fits = this.#fits(bound) || this.#fits(this.#try(writes, new Budget(Infinity)));
+    if (!fits) this.refusals++;
+    return fits;
   }
 
   /** Whether `writes` would exceed the budget of a request. It has the side effect of `allows`. */

@@ -1,3 +1,2 @@
 /** `ironkeel/systems/ironkv/replicated`: IronKV with a Raft group for each host. */
 export { ironkvReplicated } from '../replicated/system.js';
-export type { ReplicatedKvTypes } from '../replicated/types.js';

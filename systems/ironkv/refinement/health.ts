@@ -18,7 +18,7 @@ export interface HealthParts {
   readonly moves: number;
   readonly quota?: Quota | undefined;
   /** Counters that only the host code keeps. */
-  readonly asked?: { readonly requests: number; readonly expired: number };
+  readonly asked?: { readonly requests: number; readonly expired: number; readonly overQuota: number };
 }
 
 /** Builds a host's health report. */
@@ -39,7 +39,7 @@ export const healthFrom = ({
   configuration: hosts.reduce((sum, { standing }) => sum + 1 + standings.indexOf(standing), 0),
   role: hosts[index]?.standing === 'leaving' ? 'leaving' : 'host',
   size: { value: keys, unit: 'keys' },
-  memory: quota ?? {},
+  memory: { ...quota, ...(asked && { refusals: asked.overQuota }) },
   // No reply is ever pending, because a host answers a request in the step that receives it.
   owed: 0,
   ...(asked && { sessionsMissed: asked.expired, requests: asked.requests }),

@@ -81,7 +81,7 @@ const openName = (client: EndPoint, token: number): string => `${client}#${token
 
 const closeName = (session: number): string => `close ${session}`;
 
-/** A placeholder that matches no client packet. */
+/** The one name of all requests that no client has sent. */
 const changeName = 'change';
 
 const nameOf = (r: Request): string => {
@@ -94,6 +94,7 @@ const nameOf = (r: Request): string => {
 const nameIn = ({ source, message: m }: Packet<RsmMessage>): string | undefined => {
   if (m.tag === 'request') return requestName(m.session, m.seqno);
   if (m.tag === 'open') return openName(source, m.token);
+  if (m.tag === 'upgrade') return changeName;
   return m.tag === 'close' ? closeName(m.session) : undefined;
 };
 
@@ -224,8 +225,8 @@ class Forgetting {
     const unheld = new Map<Packet<RsmMessage>, number>();
     keepFromOutside((packet) => {
       const { source, message } = packet;
-      // These are rare, and are needed to justify the cluster's limits and version.
-      if (message.tag === 'change' || message.tag === 'upgrade') return true;
+      // These are rare, and are needed to justify the cluster's limits and version. A service's effects are not rare.
+      if (message.tag === 'change' || (message.tag === 'upgrade' && message.bytes === undefined)) return true;
       if (message.tag === 'read') return reads.has(readName(source, message));
       const name = nameIn(packet);
       if (name === undefined) return false;

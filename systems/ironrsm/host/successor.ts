@@ -8,6 +8,8 @@ import type { Cluster } from './service.js';
 export class Successor {
   /** Whether a leadership transfer is pending. */
   isWanted = false;
+  /** The members that may take over; by default all. */
+  candidates: readonly EndPoint[] | undefined;
   readonly #heardMs = new Map<EndPoint, number>();
   readonly #cluster: Cluster;
 
@@ -28,6 +30,8 @@ export class Successor {
     let best: number | undefined;
     for (let i = 0; i < this.#cluster.replicas.length; i++) {
       if (i === this.#cluster.myIndex) continue;
+      // Not simulated: only a user's service names candidates.
+      if (this.candidates?.includes(this.#cluster.replicas[i] as EndPoint) === false) continue;
       if (best === undefined || this.#compare(i, best, checkpoints) > 0) best = i;
     }
     return best;

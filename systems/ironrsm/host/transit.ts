@@ -76,8 +76,15 @@ export class Transit {
     const isRecent = now < this.#largeAtMs + this.#cluster.parameters.viewTimeoutMs;
     // The view may pass to the receiver of a state. Waiting for its pieces would stop writes for the whole transfer.
     const isSending = this.#isSendingTo(this.#leader) && !transfer.outbound.has(this.#leader as EndPoint);
-    const isBusy = isRecent || this.#isArrivingFrom(this.#leader) || isSending;
+    const isBusy = isRecent || this.#isArrivingFrom(this.#leader) || isSending || this.#awaitsBusyNode;
     return this.#epoch.holds(election.epochEndMs, now, isBusy);
+  }
+
+  /** A follower waits for its leader, and the leader for its followers. */
+  get #awaitsBusyNode(): boolean {
+    const { me, others } = this.#cluster;
+    const awaited = this.#leader === me ? others : [this.#leader ?? me];
+    return awaited.some((node) => this.#scope.links?.isBusy?.(node) === true);
   }
 
   get #leader(): EndPoint | undefined {

@@ -45,6 +45,7 @@ export const health = ({
     isStarting: executor.opsComplete < (firstQuorum.checkpoint ?? Infinity),
     ...{ uses: executor.sessions.uses, sessions: executor.sessions.live.size },
     sessionsMissed: executor.endedAsked,
+    quotaRefusals: executor.quotaRefusals,
     readsAnswered: executor.readsAnswered,
     application: executor.application,
     app: executor.app,
@@ -54,7 +55,7 @@ export const health = ({
 export const members: KnownMembers<ReplicaHost> = knownMembers((host) => host.hasLeft);
 
 /** Transfers leadership before a replica stops. */
-export const handOver = (host: ReplicaHost): boolean => host.handOver();
+export const handOver = (host: ReplicaHost, successors?: readonly EndPoint[]): boolean => host.handOver(successors);
 
 /** Replicas that run the host code. */
 export const ironrsmDefinition: SystemDefinition<RsmTypes> = hostedBy(ironrsmNodes, {

@@ -18,4 +18,5 @@ export const awaitsConfirmation = (
   version >= (application.historySince ?? confirmedVersion) &&
   application.historyOf !== undefined &&
   application.historyOf(app) === undefined &&
+  application.effects?.areLogged(app) !== true &&
   Reflect.get(parameters, 'confirmResults') !== 0;

@@ -24,6 +24,8 @@ export class Consensus {
   readonly #elections: Elections;
   readonly #snapshots: Snapshots;
   #isStopping = false;
+  /** The servers that may take over then; by default all. */
+  #successors: readonly EndPoint[] | undefined;
 
   constructor(options: ServerOptions, front: HostFront) {
     this.server = new Server(options, front);
@@ -113,7 +115,8 @@ export class Consensus {
   }
 
   /** The node is about to stop. Returns whether it leads, and will transfer its leadership in the next step. */
-  handOver(): boolean {
+  handOver(successors?: readonly EndPoint[]): boolean {
+    this.#successors = successors;
     this.#isStopping = this.membership.mayPropose && this.membership.bestSuccessor() !== undefined;
     return this.#isStopping;
   }
@@ -165,7 +168,8 @@ export class Consensus {
   #handOver(): void {
     this.#isStopping = false;
     this.#snapshots.failed.needsOtherSender = false;
-    const to = this.membership.bestSuccessor();
+    const to = this.membership.bestSuccessor(this.#successors);
+    this.#successors = undefined;
     if (to !== undefined && this.membership.beginHandover(to)) this.server.record({ action: 'handOver', witness: to });
   }
 

@@ -75,10 +75,11 @@ export class Membership {
   }
 
   /** The first of the streaming voters with the longest log. */
-  bestSuccessor(): EndPoint | undefined {
+  bestSuccessor(candidates?: readonly EndPoint[]): EndPoint | undefined {
     let best: Follower | undefined;
     for (const peer of this.#server.lead?.peers ?? [])
-      if (this.#maySucceed(peer) && peer.match > (best?.match ?? -1)) best = peer;
+      if (this.#maySucceed(peer) && peer.match > (best?.match ?? -1) && candidates?.includes(peer.address) !== false)
+        best = peer;
     return best?.address;
   }
 

@@ -11,6 +11,8 @@ interface Server {
   readonly now: number;
   readonly role: string;
   readonly leader: EndPoint | null;
+  readonly lead: { readonly peers: readonly { readonly address: EndPoint }[] } | null;
+  readonly links?: { isBusy?(peer: EndPoint): boolean } | undefined;
   readonly heardMs: number;
   readonly busyUntilMs: number;
   readonly parameters: CoreParameters;
@@ -43,6 +45,7 @@ export class Timeouts {
     const { now, heardMs, busyUntilMs, parameters } = this.#server;
     const plainMs = Math.max(heardMs + waitMs, busyUntilMs);
     if (now < plainMs) return plainMs;
+    if (this.#awaitsBusyNode) return now + parameters.heartbeatPeriodMs;
     const laterMs = heardMs + Math.floor((waitMs * this.stretchedMs()) / parameters.electionTimeoutMs);
     // A disk that recovers does not wake the host.
     return now < laterMs ? Math.min(laterMs, now + parameters.heartbeatPeriodMs) : plainMs;
@@ -80,6 +83,13 @@ export class Timeouts {
     if (role === 'follower' && leader !== null) return stretchFactors.following * syncMs;
     const lagMs = now - this.#lag.atMs < memoryFactor * this.#lag.ms ? this.#lag.ms : 0;
     return Math.max(stretchFactors.electing * syncMs, stretchFactors.lag * lagMs);
+  }
+
+  /** A follower waits for its leader, and the leader for its followers. */
+  get #awaitsBusyNode(): boolean {
+    const { lead, leader, links } = this.#server;
+    if (lead !== null) return lead.peers.some(({ address }) => links?.isBusy?.(address) === true);
+    return leader !== null && links?.isBusy?.(leader) === true;
   }
 
   #observe(ms: number): void {

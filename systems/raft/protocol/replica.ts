@@ -115,7 +115,7 @@ export const serviceFront: Front<Replica> = {
     const entry = constants.configuration.app.command && raft.log.entries.get(logStart);
     return entry &&
       batchIn(entry.data).requests.some(
-        (r) => r.tag === 'upgrade' && r.command === 'switch' && r.values?.[2] !== undefined,
+        (r) => r.tag === 'upgrade' && (r.command === 'switch' || r.command === 'claim') && r.values?.[2] !== undefined,
       )
       ? logStart
       : 0;

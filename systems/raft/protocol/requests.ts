@@ -8,6 +8,7 @@ import {
   dropped,
   execute,
   fittingCount,
+  heldBytesOf,
   indexIn,
   informed,
   isMember,
@@ -37,11 +38,9 @@ import { caughtUp, changeProposed, mayReconfigure, promotionProposed } from './m
 import { contextOf, type Effect, emptied, hasRoom, type Replica, redirects, viewIn, withParts } from './replica.js';
 import { isLeader, measuring } from './state.js';
 
-const bytesOf = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
-
 const enqueued = (s: Replica, request: Request): Replica => {
   const { queue, bytes } = s.requests;
-  const length = bytesOf(request);
+  const length = heldBytesOf(request);
   if (!hasRoom(s, s.requests, length)) return s;
   return withParts(s, { requests: { queue: appended(queue, request), bytes: bytes + length } });
 };
@@ -97,7 +96,7 @@ export const proposed = (s: Replica, nowMs: number, count: number): Effect | und
   for (let at = queue.first; at < queue.first + count; at++) {
     const request = queue.items.get(at) as Request;
     requests.push(request);
-    bytes -= bytesOf(request);
+    bytes -= heldBytesOf(request);
   }
   const measured =
     versionOf(s.executor.machine.membership) >= measuredVersion ? measuredSince(r.lastBatch, nowMs) : undefined;

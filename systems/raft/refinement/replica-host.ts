@@ -83,6 +83,7 @@ export const health = ({
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
     sessionsMissed: executor.endedAsked,
+    quotaRefusals: executor.quotaRefusals,
     readsAnswered: executor.readsAnswered,
     application: executor.application,
     app: executor.app,
@@ -92,4 +93,5 @@ export const health = ({
 });
 
 /** A leader that is about to stop transfers its leadership. */
-export const handOver = (host: ReplicaHost): boolean => host.consensus.handOver();
+export const handOver = (host: ReplicaHost, successors?: readonly EndPoint[]): boolean =>
+  host.consensus.handOver(successors);

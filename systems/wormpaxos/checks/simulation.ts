@@ -31,6 +31,7 @@ const drawParameters = (random: Random): Parameters => {
     ...drawServiceParameters(random),
     leadership: random.int(0, 1),
     segmentBatches,
+    segmentBytesMax: defaultParameters.segmentBytesMax,
     pipelineMax: random.pick([1, 2, 4]),
     heartbeatPeriodMs,
     suspectMs: heartbeatPeriodMs * random.int(2, 6),
@@ -49,7 +50,11 @@ const ownGoals = [
   'turn taken over',
 ] as const;
 
-const reachedOwn = ({ before, step, after, sends }: Transition<PaxosTypes>): (typeof ownGoals)[number] | undefined => {
+/** Only a run with a low `segmentBytesMax` pads, so that is no goal. */
+type Reached = (typeof ownGoals)[number] | 'padding';
+
+const reachedOwn = ({ before, step, after, sends }: Transition<PaxosTypes>): Reached | undefined => {
+  if (step.tag === 'write' && step.witness === 'padding') return 'padding';
   if (step.tag === 'trim') return 'trim';
   if (step.tag === 'heartbeat') return after.control.epoch > before.control.epoch ? 'new coordinator' : undefined;
   const sent = sends[0]?.message;

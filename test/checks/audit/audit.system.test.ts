@@ -10,7 +10,8 @@ import { E } from '../../../src/spec/prelude.js';
 import { ironrsmAudit } from '../../../systems/ironrsm/checks/audit.js';
 import { encodeCommand, type RsmMessage, rsmCodec } from '../../../systems/ironrsm/index.js';
 import { joined } from '../../../systems/ironrsm/shared/messages.js';
-import { type LockMessage, lockCluster, lockCodec } from '../../../systems/lock/index.js';
+import { type LockMessage, lockCluster } from '../../../systems/lock/index.js';
+import { lockCodec } from '../../../systems/lock/messages.js';
 import { lockAudit } from '../../lock/lock.js';
 import {
   auditFolder,

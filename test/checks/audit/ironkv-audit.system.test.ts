@@ -8,7 +8,8 @@ import { endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
 import { ironkvAudit } from '../../../systems/ironkv/checks/audit.js';
-import { type KvMessage, kvCodec } from '../../../systems/ironkv/index.js';
+import type { KvMessage } from '../../../systems/ironkv/index.js';
+import { kvCodec } from '../../../systems/ironkv/shared/messages.js';
 import {
   administrator,
   auditFolder,

@@ -23,9 +23,11 @@ import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
 import { ironkvAudit } from '../../../systems/ironkv/checks/audit.js';
-import { ironkvDefinition, type KvMessage } from '../../../systems/ironkv/index.js';
+import type { KvMessage } from '../../../systems/ironkv/index.js';
+import { ironkvDefinition } from '../../../systems/ironkv/refinement/host.js';
 import { ironrsmAudit } from '../../../systems/ironrsm/checks/audit.js';
-import { encodeCommand, ironrsmDefinition, type RsmMessage } from '../../../systems/ironrsm/index.js';
+import { encodeCommand, type RsmMessage } from '../../../systems/ironrsm/index.js';
+import { ironrsmDefinition } from '../../../systems/ironrsm/refinement/host.js';
 import { joined } from '../../../systems/ironrsm/shared/messages.js';
 import { lockAudit, lockSystem } from '../../lock/lock.js';
 

@@ -183,7 +183,7 @@ describe('histories in maps and log lines that cannot be read', () => {
       edn(0, 'invoke', 'enqueue', '1'),
       /^1: the model cas-register supports read, wr/,
     ],
-    ['gives too many arguments', edn(0, 'invoke', 'cas', '[1 2 3]'), '1: cas takes 2 arguments, not 3'],
+    ['gives too many arguments', edn(0, 'invoke', 'cas', '[1 2 3 4]'), '1: cas takes 2 arguments, not 4'],
   ])('a history that %s', (_, text, why) => {
     if (typeof why === 'string') expect(refusal(text)).toBe(why);
     else expect(refusal(text)).toMatch(why);

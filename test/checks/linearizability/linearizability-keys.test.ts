@@ -47,6 +47,8 @@ describe('a history of independent keys', () => {
 
   it.each<[ModelName, string, string]>([
     ['cas-register', pair('cas', '["x" [nil 2]]'), pair('read', '["x" nil]', '["x" 2]')],
+    ['cas-register', pair('cas', '["x" nil 2]'), pair('read', '["x" nil]', '["x" 2]')],
+    ['kv', pair('put', '[0 1]'), `${pair('cas', '[0 1 2]')}\n${pair('get', '[0 nil]', '[0 2]')}`],
     ['queue', pair('enqueue', '[:a 1]'), pair('dequeue', '[:a nil]', '[:a 1]')],
     ['lock', pair('acquire', '[0 nil]'), pair('release', '[0 nil]')],
     ['counter', pair('increment', '[0 2]'), pair('read', '[0 nil]', '[0 2]')],
@@ -56,6 +58,12 @@ describe('a history of independent keys', () => {
     expect(judged([first, other, second], model)).toMatchObject({ answer: 'linearizable', parts: 2 });
     // The two objects do not know of each other.
     expect(answerOf([other, second], model)).toBe('not');
+  });
+
+  it('checks the old value of a cas of three items, unless the vectors are plain values', () => {
+    expect(answerOf([pair('write', '[0 3]'), pair('cas', '[0 3 4]')], 'cas-register')).toBe('linearizable');
+    expect(answerOf([pair('write', '[0 3]'), pair('cas', '[0 2 4]')], 'cas-register')).toBe('not');
+    expect(answerOf(pair('cas', '[0 nil 4]'), 'cas-register', { keyed: false })).toContain('takes 2 arguments, not 3');
   });
 
   it('is distinguished from a history of vector values by calls that carry only a key', () => {

@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import {
   type Call,
+  checkLinearizability,
   HistoryRecorder,
   jsonHistory,
   judgeByName,
@@ -42,6 +43,26 @@ describe.each([0, 2 ** 53 - 1, 1.8e18, -1.8e18, Number.NaN])('a clock that stays
     for (const value of [null, 1]) recorder.returned(recorder.call('reader', read), value);
     expect(judgeRecorded('register', recorder, { inTime: true }).answer).toBe('not');
   });
+});
+
+it.each([
+  ['a write', undefined, 2, 'not'],
+  ['a write', undefined, 1, 'linearizable'],
+  ['a read', null, undefined, 'not'],
+])('%s that returns undefined has completed (%s, then %s: %s)', (_, written, value, answer) => {
+  const recorder = new HistoryRecorder<Call, Result>(() => 0);
+  recorder.returned(recorder.call('writer', { op: 'write', args: [2] }), null);
+  recorder.returned(recorder.call('writer', write), written as Result);
+  recorder.returned(recorder.call('reader', read), value as Result);
+  expect(checkLinearizability(registerModel, recorder.operations() as never).answer).toBe(answer);
+  expect(judgeRecorded('register', recorder).answer).toBe(answer);
+  const file = readHistory(Buffer.from(jsonHistory(recorder, 'register')));
+  expect(E.isRight(file) && judgeByName('register', file.right, {})).toMatchObject({ right: { result: { answer } } });
+});
+
+it('an answer of undefined in a history that no recorder has made does not match every state', () => {
+  const history = [write, read].map((op, i) => ({ client: 'a', op, call: 2 * i, answer: { time: 2 * i + 1 } }));
+  expect(checkLinearizability(registerModel, history as never).answer).toBe('not');
 });
 
 it('describes the operations of a history only if it has a violation', () => {

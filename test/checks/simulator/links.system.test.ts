@@ -17,10 +17,10 @@ import { runOnLink } from './link-runs.js';
 afterEach(() => vi.restoreAllMocks());
 
 it.each([
-  ['ironrsm', 'rtt=150,mbit=20,bytes=1000000', 10, { transfers: 0 }],
   ['raft', 'rtt=30,mbit=20,loss=1', 5, { transfers: 1 }],
   ['ironkv', 'rtt=150', 10, {}],
   ...campaignOnly(
+    ['ironrsm', 'rtt=150,mbit=20,bytes=1000000', 10, { transfers: 0 }],
     ['ironrsm', 'rtt=30,bytes=600000', 10, { transfers: 0 }],
     ['raft', 'rtt=150,bytes=1000000', 10, { transfers: 0 }],
     ['ironkv-replicated', 'rtt=150,bytes=600000', 5, {}],

@@ -9,6 +9,7 @@ import type { TypedSystem } from '../../../src/define/define-system.js';
 import type { MapValue } from '../../../src/protocol/maps/map-value.js';
 import type { ActionTypes } from '../../../src/refinement/definition.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
+import { sized } from '../../campaign-size.js';
 
 type Leaf = string | number | bigint | boolean | null | undefined | Uint8Array;
 
@@ -44,7 +45,7 @@ const pathsOf = (shape: object, reached: boolean, above = ''): readonly string[]
   });
 
 /** Seeds that are run in any case; further ones only while something of the state was not reached. */
-const seedsMin = 12;
+const seedsMin = sized(1, 12);
 
 /**
  * Simulates clusters of `system` with these seeds, or as many as it takes: every part of the states that they come to

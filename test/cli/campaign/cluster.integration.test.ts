@@ -52,7 +52,7 @@ const expectReplicatedCampaign = async () => {
 };
 
 describeWithNats('three NATS servers', () => {
-  it('replicate the queue', { timeout: 600_000 }, async () => {
+  it.runIf(isCampaign)('replicate the queue', { timeout: 600_000 }, async () => {
     await expectReplicatedCampaign();
   });
 

@@ -121,7 +121,7 @@ describeWithNats('a NATS server', () => {
     expect(await sentenceOf('--server', `tls://${address}`)).toContain('TLS with the NATS server');
   });
 
-  it('that limits batches and requires sizes runs a campaign', async () => {
+  it.runIf(isCampaign)('that limits batches and requires sizes runs a campaign', async () => {
     await start(`jetstream { max_file_store: 30MB, limits { max_request_batch: 2 } }
       accounts { ci { jetstream { max_bytes_required: true }, users: [{ user: ci, password: x }] } }
       no_auth_user: ci`);
@@ -131,14 +131,14 @@ describeWithNats('a NATS server', () => {
     expect((await server?.run('cancel c --stream-mib 100'))?.stderr).toContain('insufficient storage');
   });
 
-  it('takes an NKey', async () => {
+  it.runIf(isCampaign)('takes an NKey', async () => {
     const [user, other] = [nkeys.createUser(), nkeys.createUser()];
     const address = await start(`jetstream: enabled\nauthorization { users: [{ nkey: ${user.getPublicKey()} }] }`);
     expect(await sentenceOf('--server', address, '--nkey', bench.file('a', `${seedOf(user)}\n`))).toContain(connected);
     expect(await sentenceOf('--server', address, '--nkey', bench.file('b', seedOf(other)))).toContain(refused);
   });
 
-  it('takes a credentials file', async () => {
+  it.runIf(isCampaign)('takes a credentials file', async () => {
     const operator = nkeys.createOperator();
     const [system, account, unknown] = [nkeys.createAccount(), nkeys.createAccount(), nkeys.createAccount()];
     const unlimited = { subs: -1, data: -1, payload: -1 };

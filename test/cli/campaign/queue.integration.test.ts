@@ -44,29 +44,32 @@ describeWithNats('a campaign on NATS', () => {
     await surviveFailures(bench, server, { seeds: 12, steps: 10, selfTests: 'passing' });
   });
 
-  it("brings back a planted bug's counterexample, which replays, and skips the later seeds", async () => {
-    const report = join(bench.folder, 'junit.xml');
-    const flags = 'lock --plant L1 --seed 1 --runs 200 --steps 200 --no-shrink';
-    const { code, json, worker } = await complete(`simulate ${flags}`, '--json', `--junit ${report}`);
-    const [found] = json.found as readonly { readonly code: string; readonly replay: string }[];
-    expect([code, json.complete, found?.replay]).toEqual([
-      1,
-      true,
-      expect.stringMatching(/lock --seed .* --plant L1$/),
-    ]);
-    expect(lastJson(worker.stdout).jobs).toBeLessThan(100);
-    expect(readFileSync(report, 'utf8')).toContain(`<failure type="${found?.code}"`);
-    const replayed = await bench.run('replay', json.counterexample as string);
-    expect(replayed).toMatchObject({ code: 1, stdout: expect.stringContaining(found?.code as string) });
+  it.runIf(isCampaign)(
+    "brings back a planted bug's counterexample, which replays, and skips the later seeds",
+    async () => {
+      const report = join(bench.folder, 'junit.xml');
+      const flags = 'lock --plant L1 --seed 1 --runs 200 --steps 200 --no-shrink';
+      const { code, json, worker } = await complete(`simulate ${flags}`, '--json', `--junit ${report}`);
+      const [found] = json.found as readonly { readonly code: string; readonly replay: string }[];
+      expect([code, json.complete, found?.replay]).toEqual([
+        1,
+        true,
+        expect.stringMatching(/lock --seed .* --plant L1$/),
+      ]);
+      expect(lastJson(worker.stdout).jobs).toBeLessThan(100);
+      expect(readFileSync(report, 'utf8')).toContain(`<failure type="${found?.code}"`);
+      const replayed = await bench.run('replay', json.counterexample as string);
+      expect(replayed).toMatchObject({ code: 1, stdout: expect.stringContaining(found?.code as string) });
 
-    await onQueue(async (queue, campaign) => {
-      const object = await queue.putObject(campaign, 'text');
-      await server.succeed('cancel c --delete');
-      await expect(queue.getObject(object)).rejects.toThrow('is missing');
-      expect(await queue.hasResult(campaign, 0)).toBe(false);
-    });
-    expect((await server.run('watch c')).stderr).toContain('There is no campaign "c"');
-  });
+      await onQueue(async (queue, campaign) => {
+        const object = await queue.putObject(campaign, 'text');
+        await server.succeed('cancel c --delete');
+        await expect(queue.getObject(object)).rejects.toThrow('is missing');
+        expect(await queue.hasResult(campaign, 0)).toBe(false);
+      });
+      expect((await server.run('watch c')).stderr).toContain('There is no campaign "c"');
+    },
+  );
 
   it.runIf(isCampaign)(
     'reports a seed that crashes every delivery, and runs the other seeds, also those of its batch',
@@ -86,19 +89,25 @@ describeWithNats('a campaign on NATS', () => {
     },
   );
 
-  it('reports a job that three workers took and never finished, without running it a fourth time', async () => {
-    await server.succeed(`submit ${walks} --runs 1 --name c`);
-    await onQueue(async (queue, campaign) => {
-      for (let taken = 0; taken < 3;) {
-        const delivery = await queue.take(campaign);
-        delivery?.retry();
-        taken = delivery?.deliveries ?? taken;
-      }
-    });
-    await server.succeed('work c --jobs 1');
-    const { code, json } = await server.watch('c');
-    expect([code, json.crashed]).toMatchObject([3, [{ job: 'seed 1', why: 'no worker finished it in 3 deliveries' }]]);
-  });
+  it.runIf(isCampaign)(
+    'reports a job that three workers took and never finished, without running it a fourth time',
+    async () => {
+      await server.succeed(`submit ${walks} --runs 1 --name c`);
+      await onQueue(async (queue, campaign) => {
+        for (let taken = 0; taken < 3;) {
+          const delivery = await queue.take(campaign);
+          delivery?.retry();
+          taken = delivery?.deliveries ?? taken;
+        }
+      });
+      await server.succeed('work c --jobs 1');
+      const { code, json } = await server.watch('c');
+      expect([code, json.crashed]).toMatchObject([
+        3,
+        [{ job: 'seed 1', why: 'no worker finished it in 3 deliveries' }],
+      ]);
+    },
+  );
 
   it.runIf(isCampaign)('goes on after a seed has killed three whole workers, and one has hung', async () => {
     const beforeRun = `if (seed === 2) { process.kill(process.ppid, 'SIGKILL'); process.exit(1); } while (seed === 3);`;
@@ -140,7 +149,7 @@ describeWithNats('a campaign on NATS', () => {
     expect({ code, ...json }).toMatchObject({ code: 4, status: 'cancelled', complete: false, results: 1, total: 2 });
   });
 
-  it('keeps the first result of a job, also one that is too large for a message', async () => {
+  it.runIf(isCampaign)('keeps the first result of a job, also one that is too large for a message', async () => {
     await server.succeed(`submit ${walks} --runs 1 --name c`);
     await onQueue(async (queue, campaign) => {
       const first = { job: 0, worker: 'a', deliveries: 1, items: [{ item: 0, crash: 'x'.repeat(1_100_000) }] };
@@ -201,7 +210,7 @@ describeWithNats('a campaign on NATS', () => {
     expect([code, stderr]).toEqual([3, expect.stringContaining('the self-test of the checkers failed')]);
   });
 
-  it('is left alone by a worker of another build, which runs the other campaigns', async () => {
+  it.runIf(isCampaign)('is left alone by a worker of another build, which runs the other campaigns', async () => {
     await server.succeed(`submit ${walks} --runs 1 --name c`);
     await submitCopy(() => ({ build: '0123', submittedAt: '2000' }));
     expect(await server.run('work other')).toMatchObject({
@@ -221,7 +230,7 @@ describeWithNats('a campaign on NATS', () => {
     expect({ code, ...json }).toMatchObject({ code: 4, status: 'running', results: 0 });
   });
 
-  it('never makes a worker load a module that it was not started with', async () => {
+  it.runIf(isCampaign)('never makes a worker load a module that it was not started with', async () => {
     const loaded = join(bench.folder, 'loaded');
     const module = wrappedLock(bench, 'lock.mjs');
     const unlisted = bench.file('unlisted.mjs', `(await import('node:fs')).writeFileSync('${loaded}', '');`);

@@ -33,8 +33,19 @@ it('keeps the data across saves, broken code and SIGKILL, and resets it on a key
   await dev.read('step 21');
   await dev.read('Reloaded in');
   expect(await dev.call('add')).toBe('23');
+  expect(
+    readFileSync(join(bench.folder, '.ironkeel/dev/test/logs/a.log'), 'utf8').match(/"event":"ready"/g),
+  ).toHaveLength(1);
   // Each node, the build's process and a spare of each, and the reaper.
   await expect.poll(() => dev.descendants.length, patiently).toBe(2 * (sized(1, 3) + 1) + 1);
+
+  dev.edit('counter.ts', 'export default', 'export const api =');
+  expect(await dev.read('keeps serving')).toMatch(/is not an application.*Fix it, and save again/s);
+  dev.press('r');
+  await dev.read('A reset will not make the saved code run');
+  dev.edit('counter.ts', 'export const api =', 'export default');
+  await dev.read('Nothing was deleted');
+  await dev.read('Reloaded in');
 
   dev.edit('step.ts', '= 21', '= ');
   expect(await dev.read('keeps serving')).toMatch(/Unexpected token \(step\.ts:1:\d+\)\.\n +1 \| export const step/);
@@ -48,8 +59,13 @@ it('keeps the data across saves, broken code and SIGKILL, and resets it on a key
   dev.edit('counter.ts', '{ total: 0 }', '{ total: 0, more: 0 }');
   dev.edit('step.ts', '= ;', '= 100;');
   expect(await dev.read('Press r')).toMatch(/state\.more, which the stored data lacks.*upgrade: \{ from, migrate \}/s);
-  expect(await dev.call('add')).toBe('65');
   dev.press('r');
+  expect(await dev.read('Press y')).not.toContain('will not make');
+  dev.press('n');
+  await dev.read('Nothing was deleted');
+  dev.press('y');
+  expect(await dev.call('add')).toBe('65');
+  await dev.reset();
   await dev.read('Reset in');
   expect(await dev.call('add')).toBe('100');
 
@@ -91,17 +107,24 @@ it.runIf(isCampaign)('runs a module without a configuration, and holds back a br
   expect(await dev.call('add')).toBe('2');
 });
 
-it.runIf(isCampaign)("acts on the code of a node's refusal: it overrides an edit, but not other nodes", async () => {
-  await counterProject(bench, 1);
-  const dev = Developer.start(bench);
-  await dev.read('Ready in');
-  expect(await dev.call('add')).toBe('1');
-  dev.edit('counter.ts', 'text: S.text(99), times', 'first: S.text(9), text: S.text(99), times');
-  expect(await dev.read('Reloaded in')).toContain('A real deployment would refuse this edit');
-  expect(await dev.call('add')).toBe('2');
-  await bench.cluster(2, 'system: ironrsm\napplication: ./counter.ts\n');
-  expect(await dev.read('Press r')).toContain('"ironkeel member" to change its nodes');
-});
+it.runIf(isCampaign)(
+  "acts on the code of a node's refusal: moved arguments, another name and other nodes",
+  async () => {
+    await counterProject(bench, 1);
+    const dev = Developer.start(bench);
+    await dev.read('Ready in');
+    expect(await dev.call('add')).toBe('1');
+    dev.edit('counter.ts', 'text: S.text(99), times', 'first: S.text(9), text: S.text(99), times');
+    expect(await dev.read('Press r')).toContain('Restore the order of the arguments');
+    expect(await dev.call('add')).toBe('2');
+    dev.edit('counter.ts', "name: 'tally'", "name: 'other'");
+    expect(await dev.read('Press r')).toContain('the name of the service');
+    dev.edit('counter.ts', "name: 'other'", "name: 'tally'");
+    await dev.read('Press r');
+    await bench.cluster(2, 'system: ironrsm\napplication: ./counter.ts\n');
+    expect(await dev.read('Press r')).toContain('"ironkeel member" to change its nodes');
+  },
+);
 
 it.runIf(isCampaign)('lets a killed replica catch up before all nodes change their code', async () => {
   await counterProject(bench, 1);
@@ -121,6 +144,39 @@ it.runIf(isCampaign)('lets a killed replica catch up before all nodes change the
   expect(await dev.call('add')).toBe('11');
   expect(dev.command.stdout).not.toContain('STATE_DIFFERS');
 });
+
+it.runIf(isCampaign)('keeps the data if the saved code does not start without it either', async () => {
+  await counterProject(bench, 1);
+  const dev = Developer.start(bench);
+  await dev.read('Ready in');
+  expect(await dev.call('add')).toBe('1');
+  dev.edit('step.ts', 'export', "if (process.argv.includes('serve')) throw new Error('only on a node');\nexport");
+  await dev.read('Press r');
+  await dev.reset();
+  await dev.read('the data was kept');
+  expect(await dev.call('add')).toBe('2');
+});
+
+it.runIf(isCampaign).each(['system: ironrsm\napplication: ./counter.ts\n', 'system: ./system.ts\n'])(
+  'prints the lines of each request once, across restarts of all nodes: %j',
+  async (subject) => {
+    await counterProject(bench, 1);
+    await bench.cluster(3, subject);
+    const imports = "import { raft } from 'ironkeel/systems/raft/transformer';\nimport api from './counter.js';";
+    bench.file('system.ts', `${imports}\nexport default raft(api);\n`);
+    const dev = Developer.start(bench);
+    await dev.read('Ready in');
+    for (const [i, node] of [...'abc'].entries()) {
+      expect(await dev.call('add')).toBe(String(i + 1));
+      // The log has forgotten the lines by then.
+      await sleep(3_500);
+      await dev.request('POST', 'action', { cluster: 'test', action: 'restart', node });
+      await expect.poll(() => dev.call('echo', 'up'), patiently).toBe('up');
+    }
+    await dev.call('echo', 'throw');
+    expect(linesWith(await dev.read('as asked'), 'log adding')).toBe(6);
+  },
+);
 
 describe('it refuses', () => {
   const refusal = async (...args: readonly string[]): Promise<string> => {

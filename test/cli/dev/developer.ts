@@ -94,6 +94,12 @@ export class Developer {
     this.command.child.stdin?.write(key);
   }
 
+  async reset(): Promise<void> {
+    this.press('r');
+    await this.read('Press y');
+    this.press('y');
+  }
+
   /** The reply that the dashboard's form would show. */
   async call(name: string, ...words: readonly string[]): Promise<string> {
     return (await this.request<CallReply>('POST', 'call', { name, words: JSON.stringify(words) })).lines.join('\n');

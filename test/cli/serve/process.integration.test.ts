@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { counter, DurableClusters, end, ironkv } from '../../cluster/durable-clusters.js';
 import { command, RawClient } from '../../redis/raw-client.js';
 import { Bench, logLines, type Running, type RunOptions } from '../command-line.js';
@@ -171,6 +171,20 @@ describe('SIGTERM during startup', () => {
     const { pid } = node.child;
     process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGTERM');
     expect((await node.ended).code).toBe(0);
+  });
+
+  it.skipIf(!hasPidNamespaces)('ends a node that is PID 1 and blocked in a system call (unshare)', async () => {
+    const fifo = join(bench.folder, 'fifo');
+    spawnSync('mkfifo', [fifo]);
+    const blocks = `import { openSync } from 'node:fs'; console.log('blocking'); openSync(${JSON.stringify(fifo)});`;
+    const node = start(await clusterRunning(blocks), { under: asInit });
+    await node.printed('blocking');
+    const { pid } = node.child;
+    const init = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+    // The watchdog's thread may still be starting.
+    const timer = setInterval(() => spawnSync('sh', ['-c', `kill -TERM ${init}`]), 500);
+    onTestFinished(() => clearInterval(timer));
+    expect((await node.ended).code).toBe(137);
   });
 });
 

@@ -33,5 +33,5 @@ it.each<[string[], object, string[]]>([
 
 it('takes no separate word as its value, and names the ports after a wrong one', async () => {
   expect(await refusalWith(['--trust-network', 'resp'])).toContain('too many arguments');
-  expect(await refusalWith(['--trust-network=redis'])).toContain('takes nodes, resp or etcd');
+  expect(await refusalWith(['--trust-network=redis'])).toContain('takes nodes, resp, etcd or http');
 });

@@ -46,7 +46,7 @@ const commandLine = (): Bench => {
 };
 
 describe('the Modular PlusCal examples as processes', () => {
-  it('locksvc keeps its owner when the token moves to another node', async () => {
+  it.runIf(isCampaign)('locksvc keeps its owner when the token moves to another node', async () => {
     const { ask } = await start('locksvc', sized(2, 3));
     expect([await ask('lock alice', 1), await ask('lock bob', 2), await ask('holder', 2)]).toEqual([
       true,
@@ -62,7 +62,7 @@ describe('the Modular PlusCal examples as processes', () => {
     expect([await ask('dequeue'), await ask('dequeue'), await ask('dequeue')]).toEqual(['x', 'y', null]);
   });
 
-  it('pbkvs promotes the backup when the primary stops', async () => {
+  it.runIf(isCampaign)('pbkvs promotes the backup when the primary stops', async () => {
     const { ask, node } = await start('pbkvs', 3);
     expect(await ask('put k 1')).toBe(true);
     // On a busy machine the arbiter may just have suspected the backup, and cannot promote it. The test then retries.

@@ -8,7 +8,7 @@ import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { newHistory } from '../../../src/tools/history.js';
 import { judgeHistory } from '../../../src/tools/service.js';
-import { sized } from '../../campaign-size.js';
+import { isCampaign, sized } from '../../campaign-size.js';
 import { Bench, logLines, type Running } from '../../cli/command-line.js';
 import { command, RawClient } from '../raw-client.js';
 
@@ -50,7 +50,7 @@ afterAll(async () => {
   await bench.clean();
 });
 
-it('the locks of redis-semaphore exclude each other across gateways', async () => {
+it.runIf(isCampaign)('the locks of redis-semaphore exclude each other across gateways', async () => {
   const options = { lockTimeout: 120_000, acquireTimeout: 120_000, refreshInterval: 5, retryInterval: 20 };
   const counting = [0, 1, 2].map(async (node) => {
     const redis = redisAt(node);
@@ -75,33 +75,36 @@ it('the locks of redis-semaphore exclude each other across gateways', async () =
   expect(await redis.exists('mutex:job')).toBe(0);
 });
 
-it('the leader replicates while its scripts loop and allocate without end, and they change nothing', async () => {
-  const leader = await findLeader();
-  const [looping, allocating, follower] = [redisAt(leader), redisAt(leader), redisAt(leader + 1)];
-  const neighbor = redisAt(leader);
-  const write = "redis.call('set', KEYS[1], 1)";
-  let isRunning = true;
-  const errors = Promise.all([
-    looping.eval(`${write} while true do end`, 1, 'looped').catch(String),
-    allocating.eval(`${write} local s = 'x' while true do s = s .. s end`, 1, 'allocated').catch(String),
-  ]).finally(() => {
-    isRunning = false;
-  });
-  // A loop on the leader's main thread would prevent these commits or, if it lasted, cause an election.
-  let commits = 0;
-  while (isRunning) {
-    commits = await follower.incr('meanwhile');
-    expect(await neighbor.get('meanwhile')).toBe(String(commits));
-    await sleep(20);
-  }
-  expect(await errors).toEqual([
-    'ReplyError: ERR the script exceeded the time limit of 5000 ms; nothing was written',
-    'ReplyError: ERR the script exceeded the memory limit of 128 MiB; nothing was written',
-  ]);
-  expect(commits).toBeGreaterThan(1);
-  expect(await follower.exists('looped', 'allocated')).toBe(0);
-  expect(await looping.eval('return 1', 0)).toBe(1);
-});
+it.runIf(isCampaign)(
+  'the leader replicates while its scripts loop and allocate without end, and they change nothing',
+  async () => {
+    const leader = await findLeader();
+    const [looping, allocating, follower] = [redisAt(leader), redisAt(leader), redisAt(leader + 1)];
+    const neighbor = redisAt(leader);
+    const write = "redis.call('set', KEYS[1], 1)";
+    let isRunning = true;
+    const errors = Promise.all([
+      looping.eval(`${write} while true do end`, 1, 'looped').catch(String),
+      allocating.eval(`${write} local s = 'x' while true do s = s .. s end`, 1, 'allocated').catch(String),
+    ]).finally(() => {
+      isRunning = false;
+    });
+    // A loop on the leader's main thread would prevent these commits or, if it lasted, cause an election.
+    let commits = 0;
+    while (isRunning) {
+      commits = await follower.incr('meanwhile');
+      expect(await neighbor.get('meanwhile')).toBe(String(commits));
+      await sleep(20);
+    }
+    expect(await errors).toEqual([
+      'ReplyError: ERR the script exceeded the time limit of 5000 ms; nothing was written',
+      'ReplyError: ERR the script exceeded the memory limit of 128 MiB; nothing was written',
+    ]);
+    expect(commits).toBeGreaterThan(1);
+    expect(await follower.exists('looped', 'allocated')).toBe(0);
+    expect(await looping.eval('return 1', 0)).toBe(1);
+  },
+);
 
 /** Reads the list, writes it back with one more entry, and returns the entry's offset. */
 const addEntry = `

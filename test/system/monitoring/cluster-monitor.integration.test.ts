@@ -63,7 +63,7 @@ it('follows an IronRSM cluster as a member is added, the leader is removed, and 
   });
   await statusMatching(
     config,
-    /^[ab] +\S+ +up +leader +\d+\.\d+\.\d+\S* +9 +0 batches +3 keys +0% of .*\n[\s\S]*^c +\S+ +not a member$/m,
+    /^[ab] +\S+ +up +leader +\d+\.\d+\.\d+\S* +10 +0 batches +3 keys +0% of .*\n[\s\S]*^c +\S+ +not a member$/m,
   );
 
   const [resp = 0] = await bench.ports(1);

@@ -64,7 +64,6 @@ const cases: readonly Case[] = [
     guard: /(?<=m.to = s \/\\ )m.term = term\[s\]/,
     mistake: 'm.term <= term[s]',
     names: ['GrantedFromVote', 'LeaderImpliesGrantedInQuorum'],
-    isInCi: true,
   },
   {
     file: `${own}/ZabDiscovery.tla`,
@@ -117,9 +116,12 @@ it('a time limit that has passed ends the search without a verdict', async () =>
   });
 });
 
-it('a search without a time limit gives up by itself, with its lemmas and a counterexample to induction', async () => {
-  const options = { invariant: 'TypeOK', safety: 'Safety', seed: 1, patienceSeconds: 0 };
-  const { result, reason, text } = await inferInvariant(join(root, own, 'Tpc.tla'), options);
-  expect({ result, reason }).toEqual({ result: 'unknown', reason: expect.stringContaining('does not converge') });
-  expect(text).toMatch(/^A state that the lemmas allow:.*^After \w+.*which violates/ms);
-});
+it.runIf(isCampaign)(
+  'a search without a time limit gives up by itself, with its lemmas and a counterexample to induction',
+  async () => {
+    const options = { invariant: 'TypeOK', safety: 'Safety', seed: 1, patienceSeconds: 0 };
+    const { result, reason, text } = await inferInvariant(join(root, own, 'Tpc.tla'), options);
+    expect({ result, reason }).toEqual({ result: 'unknown', reason: expect.stringContaining('does not converge') });
+    expect(text).toMatch(/^A state that the lemmas allow:.*^After \w+.*which violates/ms);
+  },
+);

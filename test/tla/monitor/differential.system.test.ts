@@ -120,7 +120,9 @@ const functionMutations: typeof mutations = [
   ['the domain has fields instead of arguments', 'prelude', '.map(argumentOf)', ''],
 ];
 
-it.each([...mutations, ...functionMutations])('the comparison fails if %s', async (what, file, find, replacement) => {
+const sample = [...mutations, ...functionMutations].filter((_, i) => sized(i % 6 === 0, true));
+
+it.each(sample)('the comparison fails if %s', async (what, file, find, replacement) => {
   const hasFunctions = functionMutations.some(([name]) => name === what);
   const compiler = await mutant(file, find.replaceAll('#{', '${'), replacement.replaceAll('#{', '${'));
   // Only a wrong result counts, and no crash of the mutant.

@@ -56,7 +56,7 @@ const mutants: readonly Edit[] = [
   countedQuorums('>='),
 ];
 
-it.each(sized(mutants.slice(0, 3), mutants))('%s has a counterexample if "%s" becomes "%s"', async (...edit) => {
+it.each(sized(mutants.slice(0, 2), mutants))('%s has a counterexample if "%s" becomes "%s"', async (...edit) => {
   const { result, text } = await proveEdited(...edit);
   expect(result, text).toBe('counterexample');
 });

@@ -11,31 +11,8 @@ export interface Change {
   readonly actual: RegExp;
 }
 
-const noError = /^(?!'-)(?!'the node)/;
-
 /** Delete the entries of a release once it is no longer the last. */
-export const changes: readonly Change[] = [
-  {
-    after: '0.8.0',
-    changelog: 'OVER_BUDGET',
-    expected:
-      /^'-ERR (OVER_BUDGET|the script created or copied|the transaction would copy|the commands and the values)/,
-    actual: noError,
-  },
-  {
-    after: '0.8.0',
-    changelog: 'GETRANGE',
-    expected: /^'-ERR the reply would be larger than the store allows/,
-    actual: noError,
-  },
-  {
-    after: '0.8.0',
-    changelog: 'names the limit',
-    expected:
-      /^'-ERR (the script was not run [^(]*\()?(the transaction would copy|the script created|the commands and the values|the reply would be larger)/,
-    actual: /^'-ERR (OVER_BUDGET|.* \([^)]*(MiB|bytes)[^)]*\); nothing was executed)/,
-  },
-];
+export const changes: readonly Change[] = [];
 
 /** The differences from `release` that no change explains. */
 export const unexplained = (differences: readonly Difference[], release: string): Difference[] =>

@@ -62,7 +62,7 @@ const expectNoWorse = async <Request>(subject: Subject<Request>, stream: Stream<
 
 /** With `keys`, a campaign also fills the store. */
 const subjects: Record<string, { subject: Subject<unknown>; episodes: number; keys?: number }> = {
-  'kv on ironrsm': { subject: kvOn('ironrsm'), episodes: sized(20, 30), keys: 1_000_000 },
+  'kv on ironrsm': { subject: kvOn('ironrsm'), episodes: sized(8, 30), keys: 1_000_000 },
   'kv on raft': { subject: kvOn('raft'), episodes: 10 },
   'kv on wormpaxos': { subject: kvOn('wormpaxos'), episodes: 6 },
   ironkv: { subject: ironkv, episodes: sized(10, 20), keys: 300_000 },
@@ -74,7 +74,7 @@ const subjects: Record<string, { subject: Subject<unknown>; episodes: number; ke
 };
 
 describe.skipIf(whyNoBuild(commitOf(referenceName)) !== undefined)('compared with the last release', () => {
-  const inCi = ['kv on ironrsm', 'ironkv', 'etcd on raft', 'a service on raft'];
+  const inCi = ['kv on ironrsm', 'etcd on raft', 'a service on raft'];
   const others = Object.keys(subjects).filter((name) => !inCi.includes(name));
 
   it.each([...inCi, ...campaignOnly(...others)])('generated requests: %s', async (name) => {
@@ -90,7 +90,7 @@ describe.skipIf(whyNoBuild(commitOf(referenceName)) !== undefined)('compared wit
 describe('the comparison', () => {
   const subject = kvOn('ironrsm');
 
-  it('finds the cheap transactions that protocol version 8 refuses', async () => {
+  it.runIf(isCampaign)('finds the cheap transactions that protocol version 8 refuses', async () => {
     const held: Builds = { reference: {}, candidate: { holdVersion: 8 } };
     // The gateway charges a script itself, whatever the protocol version.
     const transactions = [...generated(subject, 1, small(20), 0)()].filter(([{ name }]) => /transaction/.test(name));

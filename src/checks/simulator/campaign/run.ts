@@ -18,7 +18,8 @@ export interface RunOrder {
 export const runConfirmed = async ({ run }: Simulation, options: RunOptions): Promise<RunResult> => {
   const result = await run(options);
   if (options.drawChecks !== true || result.found === undefined || result.endless === true) return result;
-  const thorough = await run({ ...options, drawChecks: false });
+  // A violation must not be lost because the budget ends during its repeat.
+  const thorough = await run({ ...options, drawChecks: false, isLate: undefined });
   // A system that is not deterministic may pass the second time, but it has failed once.
   return thorough.found === undefined ? result : thorough;
 };
@@ -30,7 +31,8 @@ export const runOnceOrTwice = async (
 ): Promise<Omit<CampaignRun, 'options'>> => {
   try {
     const result = await runConfirmed(simulation, options);
-    const again = twice ? await runConfirmed(simulation, options) : undefined;
+    const repeat = result.found === undefined ? options : { ...options, isLate: undefined };
+    const again = twice ? await runConfirmed(simulation, repeat) : undefined;
     return { result, same: again === undefined ? undefined : again.traceHash === result.traceHash };
   } catch (error) {
     if (error instanceof OutOfTime) throw error;

@@ -26,7 +26,7 @@ export interface Simulation {
 
 /** The simulation of `system`. */
 export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>): Simulation => ({
-  run: (options) => sureOfTheEnd(() => simulate(system, options)),
+  run: (options) => sureOfTheEnd((given) => simulate(system, given), options),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
   liveness: declaredLiveness(system),

@@ -1,6 +1,7 @@
 /** A campaign that lasts for a given time instead of a number of runs. Its runs depend only on the first seed. */
 import { Guide } from '../guidance/guide.js';
-import type { Found, RunOptions } from '../run-result.js';
+import { type Found, OutOfTime, type RunOptions } from '../run-result.js';
+import type { Patience } from '../watchdog.js';
 import type { CampaignOptions } from './campaign.js';
 import { SilentCanaries } from './failure.js';
 import { runAt, runsPerFullRun } from './mix.js';
@@ -10,29 +11,50 @@ import { runSelfTests } from './self-test-cache.js';
 import type { Simulation } from './simulation.js';
 import { type CampaignResult, CampaignSums } from './sums.js';
 
-/** A campaign may take this many times as long while some kind of request has not completed. */
-const overtime = 3;
+/** When the parts of a campaign end, as readings of `clock`. */
+export interface TimeLimits {
+  readonly clock: () => number;
+  /** No run starts after this, unless a later limit applies. */
+  readonly endMs: number;
+  /** Applies until the first full run has been made. */
+  readonly fullRunEndMs: number;
+  /** Applies while no run or some kind of request has not completed. It also aborts the run in flight. */
+  readonly runsEndMs: number;
+  readonly selfTestsEndMs: number;
+}
+
+/** `undefined` if the work ran out of time. */
+const inTime = <A>(work: Promise<A>): Promise<A | undefined> =>
+  work.catch((error: unknown) => (error instanceof OutOfTime ? undefined : Promise.reject(error)));
 
 /**
- * Runs seeds until a violation, or until `spent()`, the share of the time that has passed, reaches 1. It makes at least
- * one full run. The self-tests come last, because only a pass depends on them. Throws `CampaignFailure`.
+ * Runs seeds until a violation, or until the time has passed. The self-tests come last, because only a pass depends on
+ * them. Throws `CampaignFailure`.
  */
 export const timedCampaign = async (
   simulation: Simulation,
   options: Omit<CampaignOptions, 'runs'>,
-  spent: () => number,
+  { clock, endMs, fullRunEndMs, runsEndMs, selfTestsEndMs }: TimeLimits,
 ): Promise<CampaignResult> => {
   const first = sharedOptionsOf(options);
-  const patience = { stepMsMax: options.stepMsMax };
+  const patienceUntil = (ms: number): Patience => ({ stepMsMax: options.stepMsMax, isLate: () => clock() >= ms });
   const guide = new Guide();
   const sums = new CampaignSums(Number.POSITIVE_INFINITY);
-  const lacksReplies = (): boolean => Object.values(sums.result().completed ?? {}).includes(0);
-  while (!sums.complete && (sums.runs < runsPerFullRun || spent() < (lacksReplies() ? overtime : 1))) {
+  const lastStartMs = (): number => {
+    if (sums.runs === 0 || Object.values(sums.result().completed ?? {}).includes(0)) return runsEndMs;
+    return sums.runs < runsPerFullRun ? fullRunEndMs : endMs;
+  };
+  while (!sums.complete && clock() < lastStartMs()) {
     const place = sums.runs;
     const tier = (place + 1) % runsPerFullRun === 0 ? {} : { tier: 'light' as const };
     const plain = runAt({ ...first, ...tier }, place, { drawLightSteps: true, runs: place + 1 });
     const run = guide.plan(place, plain) ?? plain;
-    const done = await runOnceOrTwice(simulation, { options: { ...run, ...patience }, twice: place === 0 });
+    const order = { options: { ...run, ...patienceUntil(runsEndMs) }, twice: place === 0 };
+    const done = await inTime(runOnceOrTwice(simulation, order));
+    if (done === undefined) {
+      sums.giveUp(`seed ${run.seed}`);
+      break;
+    }
     sums.add(place, { ...done, options: run });
     guide.add(place, run, done.result.coverage);
     options.onRun?.(sums);
@@ -40,7 +62,14 @@ export const timedCampaign = async (
     await new Promise(setImmediate);
   }
   if (sums.complete) return sums.result();
-  const { silent, untried, violating } = await runSelfTests(simulation, patience, options.selfTestCache);
+  const unfinished = (what: string): CampaignResult => ({
+    ...sums.result(),
+    inconclusive: `${what} within the time limit; raise --seconds`,
+  });
+  if (sums.runs === 0) return unfinished('no simulated run finished');
+  const report = await inTime(runSelfTests(simulation, patienceUntil(selfTestsEndMs), options.selfTestCache));
+  if (report === undefined) return unfinished("the checkers' self-tests did not finish");
+  const { silent, untried, violating } = report;
   if (silent.length > 0) throw new SilentCanaries(silent);
   if (violating !== undefined) sums.add(sums.runs, { ...violating, same: undefined });
   return { ...sums.result(), untried, complete: true };

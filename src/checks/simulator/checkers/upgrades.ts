@@ -36,6 +36,10 @@ export class Upgrades {
    */
   readonly #wiped = new Set<EndPoint>();
   #agreed = baseVersion;
+  /** Whether the members may still agree on a version in the bootstrap, which needs no pins. */
+  #isFounding: boolean;
+  /** The highest version that all members proposed until then. */
+  #foundingVersion = baseVersion;
 
   constructor(
     target: number,
@@ -43,7 +47,9 @@ export class Upgrades {
     nodes: ReadonlyMap<EndPoint, UpgradingNode>,
     random: Random,
     rollingShare = 0.5,
+    foundsAtLatestVersion = false,
   ) {
+    this.#isFounding = foundsAtLatestVersion;
     this.#target = target;
     this.#hosts = hosts;
     this.#nodes = nodes;
@@ -54,6 +60,8 @@ export class Upgrades {
   starts(host: EndPoint): number {
     const version = this.#isRolling && !this.#proposed.has(host) ? baseVersion : this.#target;
     this.#proposed.set(host, version);
+    if (this.#isFounding)
+      this.#foundingVersion = Math.min(...this.#hosts.map((one) => this.#proposed.get(one) ?? baseVersion));
     return version;
   }
 
@@ -69,6 +77,7 @@ export class Upgrades {
   agrees(host: EndPoint, version: number): Check {
     if (version <= this.#agreed) return holds;
     this.#agreed = version;
+    if (version <= this.#foundingVersion) return holds;
     const isReady = (member: EndPoint): boolean =>
       (this.#proposed.get(member) ?? baseVersion) >= version &&
       (this.#wiped.has(member) || this.#stored(member).pinned >= version);
@@ -80,6 +89,7 @@ export class Upgrades {
 
   /** Checks that the protocol version `active`, under which `host` took a step, has been agreed. */
   uses(host: EndPoint, active: number): Check {
+    this.#isFounding = false;
     // A failed sync can leave the agreement on a disk although the process never reported it.
     const agreed =
       active <= this.#agreed ? active : Math.max(...this.#hosts.map((other) => this.#stored(other).agreed));

@@ -9,8 +9,22 @@ import { ephemeralPortMin, type RunNetwork, type SimulatedDatagram } from '../ma
 /** All that a client, or a node without a bootstrap and a disk, uses of its transport. */
 type UsedTransport<M> = Pick<
   Transport<M>,
-  'me' | 'inbox' | 'pending' | 'onMessages' | 'onAside' | 'send' | 'flush' | 'silence' | 'successor' | 'close'
+  | 'me'
+  | 'inbox'
+  | 'pending'
+  | 'onMessages'
+  | 'onAside'
+  | 'sendAside'
+  | 'noteBusy'
+  | 'send'
+  | 'flush'
+  | 'silence'
+  | 'successor'
+  | 'close'
 >;
+
+/** The messages of the control channel. In a light run, only a service sends any. */
+const asides = new WeakSet<Uint8Array>();
 
 class LightTransport<M> implements UsedTransport<M> {
   readonly me: EndPoint;
@@ -19,6 +33,7 @@ class LightTransport<M> implements UsedTransport<M> {
   readonly #codec: Codec<M>;
   readonly #onSend: (datagram: SimulatedDatagram) => void;
   #onMessages: (() => void) | undefined;
+  #onAside: ((source: EndPoint, bytes: Uint8Array) => void) | undefined;
 
   constructor(network: LightNetwork, me: EndPoint, codec: Codec<M>, inboxMessagesMax: number) {
     this.me = me;
@@ -39,6 +54,10 @@ class LightTransport<M> implements UsedTransport<M> {
   /** Drops the message if no process listens. */
   receive({ source, bytes }: SimulatedDatagram): void {
     if (this.#onMessages === undefined) return;
+    if (asides.has(bytes)) {
+      this.#onAside?.(source, bytes);
+      return;
+    }
     // Decode a copy. A host may keep views into its message, and must not be able to change the bytes that the judge
     // and later deliveries read.
     const message = this.#codec.decode(new Uint8Array(bytes));
@@ -54,9 +73,17 @@ class LightTransport<M> implements UsedTransport<M> {
     // `send` does not buffer.
   }
 
-  onAside(): void {
-    // Light runs skip every stage that uses the control channel, such as bootstrap, storage checks and version
-    // negotiation.
+  onAside(callback: (source: EndPoint, bytes: Uint8Array) => void): void {
+    this.#onAside = callback;
+  }
+
+  sendAside(target: EndPoint, bytes: Uint8Array): void {
+    asides.add(bytes);
+    this.send(target, bytes);
+  }
+
+  noteBusy(): void {
+    // A light run gives its hosts no hints about links.
   }
 
   silence(): void {

@@ -65,7 +65,7 @@ const tryTier = async <T extends SystemTypes>(
     const occasions = new Occasions();
     const run = runOf(tier, i);
     const system = tier === 'light' && i === 0 ? withoutLiveness(plain) : plain;
-    const unchanged = await sureOfTheEnd(() => simulate(occasions.watch(system), { ...run, ...patience }));
+    const unchanged = await sureOfTheEnd((given) => simulate(occasions.watch(system), given), { ...run, ...patience });
     if (unchanged.found !== undefined)
       return { silent: [], untried: [], violating: { options: run, result: unchanged } };
     const optional = optionalSelfTestsOf(system, whole, occasions, unchanged);

@@ -13,7 +13,6 @@ import {
   HistoryRecorder,
   type HistoryVerdict,
   judgeRecorded,
-  judgeRecordedBy,
   type Result,
   spoil,
 } from '../../linearizability/index.js';
@@ -31,10 +30,8 @@ export type { AskingWords };
  */
 export const checkedBy = <S, Op extends Call, Out extends Result>(
   model: CallModel<S, Op, Out> | 'none',
-): Pick<AskingWords<unknown, unknown, unknown>, 'model' | 'ownModel'> => ({
-  // Never used, but the field is required, and programs of earlier releases read it as a name.
-  model: 'register',
-  ownModel: (model === 'none' ? uncheckedModel : model) as unknown as CallModel<unknown, Call, Result>,
+): Pick<AskingWords<unknown, unknown, unknown>, 'model'> => ({
+  model: (model === 'none' ? uncheckedModel : model) as unknown as CallModel<unknown, Call, Result>,
 });
 
 /** Parts of a `SimulatedCluster`. */
@@ -92,8 +89,8 @@ export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
   }
 
   spoil(): void {
-    const { model, ownModel, words, asks, call } = this.#asking;
-    if (ownModel === undefined) {
+    const { model, words, asks, call } = this.#asking;
+    if (typeof model === 'string') {
       spoil(this.#recorder, model);
       return;
     }
@@ -105,8 +102,7 @@ export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
 
   /** An abandoned request may take effect at any later time. */
   judge(): HistoryVerdict {
-    const { model, ownModel } = this.#asking;
-    return ownModel === undefined ? judgeRecorded(model, this.#recorder) : judgeRecordedBy(ownModel, this.#recorder);
+    return judgeRecorded(this.#asking.model, this.#recorder);
   }
 }
 

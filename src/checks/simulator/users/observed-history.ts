@@ -13,10 +13,9 @@ import { E } from '../../../spec/prelude.js';
 import {
   type Call,
   type CallId,
-  type CallModel,
   HistoryRecorder,
   type HistoryVerdict,
-  judgeRecordedBy,
+  judgeRecorded,
   type Result,
 } from '../../linearizability/index.js';
 import { selfTestError } from '../../linearizability/models/unchecked.js';
@@ -49,7 +48,8 @@ const seqnoOf = (message: unknown): number => (message as { readonly seqno: numb
 
 /** Whether `parts` are the clients of a declared service, whose requests and replies show their `seqno`. */
 export const isObservable = <M>(parts: ClientParts<M>, example: string): boolean =>
-  Boolean(parts.workload && parts.ownModel) &&
+  parts.workload !== undefined &&
+  typeof parts.model !== 'string' &&
   !parts.recorded &&
   !parts.stamp &&
   seqnoOf(parts.request(example, 7)) === 7;
@@ -122,7 +122,7 @@ export class ObservedHistory<M> implements ClientHistory<M> {
       if (result === undefined) ids.set(request, recorder.call(user, request.call));
       else recorder.returned(ids.get(request) as CallId, result);
     }
-    return judgeRecordedBy(this.#parts.ownModel as CallModel<unknown, Call, Result>, recorder, { limits });
+    return judgeRecorded(this.#parts.model, recorder, { limits });
   }
 
   #add(packet: Packet<M>, user: string, asked: string): Request<M> {

@@ -9,9 +9,8 @@ import type { CheckExceptions } from '../exceptions.js';
 /** Describes a system's requests, and maps them to the operations of a linearizability model. */
 export interface AskingWords<M, Asked, Answer> {
   readonly words: ClientWords<M, Asked, Answer>;
-  readonly model: ModelName;
-  /** A model of the system's own, which replaces `model`; see `checkedBy`. */
-  readonly ownModel?: CallModel<unknown, Call, Result>;
+  /** The name of a built-in model, or a model of the system's own; see `checkedBy`. */
+  readonly model: ModelName | CallModel<unknown, Call, Result>;
   /** The requests from which users choose uniformly. */
   readonly asks: readonly Asked[];
   /** Maps a packet from any sender to a model operation. Return `undefined` if it is not a request. */
@@ -23,7 +22,7 @@ export interface AskingWords<M, Asked, Answer> {
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
   extends ClientWords<M, string, Result>,
-    Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
+    Pick<AskingWords<M, string, Result>, 'model' | 'call'> {
   /** Extracts what the checkers record of a reply for the linearizability check. By default, its `answer`. */
   readonly recorded?: ClientWords<M, string, Result>['answer'];
   /**

@@ -30,6 +30,8 @@ export interface Phase {
   readonly warnings?: readonly string[];
   /** Reasons why the absence of a violation is no pass. */
   readonly doubts?: readonly string[];
+  /** Whether a doubt makes the later phases pointless. */
+  readonly endsCheck?: boolean;
   readonly finding?: Finding;
   /** The phase could not finish: a sentence, and then further lines. */
   readonly error?: readonly string[];

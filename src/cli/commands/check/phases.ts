@@ -8,11 +8,13 @@ import type { ExplorationEntry } from '../../../define/checks/exploration-entry.
 import { isSpecPath } from '../../../operations/config/cluster-file.js';
 import { definitionOf } from '../../../services/definition.js';
 import { isDeployed } from '../../../services/modules/modules.js';
+import { seededService } from '../../../services/readings.js';
 import { trialOf } from '../../../services/trial.js';
+import { Budget } from './budget.js';
 import { episodePhase } from './episode-phase.js';
 import { modelPhase, randomPhase } from './model-phase.js';
-import { type Notes, type Phase, workClock } from './phase.js';
-import { noInvariants, servicePhase } from './service-phase.js';
+import type { Notes, Phase } from './phase.js';
+import { noInvariants, servicePhase, slowServicePhase } from './service-phase.js';
 import { simulationPhase } from './simulation-phase.js';
 import { type Verdict, verdictOf } from './verdict.js';
 
@@ -46,7 +48,7 @@ async function* searchesOf(
 ): AsyncGenerator<Phase | string> {
   const { api, explorations, name: own } = await systemNamed(name);
   if (api !== undefined) {
-    const alone = servicePhase(api, `ironkeel check ${name}`, seed, ms * shares.api);
+    const alone = servicePhase(definitionOf(api), `ironkeel check ${name}`, seed, ms * shares.api);
     // The service is only the spec here, so its own rules say nothing about the protocol.
     yield { ...alone, checked: [], notCovered: alone.notCovered?.filter((gap) => gap !== noInvariants) ?? [] };
   }
@@ -77,20 +79,24 @@ async function* searchesOf(
 }
 
 /** A service that explodes or hangs by itself would do so in the later phases too. */
-const endsCheck = ({ name, finding, doubts = [] }: Phase): boolean =>
-  finding !== undefined || (name === 'service test' && doubts.length > 0);
+const endsCheck = (phase: Phase): boolean => phase.finding !== undefined || phase.endsCheck === true;
 
 /** Checks an application on the engine `system`. The report calls it `name`. */
 const checkApplication = async (name: string, system: string, options: CheckOptions): Promise<Verdict> => {
   const { application, seconds, seed } = options;
   const api = await serviceNamed(application);
+  const service = api && seededService(definitionOf(api));
+  const ms = seconds * 1000;
+  const budget = new Budget(ms);
+  const slow = slowServicePhase(service, budget.isLateForTrial);
+  if (slow !== undefined) return verdictOf(name, [slow], []);
   // The simulator refuses a service whose state explodes, which the service phase reports as inconclusive.
-  if (api === undefined || !trialOf(definitionOf(api)).explosion) await simulationNamed(system, 'host', application);
-  const aloneMs = api === undefined ? 0 : seconds * 1000 * shares.application;
+  if (service === undefined || !trialOf(service).explosion) await simulationNamed(system, 'host', application);
   const command = `ironkeel check ${system} --application ${application}`;
-  const alone = api === undefined ? [] : [servicePhase(api, command, seed, aloneMs)];
+  const alone = service === undefined ? [] : [servicePhase(service, command, seed, ms * shares.application)];
   if (alone.some(endsCheck)) return verdictOf(name, alone, []);
-  const simulated = await simulationPhase(system, options, seconds * 1000 - aloneMs);
+  const endMs = Math.max(ms, budget.clock() + ms * simulationShareMin);
+  const simulated = await simulationPhase(system, options, budget.limitsUntil(endMs));
   return verdictOf(name, [...alone, simulated], ['model checking: the model does not run the application']);
 };
 
@@ -109,7 +115,10 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
   if (application !== undefined) return checkApplication(name, system, { ...options, application });
   // Loading is not part of the budget, and a mistake in a module or a flag should show at once.
   await simulationNamed(system, 'host');
-  const clock = workClock();
+  const budget = new Budget(ms);
+  const { api: own } = await systemNamed(name);
+  const slow = slowServicePhase(own && definitionOf(own), budget.isLateForTrial);
+  if (slow !== undefined) return verdictOf(name, [slow], []);
   const [phases, skipped]: [Phase[], string[]] = [[], omitted];
   const notes: Notes = { warnings: [], doubts: [] };
   for await (const search of searchesOf(name, ms, options, notes)) {
@@ -118,7 +127,7 @@ export const checkSystem = async (name: string, options: CheckOptions): Promise<
     if (phases.some(endsCheck)) return verdictOf(name, phases, skipped);
   }
   const repliesMs = phases.some(({ fields }) => fields.answered) ? ms * repliesShare : 0;
-  const leftMs = Math.max(ms + repliesMs - clock(), ms * simulationShareMin);
-  phases.push(await simulationPhase(name, options, leftMs));
+  const endMs = Math.max(ms + repliesMs, budget.clock() + ms * simulationShareMin);
+  phases.push(await simulationPhase(name, options, budget.limitsUntil(endMs)));
   return verdictOf(name, phases, skipped, safetyOnly ? { ...notes, doubts: [] } : notes);
 };

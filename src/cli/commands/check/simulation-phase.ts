@@ -1,6 +1,6 @@
 /** The simulation of `ironkeel check`: light and full runs with the default faults, for a limited time. */
 import { CampaignFailure, type CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
-import { earlierFailure, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
+import { earlierFailure, type TimeLimits, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
 import { monitorWarnings } from '../../../checks/simulator/checkers/monitor-coverage.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { E } from '../../../spec/prelude.js';
@@ -15,7 +15,7 @@ import {
   shrinkSecondsForTerminal,
 } from '../simulate/violation-report.js';
 import { planSimulation, replayCommand } from '../simulate.js';
-import { counted, listed, type Phase, workClock } from './phase.js';
+import { counted, listed, type Phase } from './phase.js';
 
 /** Why a kind of check applied to no run. */
 const reasons: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ const doubtsOf = ({ undecided, differing, untried, inconclusive, completed = {} 
 
 const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Phase => {
   const { runs, lightRuns = 0, steps, checked = {}, completed, faultsFired, unreached, unreachedActions = [] } = result;
-  const { aborted, monitor } = result;
+  const { aborted, monitor, givenUpIn } = result;
   const requests = Object.entries(completed ?? {}).map(([name, count]) => `${name} ${count}`);
   const goals = unreached.filter((goal) => !unreachedActions.includes(goal));
   const unclaimed = allFaultNames.filter((fault) => !faults.includes(fault));
@@ -60,6 +60,8 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
     ],
     checked: namesWhere(checked, true),
     notCovered: [
+      ...(runs === lightRuns ? ['transport and disk: the time ended before the first run with them'] : []),
+      ...listed('runs that the time limit cut off', givenUpIn),
       ...namesWhere(checked, false).map((check) => `${check}: ${reasons[check] ?? 'it applied to no run'}`),
       ...listed('faults that the system does not claim to tolerate', unclaimed),
       ...listed('faults that never struck', unfired),
@@ -76,13 +78,15 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
 export const simulationPhase = async (
   system: string,
   { seed, application }: { readonly seed: number; readonly application?: string | undefined },
-  timeLimitMs: number,
+  limits: TimeLimits,
 ): Promise<Phase> => {
+  const { clock } = limits;
+  const timeLimitMs = limits.endMs - clock();
   const flags = { seed, application, nodes: undefined, plant: undefined, out: undefined, json: undefined };
   const { simulation, options } = await planSimulation(system, flags);
-  const [line, clock] = [new ProgressLine(), workClock()];
+  const line = new ProgressLine();
   const onRun = ({ runs }: { readonly runs: number }): void => line.show(() => `simulating: ${counted(runs, 'run')}`);
-  const ran = await timedCampaign(simulation, { ...options, onRun }, () => clock() / timeLimitMs)
+  const ran = await timedCampaign(simulation, { ...options, onRun }, limits)
     .then(E.right, (error: unknown) => (error instanceof CampaignFailure ? E.left(error) : Promise.reject(error)))
     .finally(() => line.clear());
   if (E.isLeft(ran)) return { name: 'simulator', extent: 'no result', error: ran.left.message.split('\n'), fields: {} };

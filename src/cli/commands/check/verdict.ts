@@ -67,7 +67,9 @@ export const verdictOf = (
   if (error !== undefined) return verdict('error', error, { error: error[0] });
 
   const doubts = [...notes.doubts, ...phases.flatMap((phase) => phase.doubts ?? [])];
-  if (phases.every(({ checked = [] }) => checked.every((check) => weakChecks.includes(check))))
+  // A phase that gave up has checked nothing, whatever the system declares.
+  const hasGivenUp = phases.some((phase) => phase.endsCheck === true);
+  if (!hasGivenUp && phases.every(({ checked = [] }) => checked.every((check) => weakChecks.includes(check))))
     doubts.push('no safety property was checked; declare a service, an invariant or a spec');
   const gapsWith = (label: (goal: string) => string): readonly string[] => [
     ...skipped,

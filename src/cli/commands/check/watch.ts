@@ -3,7 +3,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeExecutable } from '../../../network/node-executable.js';
 import { binFile } from '../../../platform/package-root.js';
 import { moduleContents } from '../../../tools/campaign/module-files.js';
 
@@ -26,7 +25,7 @@ const digestOf = (modules: readonly string[]): string => {
 const start = (argv: readonly string[]): ChildProcess => {
   if (process.stdout.isTTY) process.stdout.write(clearScreen);
   const command = [...process.execArgv, binFile, ...argv];
-  return spawn(nodeExecutable(), command, { stdio: ['ignore', 'inherit', 'inherit'] }).on('exit', (code) => {
+  return spawn(process.execPath, command, { stdio: ['ignore', 'inherit', 'inherit'] }).on('exit', (code) => {
     if (code !== null) process.stderr.write('\nWatching for changes. Press Ctrl-C to stop.\n');
   });
 };

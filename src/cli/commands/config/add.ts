@@ -98,7 +98,8 @@ export const addNode = async (word: string, flags: AddNodeFlags): Promise<void> 
   const canCertify = site.deployment.platform !== 'machines' || files.has(pemFilesOf('ca').key);
   const gateway = canCertify ? served : undefined;
   const tlsNames = [...site.deployment.tlsNames, ...(flags.tlsName ?? [])];
-  if (gateway !== undefined) await certifyNode(files, { ...site.deployment, tlsNames }, node, gateway);
+  if (gateway !== undefined)
+    await certifyNode(files, { ...site.deployment, tlsNames }, node, gateway, site.loaded.config.nodes);
   const credentials = files.created;
   const deployment = addContainer(site, node.id, gateway ?? 'resp');
   await saveSite({ deployment, files });

@@ -13,7 +13,8 @@ import {
   recordText,
   withContainers,
 } from './deployment.js';
-import { applySteps, printSteps } from './next-steps.js';
+import type { FileChanges } from './file-changes.js';
+import { applySteps, printSteps, rollingUpdate } from './next-steps.js';
 import { administratorsOf, type PlannedNode, podNode } from './plan.js';
 import { gatewayOf, namesInCertificate, openSite, type Site, saveSite } from './site.js';
 import { withItem } from './yaml-edits.js';
@@ -107,7 +108,7 @@ const adoptKubernetes = async ({ files, loaded, deployment: old }: Site, gateway
     const { cert, key } = pemFilesOf(node.id);
     if (files.has(cert)) files.move(cert, `old-${cert}`, 'public');
     if (files.has(key)) files.move(key, `old-${key}`, 'secret');
-    await certifyNode(files, deployment, node, gateway);
+    await certifyNode(files, deployment, node, gateway, nodes);
   }
   files.move('kubernetes.yaml', 'kubernetes.yaml.old', 'public');
   if (files.has('kubernetes-secrets.yaml'))
@@ -115,14 +116,13 @@ const adoptKubernetes = async ({ files, loaded, deployment: old }: Site, gateway
   return deployment;
 };
 
-const rolloutSteps = (deployment: Deployment): readonly string[] => {
-  if (deployment.platform === 'machines') return applySteps(deployment);
+const rolloutSteps = (deployment: Deployment, files: FileChanges): readonly string[] => {
+  if (deployment.platform === 'machines') return applySteps(deployment, files);
   if (deployment.platform === 'compose')
     return [
       `Compare compose.yaml with compose.yaml.old. Check that "docker compose ls" shows the project ${deployment.project}.`,
       'Then restart the nodes one at a time, and start the other services:',
-      `  for node in ${deployment.nodes.map(({ id }) => id).join(' ')}; do docker compose up --detach --wait $node; done`,
-      '  docker compose up --detach',
+      `  ${rollingUpdate(deployment)} && docker compose up --detach`,
     ];
   const kubectl = `kubectl -n ${deployment.namespace}`;
   return [
@@ -163,6 +163,6 @@ export const adoptFiles = async (flags: AdoptFlags): Promise<void> => {
   files.replace(deployment.config, backupKeyEntry(files, deployment, text), 'public');
   files.add(recordName, recordText(deployment), 'public');
   await saveSite({ deployment, files });
-  const lines = [`Wrote ${files.written.toSorted().join(', ')}.`, ...rolloutSteps(deployment)];
+  const lines = [`Wrote ${files.written.toSorted().join(', ')}.`, ...rolloutSteps(deployment, files)];
   printSteps('config adopt', lines, flags, { files: files.written.toSorted() });
 };

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import { createPrivateKey, KeyObject, X509Certificate as NodeCertificate, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import { staggeredDays } from './certificate-days.js';
 
 /** A certificate and its private key, in PEM. */
 export interface Issued {
@@ -13,14 +14,15 @@ export interface Issued {
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const dayMs = 86_400_000;
 
-/** Apple's verifier refuses a server's certificate that lasts longer than 825 days. */
-const validDays = { server: 825, other: 3650 };
+/** The lifetime of an authority, and of a client's certificate. */
+const longDays = 3650;
 
 const newKeys = () => webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
 
 /** It starts a day early, in case a client's clock is behind. */
-const validity = (days: number) => {
+const validity = (daysFrom: (startMs: number) => number = () => longDays) => {
   const startMs = Date.now() - dayMs;
+  const days = daysFrom(startMs);
   // Both ends count, so the last second is left out.
   return { notBefore: new Date(startMs), notAfter: new Date(startMs + days * dayMs - 1000) };
 };
@@ -38,7 +40,7 @@ const authorityOf = async (title: string, keys: webcrypto.CryptoKeyPair): Promis
   const name = `${title.slice(0, 55)} ${randomBytes(4).toString('hex')}`;
   return x509.X509CertificateGenerator.createSelfSigned({
     name: nameOf(name),
-    ...validity(validDays.other),
+    ...validity(),
     keys,
     signingAlgorithm: algorithm,
     extensions: [
@@ -71,8 +73,19 @@ export const readOnlyAuthority = async (authority: Issued, cluster: string): Pro
   return (await authorityOf(`Ironkeel read-only CA of ${cluster}`, keys)).toString('pem');
 };
 
+/** The size of a node's cluster, and when the certificates of its other nodes end. */
+interface Peers {
+  readonly nodes: number;
+  readonly otherEndsMs: readonly number[];
+}
+
 /** A server's certificate for `hosts`, or a client's if there are none. Throws if `authority` cannot sign. */
-export const issue = async (authority: Issued, name: string, hosts: readonly string[] = []): Promise<Issued> => {
+export const issue = async (
+  authority: Issued,
+  name: string,
+  hosts: readonly string[] = [],
+  { nodes, otherEndsMs }: Peers = { nodes: 1, otherEndsMs: [] },
+): Promise<Issued> => {
   const signingKey = await signingKeyOf(authority);
   // The file has a second authority while it is being changed, and the first one signs.
   const issuer = new x509.X509Certificate(new NodeCertificate(authority.cert).toString());
@@ -83,7 +96,7 @@ export const issue = async (authority: Issued, name: string, hosts: readonly str
   const certificate = await x509.X509CertificateGenerator.create({
     subject: nameOf(name),
     issuer: issuer.subjectName,
-    ...validity(names.length === 0 ? validDays.other : validDays.server),
+    ...validity(names.length === 0 ? undefined : (startMs) => staggeredDays(startMs, otherEndsMs, nodes)),
     publicKey,
     signingKey,
     signingAlgorithm: algorithm,

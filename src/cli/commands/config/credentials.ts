@@ -1,6 +1,6 @@
 /** Generates the keys and certificates of a deployment. */
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { keyPairOf, loadNoise } from '../../../network/encryption/noise.js';
 import { UsageError } from '../../../platform/outcome.js';
@@ -39,6 +39,9 @@ export const newPassword = (): NewSecret => {
   const text = randomBytes(24).toString('hex');
   return { text, listed: passwordHash(Buffer.from(text)) };
 };
+
+/** The file of an HTTP token. */
+export const tokenFileOf = (name: string): string => `${name}.token`;
 
 /** The public key of a secret key in base64; `undefined` for any other text. */
 export const publicKeyOf = (line: string): string | undefined => {
@@ -105,17 +108,36 @@ export const withAuthority = async <A>(
   }
 };
 
-/** Signs a certificate with the deployment's authority: a server's for `hosts`, or else a client's. */
-export const issueWith = (files: FileChanges, name: string, hosts: readonly string[] = []): Promise<Issued> =>
-  withAuthority(files, (authority, { issue }) => issue(authority, name, hosts));
+/** Signs a client's certificate with the deployment's authority. */
+export const issueWith = (files: FileChanges, name: string): Promise<Issued> =>
+  withAuthority(files, (authority, { issue }) => issue(authority, name));
 
-/** Adds a new certificate for `node`. */
+/** Signs the certificate of node `id` for `hosts`. It ends on another day than those of the other nodes. */
+export const issueToNode = (
+  files: FileChanges,
+  deployment: Deployment,
+  id: string,
+  hosts: readonly string[],
+  nodes: readonly PlannedNode[],
+): Promise<Issued> => {
+  const others = nodes.filter((node) => node.id !== id);
+  const otherEndsMs = others.flatMap((node) => {
+    // The file may be on that node's machine only, or be the next to be repaired.
+    const read = E.tryCatch(() => new X509Certificate(files.textOf(pemPathsOf(deployment, node.id).cert)), String);
+    return E.isRight(read) ? read.right.validToDate.getTime() : [];
+  });
+  const peers = { nodes: others.length + 1, otherEndsMs };
+  return withAuthority(files, (authority, { issue }) => issue(authority, id, hosts, peers));
+};
+
+/** Adds a new certificate for `node`, in a cluster of `nodes`. */
 export const certifyNode = async (
   files: FileChanges,
   deployment: Deployment,
   node: PlannedNode,
   gateway: Gateway,
+  nodes: readonly PlannedNode[],
 ): Promise<void> => {
-  const issued = await issueWith(files, node.id, certifiedNamesOf(deployment, node, gateway));
+  const issued = await issueToNode(files, deployment, node.id, certifiedNamesOf(deployment, node, gateway), nodes);
   addCertificate(files, pemPathsOf(deployment, node.id), issued);
 };

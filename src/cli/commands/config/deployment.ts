@@ -16,16 +16,21 @@ export const recordName = 'ironkeel-deployment.yaml';
 export type Platform = 'machines' | 'kubernetes' | 'compose';
 
 /** The protocol of the cluster's TCP port, as in the flags of `serve`. */
-export type Gateway = 'resp' | 'etcd';
+export type Gateway = 'resp' | 'etcd' | 'http';
 
 /** The usual port of each gateway. */
-export const gatewayPorts: Readonly<Record<Gateway, number>> = { resp: 6379, etcd: 2379 };
+export const gatewayPorts: Readonly<Record<Gateway, number>> = { resp: 6379, etcd: 2379, http: 8443 };
 
 /** The usual ports of a node's peers, of its metrics and of admin commands. */
 export const usualPorts = { peer: 7001, metrics: 9464, administrator: 7100 } as const;
 
 /** Where a container finds its files. */
-export const mounts = { config: '/etc/ironkeel', secrets: '/run/secrets/ironkeel', backups: '/backups' } as const;
+export const mounts = {
+  config: '/etc/ironkeel',
+  secrets: '/run/secrets/ironkeel',
+  backups: '/backups',
+  project: '/app',
+} as const;
 
 /** A codec whose name says what the field takes. */
 const field = <A>(expected: string, is: (value: unknown) => boolean): t.Type<A> =>

@@ -1,7 +1,7 @@
 /** `ironkeel config generate`: writes the files that derive from a deployment's record again. */
 import { UsageError } from '../../../platform/outcome.js';
 import { recordName } from './deployment.js';
-import { applySteps, printSteps, startCommand } from './next-steps.js';
+import { applySteps, printSteps, rollingUpdate, startCommand } from './next-steps.js';
 import { openSite, saveSite } from './site.js';
 
 /** Runs the command. Throws a `UsageError`, and has then changed nothing. */
@@ -13,8 +13,10 @@ export const generateFiles = async (flags: { readonly config: string; readonly j
   await saveSite(site);
   const lines = [
     files.written.length === 0 ? 'The generated files are up to date.' : `Wrote ${files.written.join(', ')}.`,
-    ...(files.written.includes('compose.yaml') ? ['Update the containers:', `  ${startCommand(deployment)}`] : []),
-    ...applySteps(deployment),
+    ...(deployment.platform === 'compose' && files.written.includes('compose.yaml')
+      ? ['Update the containers, one node at a time:', `  ${rollingUpdate(deployment)} && ${startCommand(deployment)}`]
+      : []),
+    ...applySteps(deployment, files),
   ];
   printSteps('config generate', lines, flags, { files: files.written });
 };

@@ -10,7 +10,7 @@ import {
   idleCommand,
   serveArguments,
 } from './container-commands.js';
-import { pemFilesOf } from './credentials.js';
+import { pemFilesOf, tokenFileOf } from './credentials.js';
 import { type Gateway, gatewayPorts, type KubernetesDeployment, mounts, recordName, usualPorts } from './deployment.js';
 import type { FileChanges } from './file-changes.js';
 import { serviceDomainOf, serviceNameOf } from './plan.js';
@@ -220,10 +220,14 @@ const services = ({ namespace }: KubernetesDeployment, gateway: Gateway): readon
       'peers',
       headless(apps.node, 'peer', usualPorts.peer),
     ),
-    service(`Clients connect to ${name}.${namespace}:${port}. Every gateway reaches every key.`, name, {
-      selector: { app: apps.node },
-      ports: [{ name, port }],
-    }),
+    service(
+      `Clients connect to ${name}.${namespace}:${port}. ${gateway === 'http' ? 'Every node takes every request' : 'Every gateway reaches every key'}.`,
+      name,
+      {
+        selector: { app: apps.node },
+        ports: [{ name, port }],
+      },
+    ),
     service(
       'Gives the pod admin-0 the name that the configuration lists under "administrators".',
       'admin',
@@ -285,7 +289,11 @@ export const secretsText = (deployment: KubernetesDeployment, gateway: Gateway, 
     body: { stringData: contentsOf(files, names) },
   });
   const ofNodes = deployment.nodes.flatMap(({ id }) => [`${id}.key`, pemFilesOf(id).key]);
-  const ofClients = gateway === 'etcd' ? Object.values(pemFilesOf('client')) : ['redis.password'];
+  const ofClients = {
+    resp: ['redis.password'],
+    etcd: Object.values(pemFilesOf('client')),
+    http: [tokenFileOf('client')],
+  }[gateway];
   return textOf(deployment, [
     secret('Each node mounts only its own files.', 'ironkeel-nodes', ofNodes),
     secret('For the pod admin-0.', 'ironkeel-admin', ['admin.key']),

@@ -1,6 +1,7 @@
 /** `ironkeel config new`: writes the configuration of a secured cluster, with all its credentials. */
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { clusterFrom } from '../../../cluster/registry/cluster-config.js';
+import { serviceOf } from '../../../cluster/registry/operations.js';
 import { loadSystem, systemNames } from '../../../cluster/registry/systems.js';
 import { isSpecPath } from '../../../operations/config/cluster-file.js';
 import { groupWarnings, replicatedName } from '../../../operations/config/groups.js';
@@ -15,10 +16,12 @@ import {
   keyPathOf,
   newPassword,
   pemFilesOf,
+  tokenFileOf,
 } from './credentials.js';
 import {
   type Deployment,
   type Gateway,
+  mounts,
   newDeployment,
   type Platform,
   recordName,
@@ -29,6 +32,7 @@ import { FileChanges } from './file-changes.js';
 import { firstSteps, printSteps } from './next-steps.js';
 import { administratorsOf, entryOf, inGroups, nodesOf, type PlannedNode } from './plan.js';
 import { gatewayOf, saveSite } from './site.js';
+import { withEntry } from './yaml-edits.js';
 
 /** The flags of `config new`. */
 export interface NewConfigFlags {
@@ -48,6 +52,13 @@ const moduleText = (name: string, directory: string): string => {
   if (!isPath(name)) return /^[a-z][\w-]*$/.test(name) ? name : JSON.stringify(name);
   const path = isAbsolute(name) ? name : relative(resolve(directory), resolve(name));
   return JSON.stringify(isPath(path) ? path : `./${path}`);
+};
+
+/** The place of a module in an image that has the current directory in `mounts.project`. */
+const placeInImage = (module: string): string => {
+  const path = relative('.', module).replaceAll(sep, '/');
+  if (!path.startsWith('../')) return `${mounts.project}/${path}`;
+  throw new UsageError(`${module} is outside this directory. Run the command in the project that the image holds.`);
 };
 
 /** Adds the keys to `files`, and returns the configuration without users. */
@@ -99,7 +110,7 @@ const addCertificates = async (
 ): Promise<void> => {
   const { newAuthority } = await import('./certificates.js');
   addCertificate(files, pemFilesOf('ca'), await newAuthority(cluster));
-  for (const node of nodes) await certifyNode(files, deployment, node, gateway);
+  for (const node of nodes) await certifyNode(files, deployment, node, gateway, nodes);
   if (gateway === 'etcd') addCertificate(files, pemFilesOf('client'), await issueWith(files, 'client'));
 };
 
@@ -121,7 +132,9 @@ export const newConfig = async (cluster: string, words: readonly string[], flags
   const { nodes, text } = await keyedConfiguration(cluster, given, flags, files, empty);
   const config = join(flags.dir, empty.config);
   const loaded = await clusterFrom(text(), config);
-  const gateway = gatewayOf(loaded);
+  const isService = loaded.system.applicationFiles === true && (await serviceOf(loaded)) !== undefined;
+  const gateway = isService ? 'http' : gatewayOf(loaded);
+  const inImage = isService && platform !== 'machines' ? placeInImage(flags.application as string) : undefined;
   const deployment = withContainers(
     empty,
     nodes.map(({ id }) => id),
@@ -131,6 +144,15 @@ export const newConfig = async (cluster: string, words: readonly string[], flags
     const password = newPassword();
     files.add('redis.password', password.text, 'secret');
     files.add(deployment.config, text(`users: { default: "${password.listed}" }\n`), 'public');
+  } else if (gateway === 'http') {
+    const token = newPassword();
+    files.add(tokenFileOf('client'), token.text, 'secret');
+    const local = text(`tokens: { client: "${token.listed}" }\n`);
+    files.add(
+      deployment.config,
+      inImage ? withEntry(local, ['application'], JSON.stringify(inImage)) : local,
+      'public',
+    );
   } else files.add(deployment.config, text(), 'public');
   if (gateway !== undefined) await addCertificates(files, deployment, cluster, nodes, gateway);
   files.add(recordName, recordText(deployment), 'public');
@@ -141,7 +163,11 @@ export const newConfig = async (cluster: string, words: readonly string[], flags
     `Wrote ${config} and its credentials. Keep the files with mode 600 secret.`,
     ...(resolve(flags.dir) === process.cwd() ? [] : [`Continue in ${flags.dir}.`]),
     ...([flags.system, flags.application ?? ''].some(isPath)
-      ? ['Every machine also needs your module, at the path that the configuration names.']
+      ? [
+          inImage
+            ? `The image ${flags.image} needs your module at ${inImage}: see examples/deploy/service.Dockerfile.`
+            : 'Every machine also needs your module, at the path that the configuration names.',
+        ]
       : []),
     ...firstSteps({ deployment, nodes, gateway }),
   ];

@@ -1,10 +1,12 @@
 /** The commands that the `config` commands print, from the files to the first write. */
 
+import { createHash } from 'node:crypto';
 import { conclude, exitCodes } from '../../../platform/outcome.js';
 import { addressOf, isLoopback, joinAddress } from '../../../spec/endpoint.js';
 import { gatewayFlags, mountedConfig } from './container-commands.js';
 import { pemFilesOf } from './credentials.js';
 import { type Deployment, type Gateway, gatewayPorts, usualPorts } from './deployment.js';
+import type { FileChanges } from './file-changes.js';
 import type { PlannedNode } from './plan.js';
 
 /** A cluster and its deployment. */
@@ -64,8 +66,17 @@ export const kubectlApply = 'kubectl apply -f kubernetes-secrets.yaml -f kuberne
 export const startCommand = ({ platform }: Deployment): string =>
   platform === 'compose' ? 'docker compose up --detach --remove-orphans' : kubectlApply;
 
+/** Recreates the changed nodes in turn, and fails at one that is not ready. A plain `up` would stop all at once. */
+export const rollingUpdate = (deployment: Extract<Deployment, { platform: 'compose' }>): string => {
+  const ids = deployment.nodes.map(({ id }) => id).join(' ');
+  return `(for node in ${ids}; do docker compose up --detach --wait $node || exit; done)`;
+};
+
+/** How often a pod is asked for its configuration, 5 s apart. A ConfigMap usually arrives within two minutes. */
+const podTriesMax = 60;
+
 /** The lines that deliver a changed configuration or certificate to the nodes, and make them reload it. */
-export const applySteps = (deployment: Deployment): readonly string[] => {
+export const applySteps = (deployment: Deployment, files: FileChanges): readonly string[] => {
   if (deployment.platform === 'machines')
     return [`Copy ${deployment.config} to every machine, and send each node SIGHUP (systemctl reload under systemd).`];
   const ids = deployment.nodes.map(({ id }) => id).join(' ');
@@ -73,16 +84,26 @@ export const applySteps = (deployment: Deployment): readonly string[] => {
   if (deployment.platform === 'compose')
     return ['Reload the nodes:', `  for node in ${ids}; do docker compose exec $node sh -c 'kill -HUP 1'; done`];
   const exec = `kubectl -n ${deployment.namespace} exec`;
-  const hasArrived = `${exec} $pod -- cat ${mountedConfig} | cmp -s - ${deployment.config}`;
+  // The ConfigMap holds the decoded text, which differs from a file with CRLF, a byte order mark or UTF-16.
+  const digest = createHash('sha256').update(files.textOf(deployment.config)).digest('hex').slice(0, 16);
+  const hasArrived = `${exec} $pod -- sha256sum ${mountedConfig} | grep -q ^${digest}`;
+  // A pod that is down must not keep a revocation from the others.
+  const giveUp = `{ echo "$pod lacks the new configuration, and was not reloaded" >&2; code=1; continue 2; }`;
+  const wait = `n=0; until ${hasArrived}; do [ $((n += 1)) -lt ${podTriesMax} ] || ${giveUp}; sleep 5; done`;
   return [
     'Apply the files, and reload each node once its pod has them:',
     `  ${kubectlApply}`,
-    `  for pod in ${ids}; do until ${hasArrived}; do sleep 5; done; ${exec} $pod -- sh -c 'kill -HUP 1'; done`,
+    `  (code=0; for pod in ${ids}; do ${wait}; ${exec} $pod -- sh -c 'kill -HUP 1' || code=1; done; exit $code)`,
   ];
 };
 
 const firstRequest = (gateway: Gateway | undefined, host: string): readonly string[] => {
   if (gateway === undefined) return ['Check the cluster:', '  ironkeel status --config cluster.yaml --key client.key'];
+  if (gateway === 'http')
+    return [
+      "List the service's requests:",
+      `  curl https://${bracketed(host)}:${gatewayPorts.http}/openapi.json --cacert ca.pem -H "Authorization: Bearer $(cat client.token)"`,
+    ];
   const command =
     gateway === 'resp'
       ? `REDISCLI_AUTH=$(cat redis.password) redis-cli -h ${host} --tls --cacert ca.pem set greeting hello`

@@ -41,7 +41,7 @@ export const tlsNamesIn = (text: string, earlier: readonly string[] = []): reado
 };
 
 /** The name of a gateway's service on Kubernetes. */
-export const serviceNameOf = (gateway: Gateway): string => (gateway === 'etcd' ? 'etcd' : 'redis');
+export const serviceNameOf = (gateway: Gateway): string => ({ resp: 'redis', etcd: 'etcd', http: 'https' })[gateway];
 
 /** The domain of a cluster's services on Kubernetes. */
 export const serviceDomainOf = (cluster: string): string => `${cluster}.svc.cluster.local`;

@@ -16,7 +16,7 @@ export const registerConfigWriters = (config: Command): void => {
   config
     .command('new')
     .description(
-      'Write a secured cluster configuration, with keys, a password and TLS certificates. Prints the commands that start the cluster. Never overwrites a file.',
+      'Write a secured cluster configuration, with keys, a password or a token, and TLS certificates. Prints the commands that start the cluster. Never overwrites a file.',
     )
     .argument('<name>', 'name of the cluster')
     .argument('[nodes...]', 'each node as ID=HOST:PORT; optional with --kubernetes and --compose')

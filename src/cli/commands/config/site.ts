@@ -25,6 +25,7 @@ export interface Site {
 /** The gateway that the cluster's nodes can run, if any. */
 export const gatewayOf = ({ config, system }: LoadedCluster): Gateway | undefined => {
   if (config.application === 'etcd') return 'etcd';
+  if (config.tokens !== undefined) return 'http';
   return system.gatewayProblem(config, system.hosted ? 'host' : 'protocol') === undefined ? 'resp' : undefined;
 };
 
@@ -93,6 +94,7 @@ const secretPatterns = [
   '/*.key',
   '/*-key.pem',
   '/*.password',
+  '/*.token',
   '/*kubernetes-secrets.yaml*',
   '/ironkeel-data',
   '/backups',
@@ -114,7 +116,7 @@ const deriveAll = (deployment: Deployment, loaded: LoadedCluster, files: FileCha
   const gateway = gatewayOf(loaded);
   if (gateway === undefined)
     throw new UsageError(
-      `--${deployment.platform} deploys only the stores, which have a Redis or etcd port. For another system, omit it and adapt examples/deploy.`,
+      `--${deployment.platform} deploys only the stores and services, which have a Redis, etcd or HTTP port. For another system, omit it and adapt examples/deploy.`,
     );
   const ids = deployment.nodes.map(({ id }) => id);
   const stray = ids.find((id, i) => ids.indexOf(id) < i || !loaded.config.nodes.some((node) => node.id === id));

@@ -1,11 +1,13 @@
 /** `ironkeel credential` for the TLS certificates of nodes and of clients. */
 import type { X509Certificate } from 'node:crypto';
 import { readdirSync } from 'node:fs';
-import { canonicalSerial } from '../../../network/ports/client-certificates.js';
+import { isIssuedBy } from '../../../network/ports/client-certificates.js';
+import { Revocations, revocationOf } from '../../../network/ports/revocations.js';
 import type { Issued } from '../config/certificates.js';
 import {
   addCertificate,
   certifiedNamesOf,
+  issueToNode,
   issueWith,
   pemFilesOf,
   pemPathsOf,
@@ -27,13 +29,16 @@ import {
   supersede,
   unfinished,
 } from './change.js';
-import { accessOf, certificatesIn, lastDayOf, listedUnder, readOnlyIssuer } from './issuers.js';
+import { accessOf, authoritiesOf, certificatesIn, lastDayOf, listedUnder, readOnlyIssuer } from './issuers.js';
 
 const clientAuthentication = '1.3.6.1.5.5.7.3.2';
 
 const isAdmitted = (site: Site, certificate: X509Certificate): boolean =>
   accessOf(site, certificate) !== 'none' &&
-  !listedUnder(site, 'revoked').map(canonicalSerial).includes(canonicalSerial(certificate.serialNumber));
+  !new Revocations(listedUnder(site, 'revoked')).refuses([
+    certificate,
+    ...authoritiesOf(site).filter((one) => isIssuedBy(certificate, one)),
+  ]);
 
 /** A client's certificate. `previous` is the one that it replaced, as long as the nodes admit that. */
 interface Client {
@@ -109,12 +114,15 @@ export const reissueToNode = async (site: Site, node: PlannedNode): Promise<NonN
   const paths = pemPathsOf(deployment, node.id);
   const earlier = namesInCertificate(files, paths.cert).map((name) => name.replace(/\.$/, ''));
   const names = [...earlier, ...certifiedNamesOf(deployment, node, gatewayOf(loaded) ?? 'resp')];
-  replaceFiles(site, paths, await issueWith(files, node.id, names));
+  replaceFiles(site, paths, await issueToNode(files, deployment, node.id, names, loaded.config.nodes));
   return [node.id, paths.cert, paths.key];
 };
 
 const listAsRevoked = (site: Site, revoked: readonly (X509Certificate | undefined)[]): void => {
-  const serials = [...listedUnder(site, 'revoked'), ...revoked.flatMap((one) => one?.serialNumber ?? [])];
+  const serials = [
+    ...listedUnder(site, 'revoked'),
+    ...revoked.flatMap((one) => (one === undefined ? [] : revocationOf(one))),
+  ];
   editConfig(site, (text) => withEntry(text, ['certificates', 'revoked'], flowList(serials)));
 };
 

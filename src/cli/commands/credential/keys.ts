@@ -66,7 +66,7 @@ const assertEnforceable = async ({ loaded }: Site, requests: Rights['requests'])
     throw refused(
       `this limit needs ${requests ? '' : 'a key-value store, or '}a service as the "application" of an engine, whose module is on this machine`,
     );
-  const names = [...definitionOf(api).requests.keys()];
+  const names = [...Object.keys(definitionOf(api).language.askArguments), ...(definitionOf(api).consumers ?? [])];
   const unknown = requests?.find((name) => !names.includes(name));
   if (unknown !== undefined) throw refused(`${api.name} has no request "${unknown}". Use ${names.join(', ')}`);
 };

@@ -1,4 +1,4 @@
-/** Changes a secret for which the configuration lists a hash or a public key: a password, or a program's key. */
+/** Changes a secret for which the configuration lists a hash or a public key: a password, a token or a key. */
 import type { NewSecret } from '../config/credentials.js';
 import type { Site } from '../config/site.js';
 import { quotedValues, withEntry, withoutEntry } from '../config/yaml-edits.js';
@@ -6,7 +6,7 @@ import { assertFree, editConfig, notChanging, refused, type Step, supersede, unf
 
 /** A secret and its entry in the configuration. */
 export interface ListedSecret {
-  readonly kind: 'password' | 'key';
+  readonly kind: 'password' | 'token' | 'key';
   readonly name: string;
   readonly entry: readonly string[];
   readonly file: string;

@@ -10,6 +10,7 @@ import { certificates } from './certificates.js';
 import { type Kind, type Rights, refused, type Step } from './change.js';
 import { keys } from './keys.js';
 import { passwords } from './passwords.js';
+import { tokens } from './tokens.js';
 
 /** The flags of all subcommands. */
 export interface CredentialFlags extends Rights {
@@ -19,7 +20,7 @@ export interface CredentialFlags extends Rights {
 
 export type Verb = Exclude<keyof Kind, 'list'>;
 
-const kinds = { password: passwords, key: keys, certificate: certificates, authority } as const;
+const kinds = { password: passwords, token: tokens, key: keys, certificate: certificates, authority } as const;
 
 export type KindName = keyof typeof kinds;
 
@@ -58,7 +59,7 @@ const deliverySteps = ({ deployment, files }: Site, ofNodes: NonNullable<Step['o
     ];
   if (!isConfigChanged && ofNodes.length === 0)
     return files.written.includes('kubernetes-secrets.yaml') ? ['Apply the files:', `  ${kubectlApply}`] : [];
-  if (deployment.platform !== 'machines') return applySteps(deployment);
+  if (deployment.platform !== 'machines') return applySteps(deployment, files);
   return [
     ...ofNodes.map(([node, ...own]) => `Copy ${own.join(' and ')} to the machine of node ${node}.`),
     ...(isConfigChanged ? [`Copy ${deployment.config} to every machine.`] : []),

@@ -5,7 +5,6 @@ import { closeSync, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { nodeExecutable } from '../../../network/node-executable.js';
 import { oldSpaceBytes } from '../../../platform/heap.js';
 import { UsageError } from '../../../platform/outcome.js';
 import type { ChildOutput } from './child.js';
@@ -21,7 +20,7 @@ const outOfMemory =
 const inChild = async (fd: number, request: LincheckRequest): Promise<LincheckReport | undefined> => {
   const script = fileURLToPath(new URL('./child.js', import.meta.url));
   const heapFlags = process.execArgv.filter((flag) => /^--max[-_].*[-_]size([-_]percentage)?=/.test(flag));
-  const child = spawn(nodeExecutable(), [...heapFlags, script, JSON.stringify(request)], {
+  const child = spawn(process.execPath, [...heapFlags, script, JSON.stringify(request)], {
     stdio: [fd, 'pipe', 'pipe'],
   });
   closeSync(fd);

@@ -11,6 +11,7 @@ import {
   type RecordedHistory,
   type ShownOperation,
 } from '../../../checks/linearizability/index.js';
+import { initialValueOf } from '../../../checks/linearizability/initial-value.js';
 import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { oldSpaceBytes } from '../../../platform/heap.js';
@@ -24,6 +25,8 @@ export interface LincheckRequest {
   readonly model: string | undefined;
   readonly timeLimit: number;
   readonly keyed: boolean | undefined;
+  /** The text of `--initial`. */
+  readonly initial?: string | undefined;
 }
 
 const modelNamed = (path: string, history: RecordedHistory, flag: string | undefined): ModelName => {
@@ -122,12 +125,14 @@ export const limitsOf = (seconds: number): CheckLimits => ({
 /** Checks the history in the open file `fd`, and closes it. Throws a `UsageError` if the history is unreadable. */
 export const checkHistoryFile = (
   fd: number,
-  { path, model: flag, timeLimit, keyed }: LincheckRequest,
+  { path, model: flag, timeLimit, keyed, initial }: LincheckRequest,
 ): CheckedHistory => {
   const read = readHistoryFile(fd, { keyed });
   if (E.isLeft(read)) throw new UsageError(`${placeIn(path, read.left.line)}: ${read.left.why}.`);
-  const history = read.right;
-  const model = modelNamed(path, history, flag);
+  const model = modelNamed(path, read.right, flag);
+  const start = initial === undefined ? undefined : initialValueOf(model, initial);
+  if (start !== undefined && E.isLeft(start)) throw new UsageError(`--initial ${start.left}.`);
+  const history = start === undefined ? read.right : { ...read.right, initial: start.right };
   const startMs = monotonicNowMs();
   const judged = judgeByName(model, history, limitsOf(timeLimit));
   const seconds = (monotonicNowMs() - startMs) / 1000;
@@ -136,6 +141,12 @@ export const checkHistoryFile = (
     throw new UsageError(`${placeIn(path, line)}: ${line === undefined ? `operation ${index + 1}: ` : ''}${why}.`);
   }
   return { history, model, judged: judged.right, seconds };
+};
+
+const replayCommand = ({ path, keyed, initial }: LincheckRequest, model: ModelName): string => {
+  const keys = keyed === undefined ? '' : ` --${keyed ? '' : 'no-'}keyed`;
+  const start = initial === undefined ? '' : ` --initial '${initial.replaceAll("'", "'\\''")}'`;
+  return `ironkeel lincheck ${path} --model ${model}${keys}${start}`;
 };
 
 /** Like `checkHistoryFile`, with the result in words. */
@@ -152,7 +163,7 @@ export const lincheckReport = (fd: number, request: LincheckRequest): LincheckRe
     `${path}: ${operations} operations, ${open} of unknown outcome, ${parts} part${parts === 1 ? '' : 's'}, model ${model}`,
     ...(isVacuous ? ['unknown: no operation completed, so there is nothing to check'] : verdictLines(result, shown)),
   ];
-  const found = foundIn(judged, shown, `ironkeel lincheck ${path} --model ${model}`);
+  const found = foundIn(judged, shown, replayCommand(request, model));
   const limit = result.answer === 'unknown' ? { limit: result.limit } : {};
   const counts = { operations, open, failed: history.failed, parts, steps, seconds, violations: found.length };
   return { lines, fields: { model, answer: isVacuous ? 'unknown' : result.answer, ...limit, ...counts, found } };

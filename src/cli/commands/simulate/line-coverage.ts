@@ -1,10 +1,10 @@
 /** The report of `simulate --coverage`. */
 import { readFileSync } from 'node:fs';
-import { transform } from 'sucrase';
 import { coverageOfModule, type Place } from '../../../checks/simulator/line-coverage/places.js';
 import { type ExecutedScript, mergeScripts } from '../../../checks/simulator/line-coverage/recorder.js';
 import { sourcesOf } from '../../../checks/simulator/line-coverage/source-map.js';
 import { printable } from '../../../platform/text/printable.js';
+import { compileTypeScript } from '../../../services/modules/typescript/compile.js';
 import { type CoverageScope, shownPath } from './coverage-scope.js';
 
 interface FileCoverage {
@@ -24,7 +24,7 @@ export interface LineCoverage {
 
 const neverLoaded = (path: string): ExecutedScript => {
   try {
-    const { code } = transform(readFileSync(path, 'utf8'), { transforms: ['typescript'], disableESTransforms: true });
+    const code = compileTypeScript(readFileSync(path, 'utf8'), path);
     return { path, code, ran: new Uint8Array(code.length) };
   } catch {
     return { path, code: '', ran: undefined };

@@ -1,8 +1,6 @@
 /** The search of a service's own logic, after a campaign of `ironkeel simulate`. */
 import type { CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
-import { serviceNamed } from '../../../cluster/registry/subject.js';
-import { systemNamed } from '../../../cluster/registry/systems.js';
-import { definitionOf } from '../../../services/definition.js';
+import { checkedService } from '../../../cluster/registry/subject.js';
 
 const requestsPerRun = 200;
 
@@ -14,10 +12,12 @@ export const withServiceSearch = async (
   seed: number,
 ): Promise<{ readonly result: CampaignResult; readonly replay?: string }> => {
   if (result.runs <= 1 || result.found.length > 0 || !result.complete) return { result };
-  const api = (await serviceNamed(application)) ?? (await systemNamed(system)).api;
-  if (api === undefined) return { result };
-  const { searchService, upTo } = await import('../../../services/search.js');
-  const { finding, doubt } = searchService(definitionOf(api), seed, upTo(result.runs * requestsPerRun));
+  const service = await checkedService(system, application);
+  if (service === undefined) return { result };
+  const { searchDoubt, searchService, upTo } = await import('../../../services/search.js');
+  const search = searchService(service, seed, upTo(result.runs * requestsPerRun));
+  const { finding } = search;
+  const doubt = searchDoubt(service, search);
   if (finding === undefined) return { result: doubt === undefined ? result : { inconclusive: doubt, ...result } };
   const place = { seed: finding.seed, node: 'cluster', step: 0, timeMs: 0, stoppedBeforeRelease: undefined, trace: [] };
   return {

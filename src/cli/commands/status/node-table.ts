@@ -1,6 +1,7 @@
 /** The table of nodes that `ironkeel status` prints. */
 
 import { table } from '../../../define/tools/table.js';
+import { isVolumeLimit } from '../../../node/storage/volume-limit.js';
 import type { StatusFields } from '../../../operations/admin/status.js';
 import { printable } from '../../../platform/text/printable.js';
 import { byteWords, quotaWords } from '../../../tools/status/byte-words.js';
@@ -56,7 +57,7 @@ const commonColumns: readonly Column[] = [
     'warning',
     ({ view: { storeTooLarge: sizes } }) =>
       sizes &&
-      `its memory is enough for ${byteWords(sizes.limitBytes)}, but the store holds ${byteWords(sizes.usedBytes)}`,
+      `its ${isVolumeLimit(sizes.limitBytes) ? 'volume' : 'memory'} is enough for ${byteWords(sizes.limitBytes)}, but the store holds ${byteWords(sizes.usedBytes)}`,
   ],
   ['size', ({ view }) => shownAmount(view.size)],
   ['revision', ({ view }) => shownValue(view.figures?.etcd_revision)],

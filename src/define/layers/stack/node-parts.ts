@@ -84,7 +84,6 @@ const versionsOf = ({ systems }: Stack): Parts => {
   const { current, switchover } = versions;
   const access = switchover?.service;
   const service = access && {
-    since: access.since,
     inState: ({ upper }: { readonly upper: unknown }) => access.inState(upper as never),
     inHost: (host: unknown) => access.inHost((host as { readonly upper?: unknown }).upper ?? host),
   };
@@ -131,6 +130,7 @@ const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack
 });
 
 const gatewayOf = ({
+  link,
   service,
   watched,
   admission,
@@ -145,6 +145,7 @@ const gatewayOf = ({
   ...(permits && { permits: (parts) => permits(upperParts(parts)) }),
   ...(resequencer && { resequencer: (parts) => resequencer(upperParts(parts)) }),
   ...(service && { service: (parts) => service(upperParts(parts)) }),
+  ...(link && { link: (parts) => link(upperParts(parts)) }),
 });
 
 /** The old nodes that belonged to the layer `side`, whose part of the cluster `was` is `cluster`. */

@@ -99,7 +99,7 @@ export const stackedHost = async (stack: Stack): Promise<Hosted<AnyStack>> => {
       ),
     components: sides.flatMap(componentsOf),
     counters: (host) => ({ ...lower.counters?.(host.lower), ...upper.counters?.(host.upper) }),
-    handOver: (host) => sides.map((side) => layers[side].handOver?.(host[side])).includes(true),
+    handOver: (host, successors) => sides.map((side) => layers[side].handOver?.(host[side], successors)).includes(true),
     ...(health && { health }),
     ...(activeVersion && { activeVersion: (host) => activeVersion(host.upper) }),
     ...(upper.members && lower.members && { members: stackedMembers({ upper: upper.members, lower: lower.members }) }),

@@ -64,7 +64,7 @@ const drawLower = (
 
 const observers = (
   stack: Stack,
-  { hosts, libraries = [], progress, history, losses, tally, onProcess, inputAfter }: SimulatedCluster<AnyLayer>,
+  { hosts, libraries = [], progress, history, losses, tally, onProcess }: SimulatedCluster<AnyLayer>,
 ): Partial<SimulatedCluster<AnyStack>> => {
   const { routes } = stack;
   const seen = (packet: Packet<Tagged>): readonly Packet<Tagged>[] => [routes.seenBy('upper', packet) ?? []].flat();
@@ -73,7 +73,6 @@ const observers = (
     onProcess: (process) => {
       if (isUpperHost(process.host)) onProcess?.({ ...process, state: () => process.state().upper });
     },
-    inputAfter: inputAfter && (({ upper }) => inputAfter(upper)),
     ...(progress && {
       progress: ({ running, stateOf }) =>
         progress({ running: running.filter(isUpperHost), stateOf: (host) => stateOf(host).upper }),
@@ -114,18 +113,15 @@ const observers = (
 
 /** The parts of an upper layer whose replicas may compute different results. */
 const divergence = (
-  { mayDiffer, isStuck, codeOf }: SimulatedCluster<AnyLayer>,
+  { mayDiffer, isStuck, constantsOf }: SimulatedCluster<AnyLayer>,
   lower: unknown,
 ): Partial<SimulatedCluster<AnyStack>> =>
-  mayDiffer === undefined || codeOf === undefined
+  mayDiffer === undefined || constantsOf === undefined
     ? {}
     : {
         mayDiffer,
         isStuck: ({ running, stateOf }) => isStuck?.({ running, stateOf: (host) => stateOf(host).upper }) === true,
-        codeOf: (host) => {
-          const code = codeOf(host);
-          return { ...code, constants: { upper: code.constants, lower } };
-        },
+        constantsOf: (host) => ({ upper: constantsOf(host), lower }),
       };
 
 const drawStack = (
@@ -143,6 +139,9 @@ const drawStack = (
     hosts: [...new Set([...above.hosts, ...below.nodes.map(({ address }) => address)])],
     roles: [...(above.roles ?? []), ...roleGroups(stack.systems.lower.roles ?? {}, below.nodes)],
     libraries: above.libraries,
+    runsService: above.runsService,
+    startsAtHighestVersion: above.startsAtHighestVersion,
+    holdVersion: above.holdVersion,
     clients: above.clients,
     judgeTiming: above.judgeTiming,
     selfTests: above.selfTests,

@@ -3,6 +3,7 @@
 import type { Successor } from '../../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../../protocol/purity/call-stack.js';
 import { asUserCall } from '../../../protocol/purity/detached-errors.js';
+import { seekingHiddenWrites } from '../../../protocol/purity/hidden-writes.js';
 import { inheritedWriteWords, watchInheritedObjects } from '../../../protocol/purity/inherited-objects.js';
 import { isWriteRefused, unlessInMemory } from '../../../protocol/purity/pure.js';
 import { growthOf } from '../../../protocol/values/footprint.js';
@@ -11,7 +12,6 @@ import type { Tagged } from '../../../refinement/cluster/cluster.js';
 import type { Versions } from '../../../refinement/definition.js';
 import type { NodeHealth } from '../../../refinement/health.js';
 import type { Refusal, Request } from '../../../services/api.js';
-import type { SendTo } from '../../../services/clients.js';
 import {
   type Definition,
   dismissPromise,
@@ -29,6 +29,7 @@ import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
 import { StopNode } from '../../../spec/stop-node.js';
 import { versionSource } from '../../../spec/version-source.js';
+import type { SendTo } from '../../clients/service-clients.js';
 import {
   checksWrites,
   configured,
@@ -138,7 +139,8 @@ const screened = (
     message: { tag: 'redirect', seqno, leader },
   });
   const { tag } = message.input;
-  const trial = tryRequest(rehearser, tag, jsonOf(message.input), () => tryInput(s, packet));
+  // A write to bytes would outlast the trial, and then take effect a second time in the step.
+  const trial = tryRequest(rehearser, tag, jsonOf(message.input), () => seekingHiddenWrites(() => tryInput(s, packet)));
   if (E.isLeft(trial)) return s.usage === undefined ? input(1, versionSource) : input(message.seqno, source);
   const output = E.isRight(trial.right) ? trial.right.right?.state.requests.get(source)?.reply?.output : undefined;
   if (s.usage !== undefined && output === jsonOf(overflowFailure(tag))) return input(message.seqno, source);

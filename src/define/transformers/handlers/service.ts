@@ -6,10 +6,10 @@ import { UnsupportedValue } from '../../../protocol/values/kind.js';
 import type { Tagged } from '../../../refinement/cluster/cluster.js';
 import { noteRequest } from '../../../refinement/user-code.js';
 import { isRefusal, type Request } from '../../../services/api.js';
-import type { Carrier } from '../../../services/clients.js';
 import { failure, fromJson, jsonOf, refusal, resultBytesMax } from '../../../services/language.js';
 import type { ParameterTable } from '../../../spec/constants.js';
 import type { Timeless } from '../../checks/service-exploration.js';
+import type { Carrier } from '../../clients/service-clients.js';
 import { noticingWrites } from './ignored-writes.js';
 import type { HandlerContext, Handlers } from './protocol.js';
 

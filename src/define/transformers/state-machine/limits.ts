@@ -107,7 +107,7 @@ const screenOf = (service: Definition): MachineLimits<unknown>['screen'] => {
       ...packet,
       message: { ...packet.message, body: bytesOf(mark + tag) },
     });
-    const trial = tryRequest(rehearser, tag, body, () => execute(service, state, request.right));
+    const trial = tryRequest(rehearser, tag, body, () => execute(service, state, request.right, { isRehearsal: true }));
     if (E.isLeft(trial)) return replaced(abortMark(trial.left));
     const tried = trial.right;
     const hasWritten = E.isRight(tried) && equalValues(tried.right.reply, ignoredWriteFailure(request.right.tag));

@@ -15,7 +15,9 @@ export type AccessMessage =
   | { readonly tag: 'askInitial'; readonly padding: Uint8Array }
   | { readonly tag: 'initial'; readonly term: string | null }
   | { readonly tag: 'askReadded'; readonly node: string; readonly configuration: number }
-  | { readonly tag: 'readded'; readonly node: string };
+  | { readonly tag: 'readded'; readonly node: string }
+  | { readonly tag: 'askRemoved'; readonly node: string }
+  | { readonly tag: 'removed'; readonly node: string };
 
 const magic = 'access';
 const addressCharsMax = 300;
@@ -29,6 +31,8 @@ const codec = codecOf(
         initial: S.struct({ tag: S.literal('initial'), term: S.nullable(S.text(settingsMax.value)) }),
         askReadded: S.struct({ tag: S.literal('askReadded'), node: S.text(addressCharsMax), configuration: S.nat }),
         readded: S.struct({ tag: S.literal('readded'), node: S.text(addressCharsMax) }),
+        askRemoved: S.struct({ tag: S.literal('askRemoved'), node: S.text(addressCharsMax) }),
+        removed: S.struct({ tag: S.literal('removed'), node: S.text(addressCharsMax) }),
       }),
     }),
   ),

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { realTime } from '../../../host/real-time.js';
 import type { KeyLimit } from '../../../network/encryption/key-ring.js';
 import { MemberKeys } from '../../../network/encryption/member-keys.js';
+import { anySender, type SenderIdentity } from '../../../network/sender-identity.js';
 import type { Transport } from '../../../network/transport.js';
 import type { Node } from '../../../node/node.js';
 import { foundersOf } from '../../../refinement/definition.js';
@@ -19,6 +20,7 @@ import { type AliasTable, aliasTable } from './alias-table.js';
 import { addressesIn, isListed, storedIdentity, storeTerm, termIn } from './initial-administrators.js';
 import { lastAdministrator, objectionToReload } from './reload-rules.js';
 import { nodesIn, RemovalWatch } from './removal-watch.js';
+import { removedNodesFile } from './removed-nodes-file.js';
 
 const periodMs = 100;
 const questionsMax = 20;
@@ -61,6 +63,7 @@ export class NodeAccess<T extends HostTypes> {
       new RemovalWatch({
         me,
         founders: foundersOf(config.nodes).map(({ address }) => address),
+        listed: () => this.#config.nodes.map(({ address }) => address),
         keys: this.memberKeys,
         health: () => this.#node?.recoveredHealth,
         nowMs: realTime.nowMs,
@@ -92,6 +95,13 @@ export class NodeAccess<T extends HostTypes> {
     // At version 1 a member may run a build without aliases. It would refuse a logged command that the others execute.
     const allKnowAliases = (this.#node?.versions?.agreed ?? baseVersion) > baseVersion;
     return allKnowAliases || groupCommands.has((message as { readonly tag?: unknown }).tag) ? alias : source;
+  };
+
+  /** Who is behind a source that `sourceFor` has given; `undefined` if it has no channel. */
+  readonly senderOf = (source: EndPoint): SenderIdentity | undefined => {
+    if (this.memberKeys === undefined) return anySender;
+    const key = this.#transport?.keyHeardFrom(this.targetFor(source) ?? source);
+    return key === undefined ? undefined : this.memberKeys.senderWith(key);
   };
 
   /** Whether the key of `source` is valid, and either has no limit or passes `test`. Reports a key that does not. */
@@ -150,8 +160,12 @@ export class NodeAccess<T extends HostTypes> {
     return true;
   }
 
-  /** Stores what `settle` learned from the peers, once the directory is locked. Throws a `JournalWriteError`. */
+  /**
+   * Stores what `settle` learned from the peers, and reads the removed nodes. The directory must be locked. Throws a
+   * `JournalWriteError`.
+   */
   store(dataDir: string): void {
+    this.#removals?.keepIn(removedNodesFile(dataDir));
     if (this.#termOfPeers === this.#term) storeTerm(dataDir, this.#config.cluster, this.#term);
   }
 

@@ -22,6 +22,8 @@ export const objectionToReload = (
     return 'all nodes must turn keys on or off together, so stop them all and start them again';
   if ((now.users === undefined) !== (next.users === undefined))
     return '"users" was added or deleted, which turns passwords on or off, so restart the node if you mean that';
+  if ((now.tokens === undefined) !== (next.tokens === undefined))
+    return '"tokens" was added or deleted, which turns tokens on or off, so restart the node if you mean that';
   const isEmptied = (count: (config: ClusterConfig) => number | undefined): boolean =>
     (count(now) ?? 0) > 0 && (count(next) ?? 0) === 0;
   if (

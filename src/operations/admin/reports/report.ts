@@ -91,8 +91,6 @@ const state = t.type({
       supported: t.number,
       build: optional(t.string),
       pendingBuild: optional(t.string),
-      changedInputs: optional(t.readonlyArray(t.string)),
-      differsFrom: optional(t.readonlyArray(t.string)),
       waitingFor: t.readonlyArray(t.string),
       isBlocked: t.boolean,
       misfit: optional(t.string),
@@ -103,6 +101,11 @@ const state = t.type({
             t.type({ request: t.string, cause: t.string, failures: t.number, retryInMs: t.number }),
           ),
         }),
+      ),
+      consumers: optional(
+        t.readonlyArray(
+          t.type({ name: t.string, cursor: t.number, lag: t.number, lagBytes: t.number, lagMs: t.number }),
+        ),
       ),
     }),
   ),

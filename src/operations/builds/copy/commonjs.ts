@@ -53,16 +53,11 @@ const extensionsFor = ({ unsupported, onExtension }: Linking): object => {
 };
 
 export class CommonJsLinker {
-  /** Whether a module has required a name that the build's imports lack, or has done so in a request. */
-  hasRequiredLate = false;
-  /** The files that have run. */
-  readonly files = new Set<string>();
   readonly #modules: readonly PlacedModule[];
   readonly #byPath: Map<string, PlacedModule>;
   readonly #linking: Linking;
   readonly #extensions: object;
   #cache = new Map<PlacedModule, { exports: unknown }>();
-  #hasLoaded = false;
 
   constructor(modules: readonly PlacedModule[], linking: Linking) {
     this.#modules = modules;
@@ -76,10 +71,9 @@ export class CommonJsLinker {
     return this.#exportsOf(this.#modules[index] as PlacedModule);
   }
 
-  /** Call it once the entry has run. With `forgets`, a later `require` loads a second instance. */
-  loaded(forgets: boolean): void {
-    this.#hasLoaded = true;
-    if (forgets) this.#cache = new Map();
+  /** From now on, `require` loads a second instance of each module. */
+  forget(): void {
+    this.#cache = new Map();
   }
 
   /** The result of `createRequire`. */
@@ -98,7 +92,6 @@ export class CommonJsLinker {
       if (external(target) !== undefined) return specifier;
       const found = locate(file, specifier);
       if (found === null) throw notFound(specifier);
-      this.hasRequiredLate = true;
       return found;
     };
     const require = (specifier: string): unknown => {
@@ -106,7 +99,6 @@ export class CommonJsLinker {
       const isCompiled = from !== undefined && isEsModule(from);
       const outside = typeof target === 'string' ? external(target) : undefined;
       if (outside !== undefined) return isCompiled ? namespaceOf(outside) : outside;
-      this.hasRequiredLate ||= this.#hasLoaded;
       const module = this.#moduleAt(resolve(specifier));
       const exports = this.#exportsOf(module, parent);
       return isCompiled && !isEsModule(module) ? namespaceOf(exports) : exports;
@@ -133,7 +125,6 @@ export class CommonJsLinker {
     const exports: unknown = own.format === 'json' ? JSON.parse(own.source) : {};
     const module = { id: filename, path: dirname(filename), exports, filename, parent, children: [], paths: [] };
     cache.set(own, module);
-    this.files.add(filename);
     if (own.format === 'json') return exports;
     const require = this.#requireIn(filename, own, module);
     const location = isEsModule(own)

@@ -49,7 +49,6 @@ const followPromises = (): void => {
       if (current === undefined) return;
       owners.set(promise, current);
       unguarded.push(promise);
-      current.onPromise();
     },
     before: (promise) => owners.get(promise)?.enter(),
     after: leaveEnclosure,
@@ -71,8 +70,6 @@ export interface EnclosureParts {
 export class Enclosure {
   /** What the copy has done to the built-in objects while it loaded. */
   patches: readonly Property[] = [];
-  /** Called whenever the copy creates a promise. */
-  onPromise: () => void = ignore;
   readonly #parts: EnclosureParts;
   #variables: readonly Property[];
   #undo: readonly Property[] = [];
@@ -83,10 +80,6 @@ export class Enclosure {
   constructor(parts: EnclosureParts) {
     this.#parts = parts;
     this.#variables = parts.variables;
-  }
-
-  get isEntered(): boolean {
-    return current === this;
   }
 
   enter(): void {

@@ -7,38 +7,48 @@ import { refusalWords } from '../../../host/directories.js';
 import { systemDisk } from '../../../host/disk.js';
 import { otherVersion } from '../../../node/storage/identity.js';
 import { osProblem, type Problem } from '../../../platform/problem.js';
+import type { Layout } from '../../../services/layout.js';
 import { E } from '../../../spec/prelude.js';
-import type { DeploymentRecord } from '../deployment.js';
-import type { Fingerprint } from '../fingerprint.js';
-import type { Layout } from './layout.js';
 
-/** The kind of copy on which samples ran. */
-export type Sampler = 'sealed' | 'recorded';
-
-export interface CodeRecord {
-  /** Releases before 0.6.0 did not store it, and their copies loaded modules in other ways. */
-  readonly sampler?: Sampler;
-  /** The version of Node.js. Release 0.4.0 did not store it. */
-  readonly runtime?: string;
-  /** For a service on an engine. Release 0.4.0 drops these fields, and so forgets builds that it does not maintain. */
-  readonly deployment?: DeploymentRecord;
-  readonly firstVersion?: number;
-  readonly requests: Layout;
-  readonly messages: Layout;
-  /** By the version of the service. */
-  readonly fingerprints: Readonly<Record<number, Fingerprint>>;
+/** What releases 0.5.0 to 0.9.0 remembered of a service's deployments. */
+export interface DeploymentRecord {
+  /** The builds with which the node was last started, oldest first. */
+  readonly recent: readonly number[];
+  /**
+   * By `switches`: the build that ran although the state names none, because an operator had forced it, or because it
+   * holds the earlier recording of the state's build.
+   */
+  readonly standIns: Readonly<Record<number, number>>;
+  /** The number of switches that the cluster was known to have made when the node started. */
+  readonly switches?: number;
 }
 
-const fileName = 'code.json';
+export interface CodeRecord {
+  /** The version of Node.js. Release 0.4.0 did not store it. */
+  readonly runtime?: string;
+  readonly requests: Layout;
+  readonly messages: Layout;
+  /** A digest of the code without its comments. Releases before 0.10.0 did not store it. */
+  readonly edition?: string;
+  /** Those releases stored the results of sample requests here, and require the field in a peer's record. */
+  readonly fingerprints: object;
+  /** Only releases 0.6.0 to 0.9.0 stored it. */
+  readonly sampler?: string;
+  /** Only releases 0.5.0 to 0.9.0 stored these two, for a service on an engine. */
+  readonly deployment?: DeploymentRecord;
+  readonly firstVersion?: number;
+}
 
-/** It also covers the state digests in the WAL, which use the same function as the samples. */
+export const codeFileName = 'code.json';
+
+/** It also covers the state digests in the WAL. */
 export const version = 1;
 
 const digestOf = (record: unknown): string => hash('sha256', JSON.stringify(record ?? null));
 
 /** `undefined` if the file is missing or damaged: it holds no data, and the peers have a copy. `Left`: one sentence. */
 export const readCodeFile = (directory: string): E.Either<string, CodeRecord | undefined> => {
-  const path = join(directory, fileName);
+  const path = join(directory, codeFileName);
   type Content = { readonly version?: number; readonly record?: CodeRecord; readonly digest?: string } | null;
   const read = E.tryCatch((): Content => JSON.parse(readFileSync(path, 'utf8')), String);
   if (E.isLeft(read) || read.right === null) return E.right(undefined);
@@ -49,7 +59,7 @@ export const readCodeFile = (directory: string): E.Either<string, CodeRecord | u
 
 /** Replaces the file durably. `Left`: one sentence. */
 export const writeCodeFile = (directory: string, record: CodeRecord): E.Either<Problem, void> => {
-  const path = join(directory, fileName);
+  const path = join(directory, codeFileName);
   const text = JSON.stringify({ format: 'ironkeel-code', version, record, digest: digestOf(record) });
   return E.tryCatch(
     () => {

@@ -41,6 +41,10 @@ const question = 0;
 const inquiry = bootstrapCodec.encode({ tag: 'inquire', question });
 const padding = new Uint8Array(pageBytes);
 const retryMs = 100;
+
+/** How long a starting node waits for a description. */
+export const peersWaitMs = 1500;
+
 const textBytesMax = 64 * 1024 * 1024;
 
 /** A description in the form in which it travels. */
@@ -102,8 +106,7 @@ export class CodeQuery<A> {
     if (message?.tag !== 'page') {
       const other = bootstrapCodec.decode(bytes);
       const hasNone = E.isRight(other) && other.right.tag === 'condition' && other.right.question === question;
-      // A node of release 0.8.0 answers the inquiry although it has a description, after its first page.
-      if (hasNone && this.#pages.get(source)?.length === 0) this.#answered(source, null);
+      if (hasNone) this.#answered(source, null);
       return hasNone;
     }
     const pages = this.#pages.get(source);

@@ -76,7 +76,7 @@ export const keyAtRank = <V>(root: Node<V>, rank: number): string | undefined =>
   return at.keys[left];
 };
 
-const diffLeaves = <V>(a: Leaf<V>, b: Leaf<V>, into: string[]): void => {
+const diffLeaves = <V>(a: Leaf<V>, b: Leaf<V>, into: string[], isExact: boolean): void => {
   const sameKeys = a.keys === b.keys;
   let i = 0;
   let j = 0;
@@ -84,7 +84,7 @@ const diffLeaves = <V>(a: Leaf<V>, b: Leaf<V>, into: string[]): void => {
     const x = a.keys[i];
     const y = b.keys[j];
     if (sameKeys || (x !== undefined && x === y)) {
-      if (!Object.is(a.values[i], b.values[j]) && a.values[i] !== b.values[j]) into.push(x as string);
+      if (!Object.is(a.values[i], b.values[j]) && (isExact || a.values[i] !== b.values[j])) into.push(x as string);
       i++;
       j++;
     } else if (y === undefined || (x !== undefined && x < y)) {
@@ -133,14 +133,14 @@ const pushDiffering = <V>(stack: Node<V>[], x: Branch<V>, y: Branch<V>): void =>
 };
 
 /** Adds the keys at which two trees differ to `into`. Parts that they share cost nothing. */
-export const diffTrees = <V>(a: Node<V>, b: Node<V>, into: string[]): void => {
+export const diffTrees = <V>(a: Node<V>, b: Node<V>, into: string[], isExact = false): void => {
   // The pairs of subtrees still to compare, flattened.
   const later: Node<V>[] = [a, b];
   for (let y = later.pop(), x = later.pop(); x !== undefined && y !== undefined; y = later.pop(), x = later.pop()) {
     if (x === y) continue;
     if (!isBranch(x) || !isBranch(y)) {
       // One side is a leaf, so most keys of a large branch differ, and flattening it costs no more than the change.
-      diffLeaves(flat(x), flat(y), into);
+      diffLeaves(flat(x), flat(y), into, isExact);
     } else if (x.place === y.place) pushDiffering(later, x, y);
     else {
       // The subtree that splits at the later digit overlaps at most one child of the other subtree.

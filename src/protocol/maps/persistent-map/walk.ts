@@ -115,38 +115,64 @@ export const equalTries = <K extends MapKey, V>(
 /**
  * Adds to `out` the keys that have unequal (`!==`) values in `a` and `b`, or a value in one only. Skips what is shared.
  */
-export const diffTries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
+export const diffTries = <K extends MapKey, V>(
+  a: Node<K, V>,
+  b: Node<K, V>,
+  level: number,
+  out: K[],
+  isExact = false,
+): void => {
   if (a === b) return;
-  if (level === bucketLevel) diffBuckets(a, b, out);
+  if (level === bucketLevel) diffBuckets(a, b, out, isExact);
   else if (isShapedLike(a, b)) {
     const end = entriesEnd(a);
-    for (let at = firstEntry; at < end; at += 2) diffEntries(a, at, b, at, out);
-    for (let at = a.length - 1; at >= end; at--) diffChildren(childAt(a, at), childAt(b, at), level, out);
-  } else diffBits(a, b, level, out);
+    for (let at = firstEntry; at < end; at += 2) diffEntries(a, at, b, at, out, isExact);
+    for (let at = a.length - 1; at >= end; at--) diffChildren(childAt(a, at), childAt(b, at), level, out, isExact);
+  } else diffBits(a, b, level, out, isExact);
 };
 
 // Most children are shared. `===` alone would dereference each of them, a likely cache miss.
-const diffChildren = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
-  if (!Object.is(a, b)) diffTries(a, b, level + 1, out);
+const diffChildren = <K extends MapKey, V>(
+  a: Node<K, V>,
+  b: Node<K, V>,
+  level: number,
+  out: K[],
+  isExact: boolean,
+): void => {
+  if (!Object.is(a, b)) diffTries(a, b, level + 1, out, isExact);
 };
 
 /** Compares two entries in the same slot. */
-const diffEntries = <K extends MapKey, V>(a: Node<K, V>, i: number, b: Node<K, V>, j: number, out: K[]): void => {
+const diffEntries = <K extends MapKey, V>(
+  a: Node<K, V>,
+  i: number,
+  b: Node<K, V>,
+  j: number,
+  out: K[],
+  isExact: boolean,
+): void => {
   if (!Object.is(keyAt(a, i), keyAt(b, j))) out.push(keyAt(a, i), keyAt(b, j));
-  else if (!Object.is(valueAt(a, i), valueAt(b, j)) && valueAt(a, i) !== valueAt(b, j)) out.push(keyAt(a, i));
+  else if (!Object.is(valueAt(a, i), valueAt(b, j)) && (isExact || valueAt(a, i) !== valueAt(b, j)))
+    out.push(keyAt(a, i));
 };
 
-const diffBits = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
+const diffBits = <K extends MapKey, V>(
+  a: Node<K, V>,
+  b: Node<K, V>,
+  level: number,
+  out: K[],
+  isExact: boolean,
+): void => {
   for (let rest = dataMap(a) | nodeMap(a) | dataMap(b) | nodeMap(b); rest !== 0; rest &= rest - 1) {
     const bit = rest & -rest;
     const childA = (nodeMap(a) & bit) === 0 ? undefined : childAt(a, childPlace(a, bit));
     const childB = (nodeMap(b) & bit) === 0 ? undefined : childAt(b, childPlace(b, bit));
-    if (childA !== undefined && childB !== undefined) diffChildren(childA, childB, level, out);
-    else if (childA !== undefined) diffSlot(childA, b, bit, level, out);
-    else if (childB !== undefined) diffSlot(childB, a, bit, level, out);
+    if (childA !== undefined && childB !== undefined) diffChildren(childA, childB, level, out, isExact);
+    else if (childA !== undefined) diffSlot(childA, b, bit, level, out, isExact);
+    else if (childB !== undefined) diffSlot(childB, a, bit, level, out, isExact);
     else if ((dataMap(a) & bit) === 0) out.push(keyAt(b, entryPlace(b, bit)));
     else if ((dataMap(b) & bit) === 0) out.push(keyAt(a, entryPlace(a, bit)));
-    else diffEntries(a, entryPlace(a, bit), b, entryPlace(b, bit), out);
+    else diffEntries(a, entryPlace(a, bit), b, entryPlace(b, bit), out, isExact);
   }
 };
 
@@ -157,6 +183,7 @@ const diffSlot = <K extends MapKey, V>(
   bit: number,
   level: number,
   out: K[],
+  isExact: boolean,
 ): void => {
   if ((dataMap(other) & bit) === 0) {
     addKeys(child, out);
@@ -168,7 +195,8 @@ const diffSlot = <K extends MapKey, V>(
   addKeys(child, out);
   const value = lookup(child, level + 1, restOf(hashOf(key), level + 1), key);
   if (value === undefined) out.push(key);
-  else if (value === valueAt(other, at)) out.splice(out.indexOf(key, from), 1);
+  else if (isExact ? Object.is(value, valueAt(other, at)) : value === valueAt(other, at))
+    out.splice(out.indexOf(key, from), 1);
 };
 
 /** Adds every key below `node`. */
@@ -179,12 +207,12 @@ const addKeys = <K extends MapKey, V>(node: Node<K, V>, out: K[]): void => {
 };
 
 /** Both buckets are sorted, so a single merge finds the differences. */
-const diffBuckets = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]): void => {
+const diffBuckets = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[], isExact: boolean): void => {
   let i = firstEntry;
   let j = firstEntry;
   while (i < a.length || j < b.length) {
     const order = i === a.length ? 1 : j === b.length ? -1 : compareKeys(keyAt(a, i), keyAt(b, j));
-    if (order === 0) diffEntries(a, i, b, j, out);
+    if (order === 0) diffEntries(a, i, b, j, out, isExact);
     else out.push(order < 0 ? keyAt(a, i) : keyAt(b, j));
     if (order <= 0) i += 2;
     if (order >= 0) j += 2;

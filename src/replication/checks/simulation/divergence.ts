@@ -8,11 +8,11 @@ import type { Random } from '../../../platform/random.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
-import { E } from '../../../spec/prelude.js';
 import { quorumSize, type ServiceReplica } from '../../protocol/state.js';
 import type { ServiceTypes } from '../../refinement/types.js';
 import type { AnyApplication, CallLimits, Containment } from '../../shared/application.js';
 import { applicationTime, parted, type ServiceMessage } from '../../shared/messages.js';
+import { effectsVersion } from '../../shared/requests.js';
 import {
   type Acknowledged,
   failedText,
@@ -250,10 +250,9 @@ export const withDivergence = (cluster: Cluster, random: Random): Cluster => {
   return {
     ...unrecorded,
     clients: cluster.clients.map((client) => replies.observed(client)),
-    codeOf: (host) => ({
-      constants: { ...constants, app: machines.get(host)?.application ?? constants.app },
-      deploy: () => ({ admit: () => E.right(undefined), commit: () => E.right(undefined) }),
-    }),
+    // Later versions log effects, so replicas compute nothing.
+    holdVersion: effectsVersion - 1,
+    constantsOf: (host) => ({ ...constants, app: machines.get(host)?.application ?? constants.app }),
     onProcess: (process) => {
       cluster.onProcess?.(process);
       const timeMs = applicationTime(process.state().executor.machine);

@@ -41,16 +41,18 @@ const countRule = 'the counter includes every acknowledged increment, and otherw
 
 /** Records clients' requests and replies, including requests whose sender ignores the reply. */
 export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
+  readonly order: LogOrder;
   readonly #recording: Recording;
   readonly #guesses = new EffectGuesses();
-  readonly #order: LogOrder;
   readonly #recorder: HistoryRecorder<Call, Result>;
   readonly #versions: KeyVersions | undefined;
   readonly #keepsDeadlines: boolean;
   #observer: HistoryObserver | undefined;
   #requests = 0;
-  /** An application that takes the time has no calls in the history, so its replies are counted here. */
-  #timedReplies: number | undefined;
+  #replies = 0;
+  /** Whether the replies depend on more than the requests' order, so that no model can judge the history. */
+  #isUnchecked: boolean;
+  #isSpoiled = false;
   #nowMs = 0;
 
   /** `versions` is for runs whose clients use key versions. */
@@ -63,17 +65,17 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   ) {
     this.#keepsDeadlines = keepsDeadlines;
     this.#versions = versions;
-    this.#timedReplies = dependsOnLog(configuration.app) ? 0 : undefined;
+    this.#isUnchecked = dependsOnLog(configuration.app);
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
-    this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions, appendedIn);
+    this.order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions, appendedIn);
     this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
   }
 
   /** Sets the one observer. */
   observe(observer: HistoryObserver): void {
     this.#observer = observer;
-    this.#order.onStep = observer.executed;
+    this.order.onStep = observer.executed;
   }
 
   /** Records that a client is about to send `operation`, which executes at most once. */
@@ -95,7 +97,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
         if (outcome.tag !== 'reply' && outcome.error.known === 'not executed') notExecuted?.();
         if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
         this.#versions?.answered(operation, outcome.value);
-        if (this.#timedReplies !== undefined) this.#timedReplies++;
+        this.#replies++;
         return 'answered';
       },
     };
@@ -114,13 +116,19 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   }
 
   handled(change: Change<ServiceReplica, ServiceMessage>): void {
-    this.#order.handled(change);
+    this.order.handled(change);
   }
 
   /** Unauthorized senders never have a session's token (`strangers`), so their requests never execute. */
   strangerSent(): void {}
 
+  /** Leaves the replies to other checks. */
+  onlyCount(): void {
+    this.#isUnchecked = true;
+  }
+
   spoil(): void {
+    this.#isSpoiled = true;
     this.#recording.spoil(this.#recorder);
   }
 
@@ -133,11 +141,12 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     if (defect !== undefined) return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', ...defect } };
     const inTime = evenClocks && this.#keepsDeadlines;
     for (const [id, place] of this.#guesses.guesses(inTime)) this.#recorder.tookEffect(id, place);
-    const verdict = this.#recording.judge(this.#recorder, { inTime });
-    // The calls of an application that depends on the log are only counted, so the history is empty.
-    const request = this.#timedReplies;
-    return verdict.answer === 'linearizable' && request !== undefined
-      ? { ...verdict, model: uncheckedModel.name, completed: { request } }
+    if (!this.#isUnchecked) return this.#recording.judge(this.#recorder, { inTime });
+    const recorder = new HistoryRecorder<Call, Result>(() => 0);
+    if (this.#isSpoiled) this.#recording.spoil(recorder);
+    const verdict = this.#recording.judge(recorder, { inTime });
+    return verdict.answer === 'linearizable'
+      ? { ...verdict, model: uncheckedModel.name, completed: { request: this.#replies } }
       : verdict;
   }
 

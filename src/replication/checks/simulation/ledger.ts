@@ -4,7 +4,7 @@ import { definitionOf } from '../../../services/definition.js';
 import { loggedLine } from '../../../services/logged-request.js';
 import { service } from '../../../services/service.js';
 import { type Check, holds, violated } from '../../../spec/check.js';
-import { serviceApplication } from '../../service/application.js';
+import { serviceApplication } from '../../effects/application.js';
 import { ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';
 

@@ -11,8 +11,8 @@ import type { ServiceReplica } from '../../protocol/state.js';
 import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';
 import { budgetVersion } from '../../shared/budgets.js';
 import type { Configuration } from '../../shared/configuration.js';
-import type { ServiceMessage } from '../../shared/messages.js';
-import { applicationTime } from '../../shared/requests.js';
+import type { Message, ServiceMessage } from '../../shared/messages.js';
+import { applicationTime, isEffect, requestDigest } from '../../shared/requests.js';
 import { operationsIn, readName } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
 import type { Recording } from './recording.js';
@@ -49,6 +49,15 @@ export interface ApplicationStep {
   readonly hasBudget?: boolean;
 }
 
+/** A read that a service's leader has answered outside its steps, from the state after `opn` batches. */
+export interface AnsweredRead {
+  readonly client: EndPoint;
+  readonly name: string;
+  readonly value: Uint8Array;
+  readonly reply: Uint8Array;
+  readonly opn: number;
+}
+
 export class LogOrder {
   onStep: ((step: ApplicationStep) => void) | undefined;
   readonly #appendedIn: AppendedIn | undefined;
@@ -71,6 +80,8 @@ export class LogOrder {
   readonly #reads = new Map<number, number>();
   /** When each read first came to a replica, by its name. */
   readonly #cameAt = new Map<string, number>();
+  /** The requests that have reached a service's nodes, by digest. The log holds their effects in their place. */
+  readonly #values = new Map<number, Uint8Array>();
 
   constructor(
     configuration: Configuration,
@@ -120,6 +131,20 @@ export class LogOrder {
     }
   }
 
+  /** A packet has reached a node of a service, whose host may never get it. */
+  arrived(client: EndPoint, m: Message<'request' | 'read'>): void {
+    if (m.tag === 'read') this.#cameAt.getOrInsert(readName(client, m), this.#guesses.now());
+    else if (!isEffect(m.value)) this.#values.set(requestDigest(m.value), m.value);
+  }
+
+  answered({ client, name, value, reply, opn }: AnsweredRead): void {
+    this.#executed(client, value, reply, () => this.#placeOfRead(opn, name));
+  }
+
+  #asked(logged: Uint8Array): Uint8Array {
+    return (isEffect(logged) && this.#values.get(requestDigest(logged))) || logged;
+  }
+
   #propose({ opn, batch }: Proposal): void {
     const known = this.#proposed.get(opn) ?? [];
     if (known.some((one) => equalBytes(one.batch, batch))) return;
@@ -135,7 +160,7 @@ export class LogOrder {
     let place = (this.#opn + 0.5) * placesPerOpn;
     for (const { step, reply } of taken)
       if (step.tag === 'execute' && reply !== undefined)
-        this.#executed(step.client, step.value, reply, () => ({ place: place++, since }));
+        this.#executed(step.client, this.#asked(step.value), reply, () => ({ place: place++, since }));
     // Keys expire by the application's time, which leaves out the leaps of the log's clock.
     this.#judgeVersions(taken, applicationTime(fold));
     if (this.onStep !== undefined) this.#report(taken, applicationTime(fold));
@@ -149,7 +174,7 @@ export class LogOrder {
     for (const { step, reply, app: after } of taken) {
       if (step.tag === 'upgrade' && step.quotaBytes === undefined) hasBudget ||= step.version >= budgetVersion;
       if (step.tag === 'execute' && reply !== undefined) {
-        const [operations, replies] = [operationsIn(step.value), operationsIn(reply)];
+        const [operations, replies] = [operationsIn(this.#asked(step.value)), operationsIn(reply)];
         this.onStep?.({ client: step.client, before, after, operations, replies, timeMs, hasBudget });
       } else if (after !== before) this.onStep?.({ before, after, operations: [], replies: [], timeMs });
       before = after;

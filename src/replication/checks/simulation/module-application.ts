@@ -16,16 +16,22 @@ import { definitionAt } from '../../../operations/builds/service-code.js';
 import { Random } from '../../../platform/random.js';
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
-import { isService } from '../../../services/api.js';
-import { type Definition, definitionOf, versionsOf } from '../../../services/definition.js';
+import { type AnyService, isService } from '../../../services/api.js';
+import { type Definition, definitionOf, execute, versionsOf } from '../../../services/definition.js';
 import { fromJson } from '../../../services/language.js';
-import { loggedLine } from '../../../services/logged-request.js';
+import { loggedLine, requestOf } from '../../../services/logged-request.js';
+import { Readings, readersOf, seededService } from '../../../services/readings.js';
+import { stepClaimsOf, stepViolation } from '../../../services/step-claims.js';
 import { assertExercised, trialOf, violationUnder } from '../../../services/trial.js';
 import { RequestSource } from '../../../services/workload.js';
+import type { Violation } from '../../../spec/check.js';
 import { E, O } from '../../../spec/prelude.js';
 import { BrokenRule } from '../../../spec/stop-node.js';
 import { applicationApart } from '../../applications.js';
-import { serviceOf } from '../../service/application.js';
+import { serviceApplication } from '../../effects/application.js';
+import type { BytesApplication } from '../../effects/bytes-application.js';
+import { isStore } from '../../effects/store.js';
+import { type ReexecutedService, serviceOf } from '../../service/application.js';
 import { isManaged, ownStateOf } from '../../service/state.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { BrokenContract } from '../../shared/contract.js';
@@ -136,39 +142,72 @@ const linesOfOldClients = (version: Definition): readonly string[] =>
     return Array.from({ length: 30 }, () => loggedLine(version, source.next(random)));
   });
 
-/** Adds the generated requests of a service. A broken invariant or an internal error stops the run. */
-const withServiceChecks = (application: AnyApplication, service: Definition): AnyApplication => {
+/** Executes the request again, because the application's reply may be a refusal by the quota, which no claim knows. */
+const claimViolation = (service: Definition, state: unknown, bytes: Uint8Array, nowMs = 0): Violation | undefined => {
+  const request = stepClaimsOf(service).length > 0 ? requestOf(service, bytes) : undefined;
+  if (request === undefined || E.isLeft(request)) return undefined;
+  const before = ownStateOf(state);
+  return stepViolation(service, before, request.right, execute(service, before, request.right, { nowMs }));
+};
+
+const seededServices = new WeakMap<AnyApplication, Definition>();
+
+/** The service of an application that `simulatedApplication` has made, with seeded readings. */
+export const seededServiceOf = (application: AnyApplication): Definition | undefined => seededServices.get(application);
+
+/**
+ * Adds the generated requests of a service. Under the protocol versions in which every replica runs it, a broken
+ * invariant or an internal error stops the run at that step.
+ */
+export const simulatedService = (
+  api: AnyService,
+  loaded: ReexecutedService = serviceApplication(api),
+): AnyApplication => {
+  const { configured } = loaded.serviceCode();
+  const service = seededService(definitionOf(api));
   assertExercised(service);
   const { verdict, sequences } = trialOf(service);
-  return {
+  const application = serviceApplication(api, { ...configured, latest: service });
+  const simulated: AnyApplication = {
     ...application,
     requests: [
       ...sequences.flat().map((request) => loggedLine(service, request)),
       ...versionsOf(service).slice(0, -1).flatMap(linesOfOldClients),
     ],
     apply: (state, request, timeMs) => {
-      const applied = application.apply(state, request, timeMs);
+      if (isStore(state)) return application.apply(state, request, timeMs);
+      const applied = new Readings(0, timeMs).call(() => application.apply(state, request, timeMs));
       const executed = { state: ownStateOf(applied.state), reply: fromJson(Buffer.from(applied.reply).toString()) };
+      const active = definitionAt(service, isManaged(state) ? state.version : versionsOf(service)[0].version);
       const violation = E.isLeft(verdict)
         ? verdict.left
-        : violationUnder(
-            service,
-            definitionAt(service, isManaged(state) ? state.version : versionsOf(service)[0].version),
-            executed,
-          );
-      if (violation === undefined) return applied;
+        : (violationUnder(service, active, executed) ??
+          (active === service
+            ? new Readings(0, timeMs).call(() => claimViolation(service, state, request, timeMs))
+            : undefined));
+      // All these calls get the same random values, so their IDs collide.
+      if (violation === undefined || hasReaders(service)) return applied;
       throw new BrokenRule(violation);
     },
   };
+  seededServices.set(simulated, service);
+  return simulated;
 };
+
+const hasReaders = (service: Definition): boolean => versionsOf(service).some((one) => readersOf(one)?.size !== 0);
+
+const reexecutedIn = (app: AnyApplication): AnyApplication => (app as Partial<BytesApplication>).reexecuted ?? app;
 
 /** Loads two instances of the module at `place`, which must agree. Returns `Left` with the reason on failure. */
 export const simulatedApplication = async (place: string): Promise<E.Either<string, AnyApplication>> => {
-  const [one, other] = [await applicationApart(place, 'host'), await applicationApart(place, 'judge')];
-  if (E.isLeft(one) || E.isLeft(other)) return one;
+  const one = await applicationApart(place, 'host');
+  if (E.isLeft(one)) return one;
   const { api } = one.right as { readonly api?: unknown };
-  if (isService(api)) return E.right(withServiceChecks(asOne(one.right, other.right), definitionOf(api)));
-  if ((one.right.requests ?? []).length > 0) return E.right(asOne(one.right, other.right));
+  if (isService(api)) return E.right(simulatedService(api, one.right as ReexecutedService));
+  // Unlike a judge's instance, this one keeps its own initial state.
+  const other = await applicationApart(place, 'second');
+  if (E.isLeft(other)) return other;
+  if ((one.right.requests ?? []).length > 0) return E.right(asOne(reexecutedIn(one.right), reexecutedIn(other.right)));
   return E.left(
     `${place} cannot be simulated: list the requests that clients may send, as in "requests: ['deposit ann 10', 'balance ann']"`,
   );

@@ -32,8 +32,10 @@ export type RsmSteering = KvWorkload &
     readonly app?: 'counter' | 'kv';
     /** Whether members are added, removed and replaced throughout. */
     readonly changes?: boolean;
-    /** Whether the nodes of a user's service change their build as they restart. */
+    /** Whether the nodes of a user's service get edits of its code, one after the other. */
     readonly builds?: boolean;
+    /** Whether a user's service begins under the protocol versions in which every replica runs it. */
+    readonly upgrades?: boolean;
     /** Whether leaders transfer leadership now and then. */
     readonly handOvers?: boolean;
     /** The share of the operator's commands that change limits instead of members; 0.15 by default. */

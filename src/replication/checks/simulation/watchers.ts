@@ -8,9 +8,9 @@ import type { ClientIo, ClientProgram, SimulatedCluster } from '../../../checks/
 import { DrivenClients } from '../../../checks/simulator/users/driven-clients.js';
 import { answersTo } from '../../../checks/simulator/users/simulated-users.js';
 import type { Timers } from '../../../node/environment.js';
-import { isService } from '../../../services/api.js';
-import { definitionOf, versionsOf } from '../../../services/definition.js';
+import { versionsOf } from '../../../services/definition.js';
 import { bytesOf, textOf } from '../../../services/machine.js';
+import { readersOf } from '../../../services/readings.js';
 import { renewalMs, watchedBytesMax } from '../../../services/watch/messages.js';
 import { type Subscription, WatchClient } from '../../../services/watch/watch-client.js';
 import { WatchServer } from '../../../services/watch/watch-server.js';
@@ -25,6 +25,7 @@ import type { AnyApplication } from '../../shared/application.js';
 import { partHeaderBytes, type ServiceMessage } from '../../shared/messages.js';
 import { watchedIn } from '../../watched.js';
 import type { RsmClientHistory } from './history.js';
+import { seededServiceOf } from './module-application.js';
 
 /** Further checks wrap `history`, so clients that are added later record their requests in `clientHistory`. */
 export type EngineCluster = SimulatedCluster<ServiceTypes> & { readonly clientHistory: RsmClientHistory };
@@ -42,12 +43,16 @@ const idleRenewalsMax = 10;
 
 /** The generated requests of a service that a client can watch. */
 export const watchableRequests = (application: AnyApplication): readonly Uint8Array[] => {
-  const { api } = application as { readonly api?: unknown };
-  if (!isService(api)) return [];
-  const declared = versionsOf(definitionOf(api)).flatMap(({ requests }) => [...requests]);
+  const service = seededServiceOf(application);
+  if (service === undefined) return [];
+  const declared = versionsOf(service).flatMap(({ requests }) => [...requests]);
+  // A read of a clock or a random source has no current result that a watcher could reach.
+  const readers = versionsOf(service).flatMap((version) => [...(readersOf(version) ?? [])]);
   return [...new Set(application.requests)].flatMap((line) => {
     const meanings = declared.filter(([tag]) => tag === String(line).split(/[ @]/, 1)[0]);
-    const isWatchable = meanings.length > 0 && meanings.every(([, { isRead, isTimed }]) => isRead && !isTimed);
+    const isWatchable =
+      meanings.length > 0 &&
+      meanings.every(([tag, { isRead, isTimed }]) => isRead && !isTimed && !readers.includes(tag));
     return isWatchable ? [bytesOf(String(line))] : [];
   });
 };

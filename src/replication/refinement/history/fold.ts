@@ -6,7 +6,7 @@ import type { Budget } from '../../../key-value/budget.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalValues } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
-import type { ServiceCommand } from '../../shared/application.js';
+import { effectsIn, type ServiceCommand } from '../../shared/application.js';
 import { budgetAfter, isPostponed } from '../../shared/budgets.js';
 import { type Configuration, firstLimits, type ServiceParameters } from '../../shared/configuration.js';
 import {
@@ -261,11 +261,14 @@ class Operation {
     this.#took({ tag: 'raise', client, session, token: s.token, floor });
   }
 
-  /** Returns false if the request is postponed. */
+  /** Returns false if the request is postponed or void. */
   #apply({ client, session, seqno, until, value }: ExecuteRequest, s: FoldedSession, key: number): boolean {
     const f = this.#fold;
     const budget = budgetAfter(this.#spentBytes, f.membership.version ?? 1);
-    const { app, reply } = this.#answered(value, budget);
+    const effects = effectsIn(this.#c.app, f.app);
+    const effect = effects?.apply(f.app, value, this.#applicationTime);
+    if (effects !== undefined && effect === undefined) return false;
+    const { app, reply } = effect === undefined ? this.#answered(value, budget) : { ...effect, app: effect.state };
     if (budget.limitBytes < Infinity) this.#spentBytes += budget.spentBytes;
     if (isPostponed(budget)) return false;
     const [use, high] = [f.uses + 1, seqno > s.high ? seqno : s.high];

@@ -4,12 +4,11 @@
 
 import type { Change, Cluster } from '../../../refinement/cluster/cluster.js';
 import { type ClusterInvariant, type Evidence, everyPacket } from '../../../refinement/cluster/cluster.js';
-import { equalBytes } from '../../../spec/bytes.js';
 import { holds, violated } from '../../../spec/check.js';
 import type { ServiceReplica } from '../../protocol/state.js';
 import type { Message, ServiceMessage } from '../../shared/messages.js';
 import { supplyScaleMax } from '../../shared/streaming.js';
-import { readName, requestName } from '../../spec.js';
+import { readName, requestName, standsFor } from '../../spec.js';
 import type { ServiceHistory } from '../history/history.js';
 import { reachedBy } from './states.js';
 
@@ -49,7 +48,7 @@ export const repliesAreToTheirRequests: Invariant = everyAnswer(
     const said = saysExecuted(answer);
     const executed = history.executed.get(requestName(session, seqno));
     // Both claims need an execution on record. Otherwise a wrong `SEQNO_REUSED` would pass once an audit has pruned it.
-    if (said === undefined || (executed !== undefined && equalBytes(executed, value) === said)) return undefined;
+    if (said === undefined || (executed !== undefined && standsFor(executed, value) === said)) return undefined;
     return { session, seqno, asked: value, executed, answer: answer.tag };
   },
 );

@@ -99,12 +99,14 @@ interface Executed {
   readonly state: KvState;
   readonly reply: KvOperationReply;
   readonly timeless: boolean;
+  readonly isOverQuota?: true;
 }
 
 const bytesOf = (reply: KvOperationReply): Uint8Array =>
   reply.tag === 'done' && reply.done ? stored : operationReplyCodec.encode(reply);
 
-const answer = ({ state, reply, timeless }: Executed): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
+const answer = ({ state, reply, timeless, isOverQuota }: Executed): Applied<KvState> =>
+  isOverQuota ? { state, reply: bytesOf(reply), timeless, isOverQuota } : { state, reply: bytesOf(reply), timeless };
 
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
@@ -288,7 +290,8 @@ const applyKeyByKey = (before: KvState, command: Transaction, timeMs: number): E
     valuesBytes += tried.valuesBytes;
     if (valuesBytes > allValuesBytesMax) return tooLarge(before, false);
   }
-  if (exceeds(before.quota, quota)) return { state: before, reply: outOfMemory(command), timeless: false };
+  if (exceeds(before.quota, quota))
+    return { state: before, reply: outOfMemory(command), timeless: false, isOverQuota: true };
   const replies = new Array<KvKeyReply>(command.commands.length);
   let state = before;
   for (const positions of groups) {
@@ -399,7 +402,7 @@ const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number, 
   const told = applyCommand(state, command, timeMs, budget);
   if (!exceeds(state.quota, told.state.quota)) return told;
   budget.endRuns();
-  return { state, reply: outOfMemory(command), timeless: false };
+  return { state, reply: outOfMemory(command), timeless: false, isOverQuota: true };
 };
 
 /** Applies single-key commands on one draft, while no key has a TTL, the replies are short and no value is edited. */
@@ -603,6 +606,7 @@ export const kv = {
   expiry: kvExpiry,
   quota: {
     isShared: true,
+    marksRefusals: true,
     of: ({ quota }: KvState): Quota | undefined =>
       quota && { limitBytes: quota.limitBytes, usedBytes: quota.usedBytes },
     set: (state: KvState, limitBytes: number): KvState =>

@@ -2,7 +2,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { nodeExecutable } from '../../../network/node-executable.js';
 
 /** The solver crashed, printed an error or ran out of time, so the proof cannot go on. */
 export class SolverFailure extends Error {}
@@ -21,7 +20,7 @@ const supervise = (child: ChildProcessWithoutNullStreams): (() => void) => {
   if (pid === undefined) return () => undefined;
   if (!hasProcessGroups) return () => child.kill('SIGKILL');
   const main = fileURLToPath(new URL('./watchdog-main.js', import.meta.url));
-  const watchdog = spawn(nodeExecutable(), [main, `${pid}`], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+  const watchdog = spawn(process.execPath, [main, `${pid}`], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   watchdog.on('error', () => child.kill('SIGKILL')).unref();
   (watchdog.stdin as Socket).unref();
   return () => {

@@ -3,7 +3,6 @@ import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { nodeExecutable } from '../../../network/node-executable.js';
 import type { TlaProofOptions } from '../api.js';
 import { Refusal } from '../refusal.js';
 import { SolverFailure, SolverMissing, SolverProcess } from './process.js';
@@ -54,7 +53,7 @@ const packagedZ3 = (): SolverProcess => {
   const library = packagedLibrary();
   const main = fileURLToPath(new URL('./z3-main.js', import.meta.url));
   // By default, V8 spends as long on optimizing Z3 as a short proof spends on running it.
-  packaged ??= new SolverProcess(nodeExecutable(), ['--wasm-tiering-budget=100000000', main, library]);
+  packaged ??= new SolverProcess(process.execPath, ['--wasm-tiering-budget=100000000', main, library]);
   return packaged;
 };
 

@@ -2,7 +2,6 @@
  * The child process of one trial: it receives a plant's patches and a range of seeds, simulates them, and sends back
  * what the checks reported. It imports patched code only after the hooks are registered.
  */
-import { preventHangAtExit } from '../../../platform/exit.js';
 import { registerPatches } from './plant-hooks.js';
 import { preloadFramework } from './preload.js';
 import type { Trial, TrialAnswer } from './trial.js';
@@ -18,7 +17,6 @@ const answerTo = async (trial: Trial): Promise<TrialAnswer> => {
   }
 };
 
-preventHangAtExit();
 process.once('message', async (trial: Trial) => {
   process.send?.(await answerTo(trial), undefined, undefined, () => process.exit(0));
 });

@@ -4,7 +4,6 @@ import { fork } from 'node:child_process';
 import type { Hunt, Patch } from '../../../checks/plants/plant.js';
 import type { Steering } from '../../../checks/simulator/steering.js';
 import type { System } from '../../../define/define-system.js';
-import { nodeExecutable } from '../../../network/node-executable.js';
 import type { CheckKind } from '../../../spec/check.js';
 
 /** What a recorded seed needs besides its number. */
@@ -87,7 +86,7 @@ const errorIn = (output: string): string | undefined => {
 export const tryInChild = (trial: Trial): Promise<TrialAnswer> =>
   new Promise((resolve) => {
     const child = fork(new URL('./trial-process.js', import.meta.url), {
-      execPath: nodeExecutable(),
+      execPath: process.execPath,
       // A single run ends before the optimizing compiler has paid for itself.
       execArgv: trial.runs === 1 ? ['--no-opt'] : [],
       serialization: 'advanced',

@@ -36,14 +36,19 @@ const ofConsensus = (
   ];
 };
 
+const stampBytesMax = 64;
+
 /** Bounds the bytes of large values in each table of requests or reads. */
 const ofAsked = ({ constants, proposer, reads, election }: Replica): readonly Bound[] => {
-  const { requestsHeldMax, heldBytesMax, requestBytesMax } = constants.configuration.parameters;
-  const most = heldBytesMax + requestBytesMax;
+  const { app, parameters } = constants.configuration;
+  const { requestsHeldMax, heldBytesMax, requestBytesMax, batchBytesMax } = parameters;
+  // An effect may be longer than its request. It has half a batch of payload at most, and a stamp.
+  const longest = Math.max(requestBytesMax, app.effects === undefined ? 0 : batchBytesMax / 2 + stampBytesMax);
+  const most = heldBytesMax + longest;
   const bound = (name: string, ...tables: readonly Asked[]): Bound => {
     let bytes = 0;
     // Skip the scan if there are too few entries to exceed the bound.
-    if (tables.reduce((count, { size }) => count + size, 0) * requestBytesMax <= most) return [name, bytes, most];
+    if (tables.reduce((count, { size }) => count + size, 0) * longest <= most) return [name, bytes, most];
     for (const table of tables)
       for (const asked of table.values())
         if ('value' in asked && asked.value.length * requestsHeldMax > heldBytesMax) bytes += asked.value.length;

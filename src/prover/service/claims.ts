@@ -1,0 +1,73 @@
+/** The claims about a state, which the induction assumes before each step and proves after it, as formulas. */
+import { functionOf } from '../interpreter/interpreter.js';
+import { lift } from '../interpreter/lift.js';
+import { sourceOfCode } from '../interpreter/sources.js';
+import * as V from '../interpreter/values.js';
+import { refutationOf } from '../logic/axioms.js';
+import * as T from '../logic/terms.js';
+import { lemmaFunction } from './lemmas.js';
+import type { Entry, Model, Move } from './model.js';
+import { type Formula, formulaOf } from './steps.js';
+
+type FormulaAt = (state: V.Held, nowMs: T.Term, steps: T.Term, assumed: T.Term) => Formula;
+
+export class Claim {
+  /** A `loop` claim is a transition that may hold between the start of a request and each turn of its loops. */
+  readonly kind: 'invariant' | 'lemma' | 'loop';
+  /** The code of a lemma, and otherwise the author's name for it. */
+  readonly name: string;
+  /** In the state before a step. */
+  readonly before: Formula;
+  readonly #model: Model;
+  readonly #at: FormulaAt;
+  readonly #hypotheses = new Map<Entry, T.Term>();
+  readonly #refutations = new Map<Move, T.Term>();
+
+  private constructor(model: Model, kind: Claim['kind'], name: string, at: FormulaAt) {
+    this.kind = kind;
+    this.name = name;
+    this.#model = model;
+    this.#at = at;
+    this.before = at(model.state, model.ghosts.earlierMs, model.ghosts.steps, T.TRUE);
+  }
+
+  static invariant(model: Model, name: string, predicate: object): Claim {
+    return new Claim(model, 'invariant', name, (state, _, __, assumed) =>
+      formulaOf(lift(predicate), [state], assumed, true),
+    );
+  }
+
+  static lemma(model: Model, code: string): Claim {
+    const predicate = functionOf(sourceOfCode(lemmaFunction(code)));
+    const at: FormulaAt = (state, nowMs, steps, assumed) =>
+      formulaOf(predicate, [state, V.number(nowMs), V.number(steps)], assumed, false);
+    return new Claim(model, 'lemma', code, at);
+  }
+
+  static loop(model: Model, name: string, transition: object): Claim {
+    return new Claim(model, 'loop', name, (state, _, __, assumed) =>
+      formulaOf(lift(transition), [model.state, state], assumed, false),
+    );
+  }
+
+  /** What the code of `entry` may assume: the claim in its state, and at each of its loops. */
+  hypothesis(entry: Entry): T.Term {
+    return this.#hypotheses.getOrInsertComputed(entry, () => {
+      const inLoops = [...entry.loops.values()].map(({ isReached, state, steps }) =>
+        T.implies(isReached, this.#at(state, this.#model.ghosts.nowMs, steps, T.TRUE).hypothesis),
+      );
+      return T.and(this.kind === 'loop' ? T.TRUE : this.before.hypothesis, ...inLoops);
+    });
+  }
+
+  /** A formula that is unsatisfiable only if the claim holds after `move`. */
+  refutation(move: Move): T.Term {
+    return this.#refutations.getOrInsertComputed(move, () => {
+      const { entry, next, steps, condition, isTurn } = move;
+      if (this.kind === 'loop' && !isTurn) return T.FALSE;
+      const { goal } = this.#at(next, entry.from === 'nothing' ? T.ZERO : this.#model.ghosts.nowMs, steps, condition);
+      const isUntouched = entry.from === 'state' && this.kind !== 'loop' && goal === this.before.hypothesis;
+      return isUntouched ? T.FALSE : refutationOf(goal);
+    });
+  }
+}

@@ -1,0 +1,36 @@
+/** Checks the `ensures` claims of one executed request. */
+import { asUserCall } from '../protocol/purity/detached-errors.js';
+import { freeze } from '../protocol/purity/storable.js';
+import { OutsideRecording } from '../spec/stop-node.js';
+import type { Request } from './api.js';
+import { type Definition, dismissPromise, type Executed } from './definition.js';
+import { isFailure } from './language.js';
+
+/** Calls a user's claim about a step. Only `true` holds, so a forgotten `return` cannot turn a claim off. */
+export const claimHolds = <A extends readonly unknown[]>(claim: (...args: A) => unknown, ...args: A): boolean => {
+  // A claim must not change the state that it judges, which a leader is about to log.
+  for (const argument of args) freeze(argument);
+  try {
+    const verdict = asUserCall('a claim', () => claim(...args));
+    return !dismissPromise(verdict) && verdict === true;
+  } catch (thrown) {
+    if (thrown instanceof OutsideRecording) throw thrown;
+    return false;
+  }
+};
+
+/**
+ * The name of the first claim that the execution of `request` on `before` breaks, if any. A claim that throws is
+ * broken. Claims also judge a refusal, but not an internal error, which is a failure already.
+ */
+export const brokenEnsures = (
+  service: Definition,
+  before: unknown,
+  request: Request,
+  { state, reply }: Pick<Executed, 'state' | 'reply'>,
+): string | undefined => {
+  const claims = Object.entries(service.requests.get(request.tag)?.ensures ?? {});
+  if (claims.length === 0 || isFailure(reply)) return undefined;
+  const args = service.language.argumentsOf(request);
+  return claims.find(([, claim]) => !claimHolds(claim, before, args, reply, state))?.[0];
+};

@@ -1,0 +1,122 @@
+/** What an author learns from each verdict. */
+import { expect, it, onTestFinished } from 'vitest';
+import { proveService } from '../../src/prover/prove.js';
+import { reportOf } from '../../src/prover/report.js';
+import { definitionOf } from '../../src/services/definition.js';
+import { serviceOf } from './small-services.js';
+
+const reportFor = async (code: string, options = {}): Promise<string> =>
+  reportOf(await proveService(serviceOf(code), options)).join('\n');
+
+it('a proof states the bound on the number of requests, and only if it needs one', async () => {
+  expect(await reportFor('one(0, { n }, (s, { n }) => s + n, (s) => s >= 0)')).toContain('At most 10^12 requests');
+  expect(await reportFor('one(0, { n }, (_, { n }) => n, (s) => s >= 0)')).not.toContain('Assumptions');
+});
+
+it('a proof states the bound on the clocks if only a migration or an invariant reads one', async () => {
+  const idle = "{ apply: (s) => [s, 'ok'] }";
+  const upgrade = `{ from: request(0, ${idle}), migrate: (_, { nowMs }) => nowMs }`;
+  expect(await reportFor(`request(0, ${idle}, { upgrade: ${upgrade} })`)).toContain('Every clock stays');
+  const withRest = `{ from: request(0, ${idle}), migrate: (...args) => args[1].nowMs }`;
+  expect(await reportFor(`request(0, ${idle}, { upgrade: ${withRest} })`)).toContain('Every clock stays');
+  expect(await reportFor('one(0, {}, (s) => s, () => Date.now() <= 1e13)')).toContain('Every clock stays');
+});
+
+it('a proof names a timer that only a version in between cannot execute', async () => {
+  const go = "{ timed: true, apply: (s, _, { schedule }) => { schedule('k', 1, { tag: 'go' }); return [s, 'ok']; } }";
+  const second = `request(0, { returns: n, read: () => 0 }, { upgrade: { from: request(0, ${go}) } })`;
+  expect(await reportFor(`request(0, ${go}, { upgrade: { from: ${second} } })`)).toContain(
+    'No timer for go is pending',
+  );
+});
+
+it('the solver finds a value that no random run tries', async () => {
+  const proof = await proveService(
+    serviceOf('one(0, { x: S.int(0, 1e9) }, (_, { x }) => x, (s) => s * 7 + 3 !== 864_197_526)'),
+  );
+  expect(proof).toMatchObject({ result: 'counterexample', trace: ['go 123456789 -> "ok"'] });
+});
+
+it('a trace crosses a migration', async () => {
+  const first = 'one(0, { x: S.int(0, 1e9) }, (_, { x }) => x, () => true)';
+  const more = `{ upgrade: { from: ${first}, migrate: (s) => s * 3 + 1 }, invariants: { rare: (s) => s !== 370_368 + 1 } }`;
+  const proof = await proveService(serviceOf(`request(0, { apply: (s) => [s, 'ok'] }, ${more})`));
+  expect(proof).toMatchObject({ trace: ['go 123456 -> "ok"', expect.stringMatching(/^switch to version 2/)] });
+});
+
+it('a trace starts from a state that only a long run reaches', async () => {
+  const next = '(s, { x }) => ({ turns: s.turns + 1, hit: s.turns === 25 && x * 7 === 864_192 })';
+  const code = `one({ turns: 0, hit: false }, { x: S.int(0, 1e9) }, ${next}, (s) => !s.hit)`;
+  const proof = await proveService(serviceOf(code));
+  expect(proof.result === 'counterexample' && proof.trace.slice(25)).toEqual(['go 123456 -> "ok"']);
+});
+
+it('a trace shows the readings of the clock and of the random source', async () => {
+  const report = await reportFor('holds({}, () => Date.now() !== 1234567 || Math.floor(Math.random() * 1e6) !== 777)');
+  expect(report).toContain('1. go (Date.now() = 1234567, Math.random() = 0.0007775) -> "ok"');
+});
+
+it('a trace names the caller, and only if the bug needs one', async () => {
+  const code = (test: string): string =>
+    `request(0, { apply: (s, _, { caller }) => [${test} ? 1 : s, 'ok'] }, { invariants: { claim: (s) => s === 0 } })`;
+  expect(await reportFor(code("caller === 'the root'"))).toContain('1. go (by "the root") -> "ok"');
+  expect(await reportFor(code('caller !== 0'))).toContain('1. go -> "ok"');
+});
+
+it('a trace has an internal request only after its timer was scheduled', async () => {
+  const code = (n: number): string => {
+    const start = `{ timed: true, apply: (s, _, { schedule }) => (schedule('k', 1e9, { tag: 'end', n: ${n} }), [s, 'ok']) }`;
+    const end = "{ args: { n }, internal: true, apply: (_, { n }) => [n, 'ok'] }";
+    return `service({ name: 'small', init: 0, requests: { start: ${start}, end: ${end} }, invariants: { claim: (s) => s !== 7 } })`;
+  };
+  expect(await reportFor(code(7))).toMatch(/1\. start .*\n {2}2\. end 7 \(timer at 10\d{8} ms\)/);
+  expect(await reportFor(code(6))).toContain('INCONCLUSIVE: end may break "claim"');
+});
+
+it('a proof states that it assumes the size of large events and details', async () => {
+  const go = "{ errors: { no: { text: S.text(1e6) } }, apply: (s) => [s, 'ok'] }";
+  const report = await reportFor(`request(0, ${go}, { events: { big: S.text(1e6) } })`);
+  expect(report).toContain('No result of go is larger');
+  expect(report).toContain('No event big is larger');
+});
+
+it('a claim that is not inductive comes with the state and the request that break it', async () => {
+  const proof = await proveService(serviceOf('one({ x: 0 }, {}, ({ x }) => ({ x: x + 2 }), ({ x }) => x !== 3)'));
+  expect(proof).toMatchObject({
+    result: 'unknown',
+    gaps: [{ kind: 'invariant', what: 'claim', state: '{x: 1}', request: 'go {}' }],
+  });
+  expect(reportOf(proof).join('\n')).toContain('add an invariant that excludes the state');
+});
+
+it('a number without a bound is no proof', async () => {
+  const proof = await proveService(serviceOf('one(0, { x: S.int(0, 1e9) }, (s, { x }) => s + x, (s) => s >= 0)'));
+  expect(proof).toMatchObject({ result: 'unknown', gaps: [{ kind: 'exact' }] });
+});
+
+it('a proof ends at its time limit, and the next one works', async () => {
+  const code = 'holds({ n }, ({ n }) => n >= 0)';
+  expect(await reportFor(code, { timeLimitMs: 1 })).toMatch(/^INCONCLUSIVE: the time limit/);
+  expect(await reportFor(code)).toContain('PROVED');
+});
+
+it('a changed built-in method is refused', async () => {
+  const { includes } = Array.prototype;
+  Array.prototype.includes = function (this: unknown[], item: unknown) {
+    return includes.call(this, item);
+  };
+  onTestFinished(() => {
+    Array.prototype.includes = includes;
+  });
+  expect(await reportFor('holds({}, () => true)')).toMatch(/^REFUSED: a module has added or replaced a method/);
+});
+
+it('a difference between the encoding and the real code is no proof', async () => {
+  const api = serviceOf('request(0, { returns: S.nat, read: () => 1 })');
+  // The prover interprets `read`, and a node calls `apply`.
+  Object.assign(definitionOf(api).requests.get('go') as object, { apply: (state: unknown) => [state, 2] });
+  expect(await proveService(api)).toMatchObject({
+    result: 'unknown',
+    reason: expect.stringContaining('the encoding differs'),
+  });
+});

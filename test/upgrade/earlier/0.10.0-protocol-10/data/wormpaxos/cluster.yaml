@@ -1,0 +1,6 @@
+cluster: fixture
+system: wormpaxos
+application: counter
+nodes:
+  - id: a
+    address: 127.0.0.1:30318
