@@ -1,15 +1,17 @@
 /**
  * Measures Ironkeel beside its peers, and writes the tables of docs/performance.md: `npm run bench -- report`.
- * It needs Linux, Redis and etcd, and about 35 minutes (docs/guides/benchmark.md).
+ * It needs Linux, Redis, etcd and PostgreSQL, and about 45 minutes (docs/guides/benchmark.md).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { assertRedisPrograms, redisPrograms } from '../src/cli/commands/bench/redis-programs.js';
 import { wholeFlag } from '../src/platform/outcome.js';
 import { buildEtcdLoad } from './peers/etcd.js';
+import { findPostgres } from './peers/postgres.js';
 import { comparisons, furtherComparisons, type Report } from './report/comparisons.js';
 import { growth } from './report/growth.js';
 import { scaleOf } from './report/scale.js';
+import { services } from './report/services.js';
 import { comparisonTable, type Pair, type Row, rounded, withPart } from './report/table.js';
 
 const pagePath = 'docs/performance.md';
@@ -23,14 +25,22 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string', default: String(publishedRoundsMin) },
     /** Multiplies every duration and count. */
     scale: { type: 'string', default: '1' },
-    /** Names from `comparisons`, or `growth`, separated by commas. */
+    /** Names from `comparisons`, `growth` or `services`, separated by commas. */
     only: { type: 'string' },
   },
 });
 
 const rounds = wholeFlag('--rounds', 1)(flags.rounds);
 const scale = scaleOf(flags.scale);
-const names = [...Object.keys(comparisons), 'growth'];
+
+/** The tables of the page, by the names that mark them. */
+const parts = Object.entries({ comparisons, growth: { growth }, services: { services } }).map(([mark, runs]) => ({
+  mark,
+  runs: new Map(Object.entries(runs)),
+  rows: new Map<Row, Pair[]>(),
+}));
+
+const names = parts.flatMap(({ runs }) => [...runs.keys()]);
 const chosen = flags.only?.split(',') ?? names.filter((name) => !furtherComparisons.includes(name));
 const unknown = chosen.find((name) => !names.includes(name));
 if (unknown !== undefined) throw new Error(`--only takes some of ${names.join(', ')}, not "${unknown}"`);
@@ -39,17 +49,19 @@ if (unknown !== undefined) throw new Error(`--only takes some of ${names.join(',
 if (flags.only === undefined) {
   await assertRedisPrograms([...redisPrograms, 'redis-cli']);
   buildEtcdLoad();
+  findPostgres();
 }
 
 if (!existsSync('dist/bundle'))
   throw new Error('dist/bundle is missing, so the nodes would not be the ones that ship; run npm run build');
 
-/** The two tables of the page, by the names that mark them. */
-const parts = { comparisons: new Map<Row, Pair[]>(), growth: new Map<Row, Pair[]>() };
-const failures: string[] = [];
+const failed: string[] = [];
 
 const tables = (): string =>
-  [...Object.values(parts).flatMap((rows) => (rows.size > 0 ? comparisonTable(rows) : [])), ...failures].join('\n\n');
+  [
+    ...parts.flatMap(({ rows }) => (rows.size > 0 ? comparisonTable(rows) : [])),
+    ...failed.map((name) => `The comparison ${name} failed, so do not use its rows. Repeat it with --only ${name}.`),
+  ].join('\n\n');
 
 const save = (progress: string): void => {
   console.error(`${Math.round(process.uptime())} s: ${progress}`);
@@ -69,17 +81,21 @@ const reportTo = (rows: Map<Row, Pair[]>): Report => ({
 save(`saving the results in ${savedPath}`);
 for (const name of chosen) {
   try {
-    await (comparisons[name]?.(reportTo(parts.comparisons)) ?? growth(reportTo(parts.growth)));
+    for (const { runs, rows } of parts) await runs.get(name)?.(reportTo(rows));
   } catch (error) {
     // The other comparisons are still worth their time.
     console.error(error);
-    failures.push(`The comparison ${name} failed, so do not use its rows. Repeat it with --only ${name}.`);
+    failed.push(name);
     save(`${name} failed`);
     process.exitCode = 1;
   }
 }
 console.log(tables());
 
-if (flags.only === undefined && scale === 1 && rounds >= publishedRoundsMin && failures.length === 0)
-  for (const [name, rows] of Object.entries(parts))
-    writeFileSync(pagePath, withPart(readFileSync(pagePath, 'utf8'), name, comparisonTable(rows)));
+/** Whether a comparison has given the page exactly the rows that it shows. */
+const isAsPublished = (name: string): boolean =>
+  furtherComparisons.includes(name) ? !chosen.includes(name) : chosen.includes(name) && !failed.includes(name);
+
+for (const { mark, runs, rows } of parts)
+  if (scale === 1 && rounds >= publishedRoundsMin && runs.keys().every(isAsPublished))
+    writeFileSync(pagePath, withPart(readFileSync(pagePath, 'utf8'), mark, comparisonTable(rows)));

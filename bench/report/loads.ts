@@ -6,6 +6,7 @@ import { configuredName } from '../../src/cluster/registry/systems.js';
 import { contextOf } from '../../src/cluster/registry/tool-context.js';
 import type { LoadSettings, MeasuredLoad } from '../../src/define/tools/bench.js';
 import { diskOf } from '../../src/tools/bench/disk.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
 import { assertNoRecompilationLoop, tracing } from './recompilations.js';
@@ -46,6 +47,10 @@ export const usingCluster = async <A>(
     await cluster.stop(graceMs);
   }
 };
+
+/** The port of a node that was started with `--http 0`. */
+export const httpPortOf = (node: NodeProcess): number =>
+  node.log().findLast(({ event }) => event === 'ready')?.http as number;
 
 /** New clients first find the leader and open sessions. etcd's clients also connect before the clock starts. */
 const awaitReplies = async (running: MeasuredLoad, count: number): Promise<void> => {

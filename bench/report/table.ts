@@ -19,8 +19,12 @@ export interface Pair {
 export interface Row {
   readonly title: string;
   readonly peer: string;
-  readonly unit: '/s' | 'ms' | 's' | 'MB';
+  readonly unit: '/s' | 'µs' | 'ms' | 's' | 'MB';
 }
+
+/** The 99th percentile. */
+export const p99Of = (values: readonly number[]): number | undefined =>
+  Float64Array.from(values).sort()[Math.floor(0.99 * values.length)];
 
 /** A number with three significant digits. */
 export const rounded = (n: number): string => Number(n.toPrecision(3)).toLocaleString('en-US');

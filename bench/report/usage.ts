@@ -14,6 +14,21 @@ const timesMs = (pid: number | 'self' | undefined, first: number): number => {
 /** User and system time of all threads of a running process, and of its children that have exited. */
 export const cpuMsOf = (pid: number | undefined): number => timesMs(pid, 14) + timesMs(pid, 16);
 
+/** The same with the children that still run. */
+export const familyCpuMs = (pid: number | undefined): number => {
+  const children = (): string => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+  // A child that exits between two readings moves its time to the parent, and would count twice or not at all.
+  for (;;) {
+    const before = children();
+    try {
+      const sum = (before.match(/\d+/g) ?? []).reduce((ms, child) => ms + cpuMsOf(Number(child)), cpuMsOf(pid));
+      if (children() === before) return sum;
+    } catch (error) {
+      if (children() === before) throw error;
+    }
+  }
+};
+
 /** The time of a process's running threads, to the nanosecond. */
 export const threadsCpuMs = (pid: number | undefined): number => {
   const threadMs = (thread: string): number => {

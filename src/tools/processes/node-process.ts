@@ -23,6 +23,7 @@ export interface LogLine {
   readonly message?: string;
   readonly resp?: number;
   readonly etcd?: number;
+  readonly http?: number;
   readonly keepsServing?: boolean;
 }
 
