@@ -64,6 +64,11 @@ export interface CallLimiter {
   renew(): void;
   /** `Left` if a `run` within `work` was aborted. No `catch` or `finally` may have run, so `work` must be pure. */
   attempt<A>(work: () => A): E.Either<AbortedCall, A>;
+  /**
+   * An `attempt` within which further ones cost nothing, because an abort in any of them ends the whole of `work`.
+   * Returns the call that did so.
+   */
+  together?(work: () => void): AbortedCall | undefined;
   /** Why the call with this key ended an earlier process. A `run` of it that returns clears that. */
   crashOf(key: string): AbortCause | undefined;
   /** Whether the log is about to repeat a call with this `rehearsalKey`, during which the last process crashed. */

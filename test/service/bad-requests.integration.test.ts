@@ -30,6 +30,16 @@ it('a write, a read, a watched read and a timer that loop fail alone, and the ti
   expectCleanLog(cluster);
 });
 
+it('a call that loops runs once, and the calls that were sent with it take effect once', async () => {
+  const { client, aborts, sum } = await supervised('application on ironrsm', 1, 'loop', shortLimit);
+  for (const request of ['plus', 'add']) {
+    const outcomes = await Promise.allSettled([5, trigger, 7].map((n) => client[request]({ n })));
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+  }
+  expect(await client.plus({ n: 0 })).toBe(sum() + 12);
+  expect(aborts().filter(({ request }) => request === 'add')).toHaveLength(1);
+});
+
 it.runIf(isCampaign)('under raft(api), a write that fills the heap fails alone', async () => {
   const cluster = await supervised('raft', 1, 'heap');
   await expectFailure(() => cluster.client.add({ n: trigger }));

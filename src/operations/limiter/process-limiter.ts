@@ -85,6 +85,7 @@ export class ProcessLimiter implements CallLimiter {
   /** Without a watchdog, the CPU time at which the running call got its limit. */
   #startMs = 0;
   #attempts = 0;
+  #isTogether = false;
   #aborted: AbortedCall | undefined;
   #isInterruptDue = false;
   #notesAll: boolean;
@@ -162,7 +163,22 @@ export class ProcessLimiter implements CallLimiter {
     return () => void this.#busyListeners.delete(listener);
   }
 
+  together(work: () => void): AbortedCall | undefined {
+    // Without a watchdog, the timeout would cover all calls.
+    if (this.#watchdog === undefined) return void work();
+    try {
+      const outcome = this.attempt(() => {
+        this.#isTogether = true;
+        work();
+      });
+      return E.isLeft(outcome) ? outcome.left : undefined;
+    } finally {
+      this.#isTogether = false;
+    }
+  }
+
   attempt<A>(work: () => A): E.Either<AbortedCall, A> {
+    if (this.#isTogether) return E.right(work());
     const outer = this.#call;
     const attempts = this.#attempts;
     const restore = saveProcessState();

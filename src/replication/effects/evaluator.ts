@@ -366,17 +366,8 @@ export class Evaluator {
   #evaluateRequests(chain: Chain<QueuedRequest>, store: Store, replica: ReplicaView): void {
     const endMs = this.#nowMs + sliceMs;
     const marginMs = Math.min(marginMsMax, 2 + 2 * this.#latencyMs);
-    // Each link causes a step, after which the work goes on.
-    while (chain.hasRoom && this.#requests.size > 0) {
-      const nowMs = this.#nowMs;
-      if (nowMs >= endMs) {
-        this.#wakeAt(nowMs);
-        return;
-      }
-      const request = this.#requests.shift() as QueuedRequest;
-      const admission = this.#requests.admit(request, replica, this.#seen.logMs + nowMs - this.#seen.atMs + marginMs);
-      if (admission === 'pass') this.#pass(request);
-      if (admission !== 'evaluate') continue;
+    const next = (): QueuedRequest | undefined => this.#nextAdmitted(chain, replica, endMs, marginMs);
+    this.#runner.each(next(), next, (request) => {
       // A refusal or a failure is a link too, so that no reply leaves unless the state behind it is committed.
       const before = this.#draft(chain, store);
       const { value, until } = request.message;
@@ -384,7 +375,25 @@ export class Evaluator {
       const result = this.#run(before, parted(value), request.sender, untilMs);
       const { draft, reply } = result ?? { draft: before, reply: noReply };
       this.#extend(chain, draft, reply, request);
+    });
+  }
+
+  /** Each link causes a step, after which the work goes on. */
+  #nextAdmitted(
+    chain: Chain<QueuedRequest>,
+    replica: ReplicaView,
+    endMs: number,
+    marginMs: number,
+  ): QueuedRequest | undefined {
+    while (chain.hasRoom && this.#requests.size > 0) {
+      const nowMs = this.#nowMs;
+      if (nowMs >= endMs) return void this.#wakeAt(nowMs);
+      const request = this.#requests.shift() as QueuedRequest;
+      const admission = this.#requests.admit(request, replica, this.#seen.logMs + nowMs - this.#seen.atMs + marginMs);
+      if (admission === 'evaluate') return request;
+      if (admission === 'pass') this.#pass(request);
     }
+    return undefined;
   }
 
   /** Runs the operations of a request in order. `undefined` if it expires first, or its replies exceed a message. */
@@ -415,14 +424,14 @@ export class Evaluator {
     // Until then, the committed state is that of other code.
     if (version === chain.tip.version && code?.builds.at(-1) === this.#ports.build.id) this.#reads.confirm();
     const endMs = this.#nowMs + sliceMs;
-    let next = this.#reads.shift();
-    if (next === undefined) return;
-    while (next !== undefined) {
-      const { source, message } = next.read;
-      const value = next.store !== undefined && chain.owns(next.store) ? this.#read(next.read, next.store) : null;
+    const first = this.#reads.shift();
+    if (first === undefined) return;
+    const next = (): typeof first | undefined => (this.#nowMs < endMs ? this.#reads.shift() : undefined);
+    this.#runner.each(first, next, ({ read, store }) => {
+      const { source, message } = read;
+      const value = store !== undefined && chain.owns(store) ? this.#read(read, store) : null;
       this.#ports.send(source, serviceCodec.encode({ ...message, tag: 'answer', value }));
-      next = this.#nowMs < endMs ? this.#reads.shift() : undefined;
-    }
+    });
     this.#ports.flush();
     if (this.#nowMs >= endMs) this.#wakeAt(endMs);
   }

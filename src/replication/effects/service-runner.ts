@@ -5,7 +5,13 @@ import { asOneRequest } from '../../platform/signals.js';
 import { asReloaded, reloadedCopy } from '../../protocol/purity/reloaded.js';
 import { runsDiffer } from '../../protocol/purity/runs-differ.js';
 import { bytesOfValue } from '../../protocol/values/footprint.js';
-import { type AbortCause, abortClause, type CallLimiter, type UserCall } from '../../refinement/call-limiter.js';
+import {
+  type AbortCause,
+  type AbortedCall,
+  abortClause,
+  type CallLimiter,
+  type UserCall,
+} from '../../refinement/call-limiter.js';
 import { misfitWords, type NodeBuild } from '../../refinement/service-control.js';
 import type { Request } from '../../services/api.js';
 import { abortFailure, type Definition, type Executed, versionsOf } from '../../services/definition.js';
@@ -65,6 +71,9 @@ export class ServiceRunner {
   readonly #budget: CallBudget;
   /** Keeps a call that has ended a process from running again for a while. */
   readonly #crashes: Rehearsals | undefined;
+  #callStartMs = 0;
+  /** The call that has cut `each` short, while its item is handled again. */
+  #aborted: AbortedCall | undefined;
   #announcer: CallAnnouncer = { during: (_, work) => work() };
 
   constructor(latest: Definition, build: NodeBuild, limiter: CallLimiter | undefined, clock: () => number) {
@@ -78,6 +87,28 @@ export class ServiceRunner {
 
   announceCallsTo(announcer: CallAnnouncer): void {
     this.#announcer = announcer;
+  }
+
+  /**
+   * Handles `first`, and the items of `next` until it has none. To enter the limiter costs more than most requests do,
+   * so that happens once. An abort then ends `handle` too, which must have changed nothing before its last call of the
+   * user's code. It gets its item again, and that call fails without running.
+   */
+  each<T>(first: T | undefined, next: () => T | undefined, handle: (item: T) => void): void {
+    let item = first;
+    const work = (): void => {
+      for (; item !== undefined; item = next()) handle(item);
+    };
+    if (first === undefined) return;
+    const aborted = this.#limiter?.together === undefined ? void work() : this.#limiter.together(work);
+    if (aborted === undefined) return;
+    if (aborted.call.isTrial !== true) {
+      this.#budget.aborted(aborted.call.name, aborted.cause, this.#callStartMs);
+      this.#aborted = aborted;
+    }
+    handle(item as T);
+    this.#aborted = undefined;
+    this.each(next(), next, handle);
   }
 
   /** Learns that a call has ended the process of this node or of a peer. */
@@ -292,16 +323,16 @@ export class ServiceRunner {
     identity: Uint8Array,
     work: (limited: Limited) => E.Either<AbortCause, A>,
   ): E.Either<{ readonly cause: AbortCause; readonly reply: unknown }, A> {
+    const key = `${this.#build.id}.${name}.${requestDigest(identity)}`;
+    const known = this.#aborted?.call.key === key ? this.#aborted.cause : this.#crashes?.verdictOn(key);
+    if (known !== undefined) return E.left({ cause: known, reply: abortFailure(name, known) });
     const allowance = this.#budget.allowanceOf(name);
     if ('refusedFor' in allowance)
       return E.left({ cause: allowance.refusedFor, reply: suspendedFailure(name, allowance.refusedFor) });
-    const key = `${this.#build.id}.${name}.${requestDigest(identity)}`;
-    const crash = this.#crashes?.verdictOn(key);
-    if (crash !== undefined) return E.left({ cause: crash, reply: abortFailure(name, crash) });
-    const startMs = this.#clock();
+    this.#callStartMs = this.#clock();
     const outcome = work(this.#limited({ key, name, kind, scale: allowance.scale }));
     if (E.isRight(outcome)) return outcome;
-    this.#budget.aborted(name, outcome.left, startMs);
+    this.#budget.aborted(name, outcome.left, this.#callStartMs);
     return E.left({ cause: outcome.left, reply: abortFailure(name, outcome.left) });
   }
 
