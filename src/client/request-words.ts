@@ -12,8 +12,11 @@ const unquoted = (text: string): string => {
 };
 
 /** The words of a request: its name, then its arguments. A word in double quotes is a JSON string. */
-export const wordsOf = (asked: string): readonly string[] => (asked.match(word) ?? []).map(unquoted);
+export const wordsOf = (asked: string): readonly string[] =>
+  asked.includes('"') ? (asked.match(word) ?? []).map(unquoted) : (asked.match(/\S+/g) ?? []);
+
+/** `text` as one word of a line. */
+export const asWord = (text: string): string => (/^[^\s"]\S*$/.test(text) ? text : JSON.stringify(text));
 
 /** The inverse of `wordsOf`. */
-export const askedOf = (words: readonly string[]): string =>
-  words.map((one) => (/^[^\s"]\S*$/.test(one) ? one : JSON.stringify(one))).join(' ');
+export const askedOf = (words: readonly string[]): string => words.map(asWord).join(' ');

@@ -1,7 +1,7 @@
 /** A service's requests as lines of text, such as `pay ann bob 7`, and its replies as JSON. Logs store both forms. */
 
-import { askedOf, wordsOf } from '../client/request-words.js';
-import { decimalJsonOf, fromSortedPlain, toSortedPlain } from '../protocol/values/plain.js';
+import { asWord, wordsOf } from '../client/request-words.js';
+import { decimalJsonOf, fromSortedPlain, isUntagged, toSortedPlain } from '../protocol/values/plain.js';
 import { equalValues, showValue } from '../refinement/values/index.js';
 import type { Call, Result, Value } from '../spec/call.js';
 import { E } from '../spec/prelude.js';
@@ -35,7 +35,8 @@ export const isFailure = (reply: unknown): reply is Refusal =>
   isRefusal(reply) && reply.error.startsWith(failurePrefix);
 
 /** JSON with sorted fields and without `undefined` ones, so that equal values have equal text. */
-export const jsonOf = (value: unknown): string => JSON.stringify(toSortedPlain(value));
+export const jsonOf = (value: unknown): string =>
+  Number.isFinite(value) ? String(value) : JSON.stringify(toSortedPlain(value));
 
 /** The start of the JSON of every `failure`. */
 export const failureJsonStart = jsonOf(failure('')).slice(0, -'"}'.length);
@@ -44,9 +45,22 @@ export const failureJsonStart = jsonOf(failure('')).slice(0, -'"}'.length);
 export const unknownRequestPrefix = (service: string, tag: string): string =>
   `${service} has no request ${showValue(tag)}: `;
 
+/** Every JSON text matches. Most other words do not, and so cause no exception, which costs more than a request. */
+const mayBeJson = /^\s*(?:["[{]|(?:-?\d[\d.eE+-]*|true|false|null)\s*$)/;
+
+const parsed = (text: string): unknown => {
+  try {
+    return mayBeJson.test(text) ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+};
+
 /** The inverse of `jsonOf`; `undefined` for other text. */
 export const fromJson = (text: string): unknown => {
-  const value = E.chain(fromSortedPlain)(E.tryCatch(() => JSON.parse(text), String));
+  const json = parsed(text);
+  if (isUntagged(json)) return json;
+  const value = fromSortedPlain(json);
   return E.isRight(value) ? value.right : undefined;
 };
 
@@ -80,10 +94,14 @@ const scalarOf = (type: FieldType, value: unknown): Value => {
   return isScalar ? (value as Value) : encoded(type, value, typed);
 };
 
+/** No string fits these types, so a word has only one reading. */
+const jsonKinds: ReadonlySet<string> = new Set(['int', 'float', 'list', 'struct']);
+
 const argumentIn = ({ shape, fits, normalize, parseBigints }: FieldType, word: string): unknown => {
   if (shape.kind === 'text') return word;
   if (shape.kind === 'optional' && word === omitted) return undefined;
   const value = fromJson(word);
+  if (parseBigints === undefined && jsonKinds.has(shape.kind)) return value === undefined ? word : value;
   if (value !== undefined && fits(normalize(value))) return value;
   if (parseBigints !== undefined) {
     const withBigints = parseBigints(typeof value === 'number' ? word : value);
@@ -106,53 +124,83 @@ const wordsMinOf = (args: Signature['args']): number =>
 const usageOf = (args: Signature['args']): readonly string[] =>
   [...args.keys()].map((name, i) => (i < wordsMinOf(args) ? name : `[${name}]`).toUpperCase());
 
+/** An argument of a request. */
+interface Field extends FieldType {
+  readonly name: string;
+}
+
+/** A signature in the form in which each call reads it. */
+interface Form {
+  /** Unlike the word in a line, this string is interned, which speeds up each later lookup by it. */
+  readonly tag: string;
+  readonly signature: Signature;
+  readonly fields: readonly Field[];
+  readonly wordsMin: number;
+}
+
+const formOf = (tag: string, signature: Signature): Form => ({
+  tag,
+  signature,
+  fields: Array.from(signature.args, ([name, type]) => ({ name, ...type })),
+  wordsMin: wordsMinOf(signature.args),
+});
+
+/** `given` with its defaults. Throws a `RangeError` unless it fits. */
+const checkedArgument = (tag: string, { name, shape, fits, normalize }: Field, given: unknown): unknown => {
+  const value = normalize(given);
+  if (fits(value)) return value;
+  throw new RangeError(`"${name}" of ${tag} must be ${describe(shape)}, not ${showValue(given)}`);
+};
+
 /** The methods that take a request throw a `RangeError` if it is invalid. */
 export class Language {
   readonly #service: string;
-  readonly #signatures: ReadonlyMap<string, Signature>;
+  readonly #forms: ReadonlyMap<string, Form>;
   /** The requests that clients can send, with the names of their arguments as the command line shows them. */
   readonly askArguments: Readonly<Record<string, readonly string[]>>;
 
   constructor(service: string, signatures: ReadonlyMap<string, Signature>) {
     this.#service = service;
-    this.#signatures = signatures;
+    this.#forms = new Map(Array.from(signatures, ([tag, signature]) => [tag, formOf(tag, signature)]));
     const offered = [...signatures].filter(([, { isInternal }]) => !isInternal);
     this.askArguments = Object.fromEntries(offered.map(([tag, { args }]) => [tag, usageOf(args)]));
   }
 
   /** The declared arguments of `request` with their defaults, without any other field. */
   argumentsOf(request: Request): Readonly<Record<string, unknown>> {
+    const { tag, fields } = this.#formOf(request.tag);
     const args: Record<string, unknown> = {};
-    for (const [name, { fits, shape, normalize }] of this.#signatureOf(request.tag).args) {
-      const value = normalize(request[name]);
-      if (!fits(value))
-        throw new RangeError(`"${name}" of ${request.tag} must be ${describe(shape)}, not ${showValue(request[name])}`);
-      if (value !== undefined) args[name] = value;
+    for (const field of fields) {
+      const value = checkedArgument(tag, field, request[field.name]);
+      if (value !== undefined) args[field.name] = value;
     }
     return args;
   }
 
   /** Omitted arguments stay omitted, so a version of the service that lacks them also accepts the line. */
   lineOf(request: Request): string {
-    this.argumentsOf(request);
-    const args = [...this.#signatureOf(request.tag).args];
-    const given = args.slice(0, args.findLastIndex(([name]) => request[name] !== undefined) + 1);
-    return askedOf([request.tag, ...given.map(([name, type]) => wordFor(type, request[name]))]);
+    const { tag, fields } = this.#formOf(request.tag);
+    let line = asWord(tag);
+    let skipped = '';
+    for (const field of fields) {
+      const given = request[field.name];
+      checkedArgument(tag, field, given);
+      if (given === undefined) skipped += ` ${omitted}`;
+      else {
+        line += `${skipped} ${asWord(wordFor(field, given))}`;
+        skipped = '';
+      }
+    }
+    return line;
   }
 
   parse(line: string): Request {
-    const request = this.asWritten(line);
-    return { tag: request.tag, ...this.argumentsOf(request) };
+    return this.#read(line, true);
   }
 
   /** `parse` without defaults, and without a check of the arguments' types. */
   asWritten(line: string): Request {
-    const [tag = '', ...words] = wordsOf(line);
-    const { args } = this.#signatureOf(tag);
-    if (words.length !== args.size && (words.length > args.size || words.length < wordsMinOf(args)))
-      throw new RangeError(`wrong number of arguments: use ${[tag, ...usageOf(args)].join(' ')}`);
-    const values = [...args].map(([name, type], i) => [name, argumentIn(type, words[i] ?? omitted)]);
-    return { tag, ...Object.fromEntries(values) };
+    return this.#read(line, false);
   }
 
   /** A request as an operation of a history. */
@@ -192,9 +240,29 @@ export class Language {
     return typed(this.#signatureOf(tag).returns, result);
   }
 
+  #read(line: string, isChecked: boolean): Request {
+    const words = wordsOf(line);
+    const { tag, signature, fields, wordsMin } = this.#formOf(words[0] ?? '');
+    const count = words.length - 1;
+    if (count > fields.length || count < wordsMin)
+      throw new RangeError(`wrong number of arguments: use ${[tag, ...usageOf(signature.args)].join(' ')}`);
+    const request: Record<string, unknown> = { tag };
+    let position = 1;
+    for (const field of fields) {
+      const written = argumentIn(field, words[position++] ?? omitted);
+      const value = isChecked ? checkedArgument(tag, field, written) : written;
+      if (value !== undefined || !isChecked) request[field.name] = value;
+    }
+    return request as Request;
+  }
+
   #signatureOf(tag: string): Signature {
-    const signature = this.#signatures.get(tag);
-    if (signature !== undefined) return signature;
+    return this.#formOf(tag).signature;
+  }
+
+  #formOf(tag: string): Form {
+    const form = this.#forms.get(tag);
+    if (form !== undefined) return form;
     const known = Object.keys(this.askArguments).join(', ');
     throw new RangeError(`${unknownRequestPrefix(this.#service, tag)}use one of ${known}`);
   }

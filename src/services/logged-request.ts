@@ -17,20 +17,28 @@ import type { Shape } from './shape.js';
 
 const namedForm = /^([\w-]+)@(\d+) /;
 
+/** The first argument of `request` that this version lacks. */
+const unknownArgumentIn = ({ requests }: Definition, request: Request): string | undefined => {
+  const args = requests.get(request.tag)?.args;
+  return Object.keys(request).find((name) => name !== 'tag' && request[name] !== undefined && !args?.has(name));
+};
+
 /** Dropping an argument would change the meaning of the call, as would a default in the place of a renamed one. */
-const matchedByName = ({ name, version, requests, language }: Definition, request: Request): Request => {
-  const { tag, ...given } = request;
+const matchedByName = (service: Definition, request: Request): Request => {
+  const { name, version, language } = service;
+  const { tag } = request;
   const args = language.argumentsOf(request);
-  const unknown = Object.keys(given).find((key) => given[key] !== undefined && !requests.get(tag)?.args.has(key));
+  const unknown = unknownArgumentIn(service, request);
   if (unknown === undefined) return { tag, ...args };
   throw new RangeError(`${tag} has no argument "${unknown}" in version ${version} of ${name}: update the client`);
 };
 
 /** The version of the client that wrote `line`, among those up to `service`. */
 const writerOf = (service: Definition, line: string): Definition => {
-  const versions = versionsOf(service);
   const named = Number(namedForm.exec(line)?.[2]);
-  return versions.find(({ version }) => version === named) ?? versions[0];
+  let writer = service;
+  while (writer.version !== named && writer.previous !== undefined) writer = writer.previous;
+  return writer;
 };
 
 /** The request in `line`, for the active version `service`. Throws a `RangeError` if that cannot execute it. */
@@ -58,8 +66,32 @@ const namedRequest = (line: string): Request => {
 export const requestNameIn = (line: string): string => namedForm.exec(line)?.[1] ?? wordsOf(line)[0] ?? '';
 
 /** Encodes a request in the form of exactly this version. */
-export const lineUnder = ({ previous, version, language }: Definition, { tag, ...args }: Request): string =>
-  previous === undefined ? language.lineOf({ tag, ...args }) : `${tag}@${version} ${jsonOf(args)}`;
+export const lineUnder = ({ previous, version, language }: Definition, request: Request): string => {
+  if (previous === undefined) return language.lineOf(request);
+  const { tag, ...args } = request;
+  return `${tag}@${version} ${jsonOf(args)}`;
+};
+
+/** An earlier version that has a request with the same result. */
+interface Candidate {
+  readonly older: Definition;
+  /** Whether the arguments are the same too, so that every valid call fits it. */
+  readonly isSame: boolean;
+}
+
+/** By request name, oldest first. */
+const candidates = new WeakMap<Definition, Map<string, readonly Candidate[]>>();
+
+/** As text, because the order of arguments and fields counts. */
+const argumentTypesOf = ({ requests }: Definition, tag: string): string =>
+  JSON.stringify(Array.from(requests.get(tag)?.args ?? [], ([name, { shape }]) => [name, shape]));
+
+const candidatesOf = (service: Definition, tag: string): readonly Candidate[] => {
+  const resultOf = ({ requests }: Definition): Shape | undefined => requests.get(tag)?.returns.shape;
+  return versionsOf(service)
+    .filter((older) => older !== service && equalValues(resultOf(older), resultOf(service)))
+    .map((older) => ({ older, isSame: argumentTypesOf(older, tag) === argumentTypesOf(service, tag) }));
+};
 
 /**
  * Encodes a request for a client of `service`. It uses the oldest version with the same arguments and result, so that
@@ -68,16 +100,17 @@ export const lineUnder = ({ previous, version, language }: Definition, { tag, ..
 export const loggedLine = (service: Definition, request: Request): string => {
   if (service.previous === undefined) return lineUnder(service, request);
   const meant = matchedByName(service, request);
-  const resultOf = ({ requests }: Definition): Shape | undefined => requests.get(request.tag)?.returns.shape;
-  const fits = (older: Definition): boolean => {
+  const fits = ({ older, isSame }: Candidate): boolean => {
+    if (isSame) return true;
     // An argument that the older version lacks would take the active version's default, which may differ from ours.
-    const isDropped = (name: string): boolean =>
-      name !== 'tag' && request[name] !== undefined && !older.requests.get(request.tag)?.args.has(name);
-    if (Object.keys(request).some(isDropped)) return false;
+    if (unknownArgumentIn(older, request) !== undefined) return false;
     const read = E.tryCatch(() => loggedRequest(service, lineUnder(older, request)), String);
-    return E.isRight(read) && equalValues(read.right, meant) && equalValues(resultOf(older), resultOf(service));
+    return E.isRight(read) && equalValues(read.right, meant);
   };
-  return lineUnder(versionsOf(service.previous).find(fits) ?? service, request);
+  const earlier = candidates
+    .getOrInsertComputed(service, () => new Map())
+    .getOrInsertComputed(request.tag, (tag) => candidatesOf(service, tag));
+  return lineUnder(earlier.find(fits)?.older ?? service, request);
 };
 
 /** `value` without the fields that `shape` lacks. */

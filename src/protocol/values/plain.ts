@@ -101,6 +101,15 @@ export const fromPlain = (plain: unknown): E.Either<string, unknown> => read(pla
 /** The inverse of `toSortedPlain`. It refuses the tags of exact forms, as the replicas of earlier releases do. */
 export const fromSortedPlain = (plain: unknown): E.Either<string, unknown> => read(plain, depthMax, false);
 
+/** Whether `json`, a result of `JSON.parse`, is valid and has no tags. `fromSortedPlain` would then only copy it. */
+export const isUntagged = (json: unknown, depth = depthMax): boolean => {
+  if (depth === 0) return false;
+  if (typeof json !== 'object' || json === null) return typeof json !== 'number' || Number.isFinite(json);
+  if (Array.isArray(json)) return json.every((item) => isUntagged(item, depth - 1));
+  for (const key in json) if (key[0] === '#' || !isUntagged((json as PlainObject)[key], depth - 1)) return false;
+  return true;
+};
+
 /** Deeper nesting is refused, so that untrusted JSON cannot exhaust the stack. */
 const depthMax = 200;
 

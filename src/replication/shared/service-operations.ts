@@ -39,10 +39,10 @@ const lineFeed = 0x0a;
 
 export const encodeOperation = (operation: ServiceOperation): Uint8Array => {
   if (operation.tag !== 'call') return Buffer.from(`@${JSON.stringify(operation)}`);
-  const { request, ...head } = operation;
+  const { tag, key, caller, request } = operation;
   // Without its head, a request that starts with the mark would pass for an operation, with a caller of its own.
-  if (head.key === null && head.caller === null && request[0] !== mark) return request;
-  return Buffer.concat([Buffer.from(`@${JSON.stringify(head)}\n`), request]);
+  if (key === null && caller === null && request[0] !== mark) return request;
+  return Buffer.concat([Buffer.from(`@${JSON.stringify({ tag, key, caller })}\n`), request]);
 };
 
 /** Anything malformed counts as a plain request, which the service refuses as unknown. */
