@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { badArgument, closedError, timeoutProblem } from '../../client/failure.js';
 import type { TypedSystem } from '../../define/define-system.js';
+import type { RequestFailure } from '../../define/tools/answer.js';
 import type { ToolContext } from '../../define/tools/context.js';
 import type { ClientOperation, ClientOperations, OperationContext } from '../../define/tools/operations.js';
 import { type SharedClients, shareClients } from '../../define/tools/shared-clients.js';
@@ -31,6 +32,12 @@ const poolOf = ({ config, system }: LoadedCluster): Pool | undefined => {
 /** The position at which `null` stands for `--absent`, such as that of OLD in `cas KEY OLD NEW`; otherwise -1. */
 const absentIndexOf = ({ args = [], argsIfAbsent = args }: Partial<ClientOperation> = {}): number =>
   args.findIndex((name) => !argsIfAbsent.includes(name));
+
+/** The sockets' `problems` with keys and host names explain a timeout. */
+export const explainedError = (failure: RequestFailure, problems: ReadonlySet<string>): CallError => {
+  const { tag, known = 'unknown', message } = failure;
+  return new CallError({ ...failure, known, message: tag === 'Timeout' ? [message, ...problems].join('; ') : message });
+};
 
 /** The calls of one connection. */
 export class Caller {
@@ -64,9 +71,7 @@ export class Caller {
         this.#problems.clear();
         return outcome;
       }
-      const { tag, message } = outcome.left;
-      const explained = tag === 'Timeout' ? [message, ...this.#problems].join('; ') : message;
-      return E.left(new CallError({ ...outcome.left, message: explained }));
+      return E.left(explainedError(outcome.left, this.#problems));
     } catch (cause) {
       const message = (cause instanceof Error ? cause.message : String(cause)).replace(/\.$/, '');
       const isRefused = stage === 'preparing' || (stage === 'running' && cause instanceof UsageError);

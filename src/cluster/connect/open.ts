@@ -13,11 +13,13 @@ import { E } from '../../spec/prelude.js';
 import { type LoadedCluster, loadCluster } from '../registry/cluster-config.js';
 import { clientConfigFor } from '../registry/last-good-config.js';
 import { lacksModule, operationsOf, serviceOf } from '../registry/operations.js';
+import type { CallError } from './call-error.js';
 import { Caller } from './caller.js';
-import type { CallArgument, CallOptions, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import type { CallOptions, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import { EngineCalls } from './engine-calls.js';
 import { feedKey } from './events.js';
 import { pollWhileIdle, withMemberList } from './members.js';
-import { positionalArguments, withService } from './service-calls.js';
+import { positionalArguments, withEngine, withService } from './service-calls.js';
 import { watchKey } from './watch.js';
 import { Watches } from './watches.js';
 
@@ -73,32 +75,29 @@ interface Shared extends Pick<Connection, 'operations' | 'close'> {
   readonly service: Definition | undefined;
 }
 
-const methodsOf = (service: Definition, call: Connection['call']): object =>
-  Object.fromEntries(
-    Object.keys(service.language.askArguments).map((name) => [
-      name,
-      async (named: unknown) => call(name, ...(positionalArguments(service, name, named) as CallArgument[])),
-    ]),
-  );
+const resultIn = <A>(outcome: E.Either<CallError, A>): A => {
+  if (E.isLeft(outcome)) throw outcome.left;
+  return outcome.right;
+};
 
+/** A program with idempotency keys calls this for each write. */
 const connectionOf = (shared: Shared, settings: CallOptions): Connection => {
   const { run, service, operations, close } = shared;
   const tryCall = ((name, ...args) => run(name, args, settings)) as Connection['tryCall'];
-  const call: Connection['call'] = async (name, ...args) => {
-    const outcome = await tryCall<never>(name, ...args);
-    if (E.isLeft(outcome)) throw outcome.left;
-    return outcome.right;
-  };
+  const call = (async (name, ...args) => resultIn(await run(name, args, settings))) as Connection['call'];
   const withSettings = (changed: CallOptions): Connection => {
     assertOptions(changed, [...settingNames, 'idempotencyKey']);
     return connectionOf(shared, { ...settings, ...changed });
   };
-  const methods = {
-    ...(service && methodsOf(service, call)),
+  const methods: Record<string | symbol, unknown> = {
     [watchKey]: shared.watches.starter(call),
     [feedKey]: shared.watches.feed,
   };
-  return { ...methods, operations, call, tryCall, with: withSettings, close };
+  if (service !== undefined)
+    for (const name in service.language.askArguments)
+      methods[name] = async (named: unknown) =>
+        resultIn(await run(name, positionalArguments(service, name, named), settings));
+  return Object.assign(methods, { operations, call, tryCall, with: withSettings, close });
 };
 
 /** The given service must be the cluster's. Another one could send requests that mean something else there. */
@@ -135,8 +134,11 @@ export const open: Opener['open'] = async (path, options) => {
   const watches = new Watches(cluster, service, options.timeoutMs);
   const caller = new Caller(cluster, operations, problems);
   const call = caller.call.bind(caller);
-  const run = service === undefined ? call : withService(service, call);
+  const typed = service === undefined ? call : withService(service, call);
+  const engine = service && (await EngineCalls.of(cluster, service));
+  const run = service && engine ? withEngine(service, engine, { config, problems }, typed) : typed;
   const stopPolling = pollWhileIdle(cluster);
-  const close = async (): Promise<void> => void (await Promise.all([watches.close(), caller.close(), stopPolling()]));
+  const close = async (): Promise<void> =>
+    void (await Promise.all([watches.close(), caller.close(), engine?.close(), stopPolling()]));
   return connectionOf({ run, service, watches, operations: Object.fromEntries(offered), close }, options);
 };

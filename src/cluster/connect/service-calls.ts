@@ -3,13 +3,16 @@ import type { Result } from '../../checks/linearizability/index.js';
 import { badArgument } from '../../client/failure.js';
 import { wordsOf } from '../../client/request-words.js';
 import { fitsArguments } from '../../define/tools/operations.js';
+import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { storeRefusalIn } from '../../replication/shared/service-operations.js';
-import type { Refusal } from '../../services/api.js';
+import type { Refusal, Request } from '../../services/api.js';
 import type { Definition } from '../../services/definition.js';
 import { isFailure } from '../../services/language.js';
 import { E } from '../../spec/prelude.js';
+import { limitProblem } from '../registry/operations.js';
 import { CallError } from './call-error.js';
-import type { Caller } from './caller.js';
+import { type Caller, explainedError } from './caller.js';
+import type { EngineCalls } from './engine-calls.js';
 
 type Call = Caller['call'];
 
@@ -29,6 +32,15 @@ export const refusalError = ({ error: message, code, details }: Refusal): CallEr
       : { tag: storeRefusalIn(message) ?? 'Refused', known: 'not executed', message, code, details },
   );
 
+const requestOf = (tag: string, names: readonly string[], args: readonly unknown[]): Request => {
+  const request: Record<string, unknown> = { tag };
+  for (let i = 0; i < names.length; i++) request[names[i] as string] = args[i];
+  return request as Request;
+};
+
+/** Strings may also be the words of `ironkeel client`, such as '7' for a number. */
+const mayBeWords = (args: readonly unknown[]): boolean => args.every((arg) => typeof arg === 'string');
+
 /** `call`, for which the requests of the service take and return typed values. */
 export const withService =
   ({ requests, language }: Definition, call: Call): Call =>
@@ -36,16 +48,44 @@ export const withService =
     const names = requests.get(tag)?.args;
     if (names === undefined || !fitsArguments(language.askArguments[tag] ?? [], args.length))
       return call(tag, args, settings);
-    const request = { ...Object.fromEntries([...names.keys()].map((name, i) => [name, args[i]])), tag };
+    const request = requestOf(tag, [...names.keys()], args);
     const line = E.tryCatch(
       () => language.lineOf(request),
       (error) => new CallError(badArgument((error as Error).message)),
     );
-    // Strings may also be the words of `ironkeel client`, such as '7' for a number.
-    if (E.isLeft(line) && !args.every((arg) => typeof arg === 'string')) return line;
+    if (E.isLeft(line) && !mayBeWords(args)) return line;
     const outcome = await call(tag, E.isLeft(line) ? args : wordsOf(line.right).slice(1), settings);
     if (E.isRight(outcome)) return E.right(language.valueOf(tag, outcome.right as Result));
     return outcome.left.tag === 'Refused'
       ? E.left(refusalError({ ...outcome.left, error: outcome.left.message }))
       : outcome;
   };
+
+/** `call`, for which well-typed requests go straight to `engine`. `problems` is as in `Caller`. */
+export const withEngine = (
+  { requests, language }: Definition,
+  engine: EngineCalls,
+  { config, problems }: { readonly config: ClusterConfig; readonly problems: Set<string> },
+  call: Call,
+): Call => {
+  const allowed = new Map(
+    [...requests]
+      .filter(([tag, { isInternal, isRead }]) => !isInternal && limitProblem(config, tag, isRead) === undefined)
+      .map(([tag, { args }]) => [tag, [...args.keys()]]),
+  );
+  return async (tag, args, settings) => {
+    const names = allowed.get(tag);
+    if (names === undefined) return call(tag, args, settings);
+    if (args.length !== names.length && !fitsArguments(language.askArguments[tag] ?? [], args.length))
+      return call(tag, args, settings);
+    const outcome = await engine.call(requestOf(tag, names, args), settings);
+    if (E.isRight(outcome)) {
+      if (problems.size > 0) problems.clear();
+      return outcome;
+    }
+    const failure = outcome.left;
+    if (failure.tag === 'BadArgument' && mayBeWords(args)) return call(tag, args, settings);
+    const isBug = isFailure({ error: failure.message });
+    return E.left(isBug ? refusalError({ error: failure.message }) : explainedError(failure, problems));
+  };
+};

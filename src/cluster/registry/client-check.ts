@@ -7,7 +7,7 @@ import { openClientSocket } from '../../client/session-port.js';
 import { askedOf } from '../../define/clients/ask-words.js';
 import type { System, TypedSystem } from '../../define/define-system.js';
 import { type RequestFailure, toolResultOf } from '../../define/tools/answer.js';
-import type { ClientOperation, ClientOperations, OperationContext } from '../../define/tools/operations.js';
+import type { ClientOperation, ClientOperations } from '../../define/tools/operations.js';
 import { withSharedClient } from '../../define/tools/shared-clients.js';
 import type { Transport } from '../../network/transport.js';
 import { bootstrapCodec } from '../../node/bootstrap/messages.js';
@@ -36,7 +36,8 @@ const firstVersions = new WeakMap<ClusterConfig['nodes'], number>();
 export const serviceFor = ({ nodes }: Pick<ClusterConfig, 'nodes'>, service: Definition): Definition =>
   foundedAt(service, firstVersions.get(nodes) ?? Infinity);
 
-class LayoutCheck {
+/** One client's knowledge of the cluster's layout. */
+export class LayoutCheck {
   readonly #socket: Socket;
   /** Its list of nodes may grow. */
   readonly #config: ClusterConfig;
@@ -55,6 +56,11 @@ class LayoutCheck {
     socket.onAside((source, bytes) => this.#query?.receive(source, bytes));
     // Overlapping calls keep a query open, which would otherwise go on asking only the nodes that have left.
     this.#unfollow = config.memberList?.follow(() => void (this.#waiting.size > 0 && this.#ask()));
+  }
+
+  /** Whether the request `name` may be sent at once. Otherwise ask `objectionTo`. */
+  allows(name: string): boolean {
+    return performance.now() < this.#validUntilMs && !this.#misreadings.some(({ owner }) => owner === name);
   }
 
   /** Why the request `name` must not be sent. Calls end in the order in which they were made. */
@@ -97,15 +103,17 @@ class LayoutCheck {
 }
 
 /** In steps of an eighth, because a connection opens a client for each distinct timeout. */
-const remainingMs = (timeoutMs: number, waitedMs: number): number =>
+export const remainingMs = (timeoutMs: number, waitedMs: number): number =>
   Math.ceil(timeoutMs * (1 - Math.min(7, Math.floor((8 * waitedMs) / timeoutMs)) / 8));
 
-/** `operations`, in which a request of `api` fails without being sent if the cluster would misread it. */
-export const withLayoutCheck = (operations: ClientOperations, api: AnyService, system: System): ClientOperations => {
+/** Opens a check on a socket of its own. Returns `Left` with the reason on failure. */
+export type OpenLayoutCheck = (context: { readonly config: ClusterConfig }) => Promise<E.Either<string, LayoutCheck>>;
+
+/** `undefined` if the nodes of `system` do not describe their code. */
+export const layoutCheckOf = (service: Definition, system: System): OpenLayoutCheck | undefined => {
   const code = (system as Partial<TypedSystem<ActionTypes & SystemTypes>>).parts?.userCode;
-  if (code === undefined) return operations;
-  const service = definitionOf(api);
-  const open = async ({ config }: OperationContext): Promise<E.Either<string, LayoutCheck>> => {
+  if (code === undefined) return undefined;
+  return async ({ config }) => {
     const opened = await openClientSocket(config.wireName ?? config.system, bootstrapCodec, clientSocketFor(config));
     const layout = (theirs: Layout): Layout => {
       firstVersions.set(config.nodes, firstVersionIn(theirs));
@@ -113,6 +121,13 @@ export const withLayoutCheck = (operations: ClientOperations, api: AnyService, s
     };
     return E.isLeft(opened) ? opened : E.right(new LayoutCheck(opened.right, config, layout));
   };
+};
+
+/** `operations`, in which a request of `api` fails without being sent if the cluster would misread it. */
+export const withLayoutCheck = (operations: ClientOperations, api: AnyService, system: System): ClientOperations => {
+  const service = definitionOf(api);
+  const open = layoutCheckOf(service, system);
+  if (open === undefined) return operations;
   const checked = (name: string, operation: ClientOperation): ClientOperation => ({
     ...operation,
     run: async (context) => {

@@ -134,13 +134,13 @@ export const operationsOf = async (system: System, api?: AnyService): Promise<Cl
  * The nodes drop what a key may not send, with the other operations in its request. This check gives the caller an
  * error instead of a timeout, and spares those operations. `request` carries any request, so only the nodes judge it.
  */
-const assertWithinLimit = ({ keys }: ClusterConfig, name: string, { isRead }: ClientOperation): void => {
+export const limitProblem = ({ keys }: ClusterConfig, name: string, isRead = false): string | undefined => {
   const limit = keys?.limits?.get(keys.own?.publicKey.toString('base64') ?? '');
-  if (limit === undefined || name === 'status' || (name === 'request' && limit !== 'backup')) return;
-  if (typeof limit === 'string' ? limit === 'read' && isRead === true : limit.includes(name)) return;
+  if (limit === undefined || name === 'status' || (name === 'request' && limit !== 'backup')) return undefined;
+  if (typeof limit === 'string' ? limit === 'read' && isRead : limit.includes(name)) return undefined;
   const allowed =
     typeof limit === 'string' ? { read: 'read', backup: 'save backups' }[limit] : `call ${limit.join(', ')}`;
-  throw new UsageError(`NOPERM: this key may only ${allowed}. Use another key for "${name}".`);
+  return `NOPERM: this key may only ${allowed}. Use another key for "${name}".`;
 };
 
 /** A caller that passes a key relies on it, so it must not be ignored. */
@@ -182,6 +182,7 @@ export const chosenOperation = (
     throw new UsageError(`--absent applies only to ${withAbsent.join(', ')}.`);
   if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], argumentCount))
     throw new UsageError(`Wrong arguments for "${name}". Usage: ${syntaxOf(name, operation)}`);
-  assertWithinLimit(config, name, operation);
+  const forbidden = limitProblem(config, name, operation.isRead);
+  if (forbidden !== undefined) throw new UsageError(forbidden);
   return operation;
 };

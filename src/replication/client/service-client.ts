@@ -3,7 +3,7 @@ import { badArgument, type Known } from '../../client/failure.js';
 import { isInt } from '../../network/codec/schema.js';
 import { isRefusal, type Refusal, type Request } from '../../services/api.js';
 import type { Definition } from '../../services/definition.js';
-import { fromJson, isFailure } from '../../services/language.js';
+import { failure, fromJson, isFailure } from '../../services/language.js';
 import { explainedRefusal, loggedLine } from '../../services/logged-request.js';
 import { textOf } from '../../services/machine.js';
 import { E } from '../../spec/prelude.js';
@@ -95,7 +95,8 @@ export class ServiceClient {
     if (isRefusal(reply))
       return refused({ ...reply, error: explainedOperation(explainedRefusal(service, line.right, reply.error)) });
     const mistake = language.resultMistake(request.tag, reply);
-    return mistake === undefined ? E.right(reply) : E.left({ tag: 'Failed', known: 'unknown', message: mistake });
+    if (mistake === undefined) return E.right(reply);
+    return E.left({ tag: 'Failed', known: 'unknown', message: failure(mistake).error });
   }
 
   /**
