@@ -150,6 +150,8 @@ export interface Circumstances {
   readonly refusesNewFields?: boolean;
   /** Whether the state comes from a user's step, which has got its own state in that form. */
   readonly isPart?: boolean;
+  /** Rewords a refusal that the request has returned. */
+  readonly markRefusal?: ((given: Refusal) => Refusal) | undefined;
 }
 
 export interface Executed {
@@ -242,6 +244,7 @@ const executeOn = (
     isRehearsal = false,
     reloads = isReloading(),
     refusesNewFields = false,
+    markRefusal,
   }: Circumstances,
 ): Executed => {
   const { requests, language } = service;
@@ -280,7 +283,8 @@ const executeOn = (
       recorded = { timerChanges: [], events: [] };
       return apply(state, args, requestContext(service, tag, nowMs, caller, recorded));
     }, isScreened);
-    if (isRefusal(untrimmed)) return { state, reply: checkedRefusal(tag, errors, untrimmed) };
+    if (isRefusal(untrimmed))
+      return { state, reply: checkedRefusal(tag, errors, markRefusal?.(untrimmed) ?? untrimmed) };
     const returned =
       trimResult === undefined || refusesNewFields ? untrimmed : withResultTrimmed(untrimmed, trimResult);
     const mistake = returnMistake(language, tag, returned);

@@ -23,6 +23,7 @@ import { E } from '../spec/prelude.js';
 import { isRefusal, type Request } from './api.js';
 import { type Recorded, recordingContext, requestContext, type TimerChange } from './context.js';
 import {
+  type Circumstances,
   type Definition,
   dismissPromise,
   type Executed,
@@ -154,7 +155,7 @@ const evaluated = <A>(
   return isLost.right ? E.right({ state, reply: ignoredWriteFailure(call.name) }) : executed;
 };
 
-export interface Evaluation {
+export interface Evaluation extends Pick<Circumstances, 'markRefusal'> {
   readonly nowMs: number;
   /** The name of the client's credential. By default `null`, as it must be for a timer. */
   readonly caller?: string | null;
@@ -171,7 +172,7 @@ export const evaluate = <A>(
   service: Definition,
   state: unknown,
   request: Request,
-  { nowMs, caller = null, checksNumbers, limited }: Evaluation,
+  { nowMs, caller = null, checksNumbers, limited, markRefusal }: Evaluation,
   applyResult: (executed: Executed) => A,
 ): E.Either<AbortCause, Applied<A>> => {
   const { tag } = request;
@@ -179,7 +180,7 @@ export const evaluate = <A>(
   freeze(args);
   const checked = (): Executed => {
     const unchecked = { writeRule: 'none', checksBytes: false, reloads: true, isPart: true } as const;
-    const executed = execute(service, state, request, { nowMs, caller, checksNumbers, ...unchecked });
+    const executed = execute(service, state, request, { nowMs, caller, checksNumbers, markRefusal, ...unchecked });
     const broken = brokenEnsures(service, state, request, executed);
     if (broken === undefined) return executed;
     return { state, reply: failure(`${tag} would break its claim ${JSON.stringify(broken)}, so nothing was changed`) };

@@ -18,6 +18,12 @@ export interface RequestFailure {
 /** A channel reaches the node even if the service's module has loaded another copy of this package. */
 const failures = channel('ironkeel.service.failure');
 
+let reportedCount = 0;
+failures.subscribe(() => reportedCount++);
+
+/** How many internal errors this thread has reported, through any copy of this package. */
+export const reportedFailureCount = (): number => reportedCount;
+
 let last: Pick<RequestFailure, 'error' | 'stack'> | undefined;
 
 /** The stack behind the internal error `error`, if that was the last one in this thread. */

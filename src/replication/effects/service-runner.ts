@@ -32,6 +32,7 @@ import { noEvents, withConsumers } from './event-log.js';
 import { afterEventOperation } from './event-operations.js';
 import { type Answer, once } from './idempotent-call.js';
 import { activeIn, codeAfter, editMistake, timersMistake } from './logged-code.js';
+import { ownRefusalMarker } from './own-refusals.js';
 import { afterCall, isSweepDue, quotaRefusal, retentionOf, swept, withLog } from './room.js';
 
 /** The draft after a call; `undefined` if the quota refuses it. */
@@ -308,8 +309,9 @@ export class ServiceRunner {
     caller: string | null = null,
   ): Called {
     const checksNumbers = code?.isEdited === true;
+    const markRefusal = ownRefusalMarker(service.name);
     const outcome = this.#budgeted(request.tag, kind, identity, (limited) =>
-      evaluate(service, state, request, { nowMs, caller, checksNumbers, limited }, apply),
+      evaluate(service, state, request, { nowMs, caller, checksNumbers, limited, markRefusal }, apply),
     );
     if (E.isLeft(outcome)) return { state, ...outcome.left };
     reportFailure(service.name, request.tag, outcome.right);

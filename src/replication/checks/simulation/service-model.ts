@@ -19,6 +19,7 @@ import { E } from '../../../spec/prelude.js';
 import type { Contents } from '../../effects/contents.js';
 import { fingerprintOf } from '../../effects/idempotent-call.js';
 import { idOf, noReplies, replyUnder } from '../../effects/kept-replies.js';
+import { ownRefusalMark } from '../../effects/own-refusals.js';
 import { retentionOf } from '../../effects/room.js';
 import { isStore } from '../../effects/store.js';
 import { eventsTooEarly, timersPerTickMax } from '../../service/execution.js';
@@ -43,10 +44,12 @@ const versionIn = (latest: Definition, { version }: Logged): Definition =>
   versionsOf(latest).find((one) => one.version === version) as Definition;
 
 /** The reply of one operation as its client gets it. The text of an exception or of the store's refusal is left out. */
-const shownReply = (reply: unknown): string =>
-  isFailure(reply)
-    ? 'an internal error'
-    : ((isRefusal(reply) ? storeRefusalIn(reply.error) : undefined) ?? jsonOf(reply));
+const shownReply = (reply: unknown): string => {
+  if (!isRefusal(reply)) return jsonOf(reply);
+  // Only a leader marks a service's own refusals, and the reference does not.
+  const error = reply.error.startsWith(ownRefusalMark) ? reply.error.slice(ownRefusalMark.length) : reply.error;
+  return isFailure({ error }) ? 'an internal error' : (storeRefusalIn(error) ?? jsonOf({ ...reply, error }));
+};
 
 export const shownReplies = (replies: readonly Uint8Array[]): readonly string[] =>
   replies.map((reply) => shownReply(fromJson(textOf(reply))));
