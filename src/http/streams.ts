@@ -12,6 +12,9 @@ const turnBytesMax = 2 ** 20;
 /** How soon `EventSource` reconnects. */
 const preamble = Buffer.from('retry: 1000\n\n');
 
+/** Thousands of refused pages must not return every second, or all together. The next stream resets the delay. */
+const backOff = (): string => `retry: ${5000 + Math.floor(10_000 * Math.random())}\n`;
+
 /** Keeps proxies from closing an idle stream, and finds clients that have vanished. */
 const heartbeat = Buffer.from(':\n\n');
 const heartbeatTicks = 15;
@@ -21,11 +24,8 @@ export const messageOf = (json: string, id?: number): string =>
   `${id === undefined ? '' : `id: ${id}\n`}data: ${json}\n\n`;
 
 /** `EventSource` reconnects after the end of a stream, but gives up for good after any status other than 200. */
-const isRetried = ({ request }: Exchange, { status, code }: Problem): boolean =>
-  status === 503 &&
-  code === 'UNAVAILABLE' &&
-  request.method === 'GET' &&
-  request.headers.accept === 'text/event-stream';
+const isRetried = ({ request }: Exchange, { status }: Problem): boolean =>
+  status === 503 && request.method === 'GET' && request.headers.accept === 'text/event-stream';
 
 /** What a stream sends. */
 export interface Source {
@@ -91,7 +91,8 @@ export class EventStream {
     if (!hasBegun) exchange.fail(problem as Problem);
     else {
       exchange.connection.allow(readingMsMax);
-      exchange.response.end(problem && `event: problem\n${messageOf(problem.body)}`);
+      const retry = problem?.code === 'OVERLOADED' ? backOff() : '';
+      exchange.response.end(problem && `${retry}event: problem\n${messageOf(problem.body)}`);
     }
   }
 
@@ -154,7 +155,7 @@ export class Streams {
   /** `undefined` if the port has no room, which the client has then been told. */
   open(exchange: Exchange): EventStream | undefined {
     if (this.#open.size + this.#lingering >= this.#countMax) {
-      exchange.fail(overloaded(`this node has ${this.#countMax} open streams`));
+      this.refuse(exchange, overloaded(`this node has ${this.#countMax} open streams`));
       return undefined;
     }
     const stream = new EventStream(exchange, this);

@@ -85,13 +85,18 @@ describe('a watch', () => {
       socket.destroy();
       await expect.poll(() => local.watched.size, patiently).toBe(0);
     }
-    expect((await openStream(`${local.url}/watch/stock`)).status).toBe(503);
+    expect((await openStream(`${local.url}/watch/stock`, { accept: '*/*' })).status).toBe(503);
   });
 
   it('is refused at the limit of streams, which leaves connections for calls', async () => {
     const local = await LocalPort.open({ connectionsMax: 10 });
     for (let i = 0; i < 8; i++) expect((await openStream(`${local.url}/watch/stock`)).status).toBe(200);
-    expect((await openStream(`${local.url}/events`)).status).toBe(503);
+    expect((await local.call('/watch/stock')).body).toMatchObject({ status: 503, code: 'OVERLOADED' });
+    // EventSource would give up for good after a 503.
+    const refused = await openStream(`${local.url}/events`);
+    expect([refused.status, (await refused.ended).code]).toEqual([200, 'OVERLOADED']);
+    expect(Number(/retry: (\d+)\nevent: problem/.exec(refused.text())?.[1])).toBeGreaterThanOrEqual(5000);
+    expect(local.figure('http_streams')).toBe(8);
     expect((await local.call('/requests/stock')).status).toBe(200);
   });
 });
