@@ -16,7 +16,6 @@ import { Connection } from './connection.js';
 import { Exchange, type Host } from './exchange.js';
 import { badCall, Problem, stopping, tooSlow, unavailable } from './problems.js';
 import { Router } from './router.js';
-import { sliceWrites } from './sliced-writes.js';
 import { Streams } from './streams.js';
 
 /** What a port needs. */
@@ -195,7 +194,6 @@ export class HttpPort implements Host {
   }
 
   readonly #accept = (socket: Socket): void => {
-    if (this.#options.handshake !== undefined) sliceWrites(socket);
     this.#connections.set(socket, new Connection(socket, this.#options.memory, () => refuse(socket, tooSlow)));
     socket.once('close', () => this.#connections.delete(socket));
     this.#server.emit('connection', socket);

@@ -3,10 +3,11 @@ import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { sliceBytes } from '../../src/network/ports/sliced-writes.js';
 import { gatewayTls } from '../../src/network/ports/tls.js';
 import { RespPort } from '../../src/redis/server.js';
 import { passwordHash } from '../../src/redis/users.js';
@@ -142,7 +143,7 @@ describe('a port with TLS', () => {
   };
 
   /** The reply to an ECHO, after which the client half-closes; empty if the gateway disconnects first. */
-  const echo = (port: number, client?: Issued): Promise<string> =>
+  const echo = (port: number, client?: Issued, text = 'x'): Promise<string> =>
     new Promise((resolve) => {
       let received = '';
       const identity = client && { cert: client.cert, key: client.key };
@@ -151,7 +152,7 @@ describe('a port with TLS', () => {
       socket.on('data', (data) => {
         received += String(data);
       });
-      socket.end('ECHO x\r\n');
+      socket.end(`ECHO ${text}\r\n`);
     });
 
   it("accepts only clients with a certificate of --resp-ca's authority", async () => {
@@ -163,6 +164,16 @@ describe('a port with TLS', () => {
       .poll(() => failures.toSorted(), { timeout: 30_000 })
       .toEqual(['the client sent no certificate', expect.stringContaining("the client's certificate was rejected")]);
     expect(resp.counts.connections).toBe(1);
+  });
+
+  it('encrypts a large reply in slices, because a connection keeps a buffer of its largest write', async () => {
+    const { resp } = await open(10);
+    const writes = vi.spyOn(TLSSocket.prototype, '_writeGeneric');
+    onTestFinished(() => writes.mockRestore());
+    const text = 'x'.repeat(1.5 * sliceBytes);
+    expect(await echo(resp.port, issue('client', authority), text)).toBe(`$${text.length}\r\n${text}\r\n`);
+    const ofServer = writes.mock.calls.filter((_, i) => writes.mock.contexts[i].server);
+    expect(Math.max(...ofServer.map(([, data]) => data.length))).toBe(sliceBytes);
   });
 
   it('applies a new list of authorities once it has stopped changing', async () => {

@@ -7,6 +7,7 @@ import { osProblem, type Problem } from '../../platform/problem.js';
 import { sendSignal } from '../../platform/signals.js';
 import { E } from '../../spec/prelude.js';
 import { ClientCertificates, type ClientRules } from './client-certificates.js';
+import { sliceWrites } from './sliced-writes.js';
 import {
   type Credentials,
   codeOf,
@@ -84,6 +85,7 @@ const setUp = (
   return {
     handshake: (onSecure) => {
       server.on('secureConnection', (socket) => {
+        sliceWrites(socket);
         if (clients?.admits(socket) !== false) return onSecure(socket);
         sendSignal({ tag: 'loginRefused', credential: 'certificate' });
         onFailure("the client's certificate was revoked, or its authority is no longer trusted");

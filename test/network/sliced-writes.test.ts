@@ -2,7 +2,7 @@ import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { sliceBytes, sliceWrites } from '../../src/http/sliced-writes.js';
+import { sliceBytes, sliceWrites } from '../../src/network/ports/sliced-writes.js';
 
 it('a socket gets the same bytes, and never more than a slice at once', async () => {
   const length = fc.constantFrom(0, 5, sliceBytes / 2, sliceBytes, sliceBytes + 1, 3 * sliceBytes);
