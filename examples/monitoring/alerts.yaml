@@ -114,6 +114,13 @@ groups:
         annotations:
           summary: "The consumer {{ $labels.consumer }} is behind, and its events will fill the memory quota"
           description: Start its worker or read that worker's log, as in docs/guides/events.md.
+      - alert: IronkeelIdempotencyKeys
+        expr: ironkeel_idempotency_keys_bytes / ironkeel_idempotency_keys_quota_bytes > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is close to its limit of idempotency keys, at which it refuses writes with new keys"
+          description: Shorten the service's retention.keysMs or raise the quota, as in docs/guides/events.md.
       - alert: IronkeelConnectionLimit
         expr: ironkeel_gateway_connections / ironkeel_gateway_connections_max > 0.9
         for: 5m

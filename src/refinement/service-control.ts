@@ -48,6 +48,14 @@ export interface ConsumerStatus {
   readonly lagMs: number;
 }
 
+/** The idempotency keys that a service keeps. */
+export interface IdempotencyKeysStatus {
+  readonly count: number;
+  /** What they count toward the memory quota, and their share of it. There is no share without a quota. */
+  readonly bytes: number;
+  readonly bytesMax: number | undefined;
+}
+
 /** A service's versions on one node, for operators. */
 export interface ServiceStatus {
   readonly name: string;
@@ -69,6 +77,8 @@ export interface ServiceStatus {
   readonly failedTimerCount?: number | undefined;
   /** Absent if there is none. */
   readonly consumers?: readonly ConsumerStatus[];
+  /** Absent until the first key. */
+  readonly idempotencyKeys?: IdempotencyKeysStatus;
 }
 
 /** What a node offers to the code that runs its service. It is the same on a real and on a simulated node. */

@@ -181,8 +181,13 @@ describe('an idempotency key', () => {
       message: expect.stringMatching(/idempotency keys.*retention.keysMs/),
     });
     expect(shop.node.store.keys.bytes / quota).toBeCloseTo(0.25, 2);
+    expect(shop.node.advance(1).service.status.idempotencyKeys).toEqual({
+      count,
+      bytes: shop.node.store.keys.bytes,
+      bytesMax: quota / 4,
+    });
     await shop.fill((i) => shop.call('put', { key: `${i}`.padEnd(99) }));
-    shop.node.advance(4999);
+    shop.node.advance(4998);
     expect([await shop.call('restock', {}, key('0')), shop.node.store.state.stock]).toEqual([
       'ok',
       1000 + 5000 * count,

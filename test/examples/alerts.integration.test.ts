@@ -32,6 +32,7 @@ const causes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   SessionsEvicted: { ironkeel_sessions_missed_total: counter },
   MemoryQuota: { ironkeel_store_used_bytes: gauge(1, 9), ironkeel_store_quota_bytes: '10x115' },
   ConsumerLag: { 'ironkeel_consumer_lag_seconds consumer="mail"': gauge(0, 900) },
+  IdempotencyKeys: { ironkeel_idempotency_keys_bytes: gauge(1, 9), ironkeel_idempotency_keys_quota_bytes: '10x115' },
   ConnectionLimit: { ironkeel_gateway_connections: gauge(1, 10), ironkeel_gateway_connections_max: '10x115' },
   CertificateExpires: { ironkeel_certificate_expiry_timestamp_seconds: gauge(1e8, 86_400) },
   LoginsRefused: { 'ironkeel_logins_refused_total credential="key"': counter },

@@ -172,6 +172,15 @@ const addResults = (figures: Figures, { observer }: Measured, status: ObservedNo
       figures.add('results_differ_batch', help, Math.max(1, batch), { peer: observer.nameOf(peer), request });
 };
 
+const addIdempotencyKeys = (figures: Figures, service: ObservedNode['service']): void => {
+  if (service?.idempotencyKeys === undefined) return;
+  const { count, bytes, bytesMax } = service.idempotencyKeys;
+  figures.add('idempotency_keys', 'Idempotency keys that the service keeps', count);
+  figures.add('idempotency_keys_bytes', 'What those keys and their replies count toward the memory quota', bytes);
+  if (bytesMax !== undefined)
+    figures.add('idempotency_keys_quota_bytes', 'Their share of the quota, at which new keys are refused', bytesMax);
+};
+
 const addConsumers = (figures: Figures, service: ObservedNode['service']): void => {
   for (const { name: consumer, lag, lagBytes, lagMs } of service?.consumers ?? []) {
     figures.add('consumer_lag_events', "A service's events that a consumer has not passed", lag, { consumer });
@@ -254,6 +263,7 @@ export const metricsOf = async (measured: Measured, signals: SignalCounts) => {
   addMonitor(figures, observed?.monitor);
   addResults(figures, measured, observed?.confirmation);
   addConsumers(figures, observed?.service);
+  addIdempotencyKeys(figures, observed?.service);
   addStorage(figures, measured, observed?.syncs?.pendingMs);
   for (const [event, count] of observer.eventCounts)
     figures.add('events_total', 'Log events by name, whatever the log level', count, { event });

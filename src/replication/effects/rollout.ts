@@ -8,6 +8,7 @@ import type { Contents, Draft } from './contents.js';
 import { consumersOf } from './event-operations.js';
 import { activeIn } from './logged-code.js';
 import type { Peers } from './peers.js';
+import { keysStatusOf } from './room.js';
 import type { ServiceRunner } from './service-runner.js';
 import type { Store } from './store.js';
 
@@ -122,6 +123,7 @@ export class Rollout {
       ...(failure?.startsWith(misfitWords) === false && { mayQuoteData: true }),
       ...(failed.length > 0 && { failedTimers: failed, failedTimerCount: store.timers.failed?.size }),
       ...(store.events?.consumers.size && { consumers: consumersOf(store, nowMs) }),
+      ...(store.keys && { idempotencyKeys: keysStatusOf(store.keys, store.limitBytes) }),
     };
   }
 

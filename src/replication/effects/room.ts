@@ -1,4 +1,5 @@
 /** Shares the memory quota between a service's state, its events and its idempotency keys, and ends their retention. */
+import type { IdempotencyKeysStatus } from '../../refinement/service-control.js';
 import type { Refusal } from '../../services/api.js';
 import type { Definition, Executed } from '../../services/definition.js';
 import { refusal } from '../../services/language.js';
@@ -104,6 +105,12 @@ export const quotaRefusal = (draft: Draft): Refusal => {
     `${refusalStarts.QuotaFull}the memory quota, so nothing was changed. The consumer "${slowest[0]}" has not passed ${count} events (${bytes} bytes): run it, drop it or raise the quota`,
   );
 };
+
+export const keysStatusOf = ({ replies, bytes }: KeptReplies, limitBytes: number | null): IdempotencyKeysStatus => ({
+  count: replies.size,
+  bytes,
+  bytesMax: limitBytes === null ? undefined : Math.floor(keysShare * limitBytes),
+});
 
 const keysRefusal = refusal(
   `${refusalStarts.QuotaFull}the quarter of the memory quota that idempotency keys may use, so nothing was changed; retry when older keys have expired, shorten the service's retention.keysMs, or raise the quota`,

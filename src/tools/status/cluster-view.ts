@@ -4,7 +4,7 @@
  */
 
 import type { ShardsView } from '../../define/tools/shards-view.js';
-import type { ConsumerStatus, FailedTimer } from '../../refinement/service-control.js';
+import type { ConsumerStatus, FailedTimer, IdempotencyKeysStatus } from '../../refinement/service-control.js';
 
 /** Durations over the time since the previous poll. Percentiles are upper bounds, accurate to a factor of two. */
 export interface Latency {
@@ -97,6 +97,7 @@ export interface NodeView {
     /** The pending timers whose last attempt failed, and the first ten that will run again. */
     readonly failedTimers?: { readonly count: number; readonly next: readonly FailedTimer[] } | undefined;
     readonly consumers?: readonly ConsumerStatus[] | undefined;
+    readonly idempotencyKeys?: IdempotencyKeysStatus | undefined;
   };
   /** The confirmation of a service's results. */
   readonly results?: {

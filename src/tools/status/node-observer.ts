@@ -237,6 +237,7 @@ export class NodeObserver {
           next: service.failedTimers.slice(0, 10),
         },
         consumers: service.consumers,
+        idempotencyKeys: service.idempotencyKeys,
       },
       results: confirmation && reportedResults(confirmation, (address) => this.nameOf(address)),
       understudy,

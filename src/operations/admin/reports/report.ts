@@ -107,6 +107,7 @@ const state = t.type({
           t.type({ name: t.string, cursor: t.number, lag: t.number, lagBytes: t.number, lagMs: t.number }),
         ),
       ),
+      idempotencyKeys: optional(t.type({ count: t.number, bytes: t.number, bytesMax: optional(t.number) })),
     }),
   ),
   /** The confirmation of a service's results. */
