@@ -140,7 +140,8 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 
   /** The value at `key`, or `undefined` if there is none. */
   get(key: K): V | undefined {
-    return lookup(this.root, 0, hashOf(key), key);
+    if (this.deferred !== undefined) this.writeDeferred(this.deferred);
+    return lookup(this.trie, 0, hashOf(key), key);
   }
 
   /** Like `get`, but does not apply the deferred writes, so a series of `put` calls stays in one batch. */
@@ -180,7 +181,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
     single.growth = 0;
     const root = insert(this.root, 0, hashOf(key), key, value, single);
-    return root === this.root ? this : new PersistentMap(root, this.size + single.growth);
+    return root === this.trie ? this : new PersistentMap(root, this.count + single.growth);
   }
 
   /**
@@ -198,7 +199,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   delete(key: K): PersistentMap<K, V> {
     single.growth = 0;
     const root = remove(this.root, 0, hashOf(key), key, single);
-    return root === this.root ? this : new PersistentMap(root, this.size + single.growth);
+    return root === this.trie ? this : new PersistentMap(root, this.count + single.growth);
   }
 
   /**
@@ -206,14 +207,14 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
    * separate updates, because the draft can mutate the nodes that it has already copied.
    */
   withMutations(change: (draft: MapDraft<K, V>) => void): PersistentMap<K, V> {
-    const draft = new Draft(this.root, this.size);
+    const draft = new Draft(this.root, this.count);
     let root: Node<K, V>;
     try {
       change(draft);
     } finally {
       root = draft.finish();
     }
-    return root === this.root ? this : new PersistentMap(root, draft.finalSize);
+    return root === this.trie ? this : new PersistentMap(root, draft.finalSize);
   }
 
   /** Like `MapValue.diff`, but skips the subtrees that both maps share. */

@@ -51,11 +51,11 @@ export const withEntry = <K extends MapKey, V>(
   key: K,
   value: V,
   edit: Edit,
-): Node<K, V> => made(node.toSpliced(at, 0, key, value), edit, dataMap(node) | bit, nodeMap(node));
+): Node<K, V> => made(node.toSpliced(at, 0, key, value), edit, node[dataMap] | bit, node[nodeMap]);
 
 /** `node` without the entry at index `at`. */
 export const withoutEntry = <K extends MapKey, V>(node: Node<K, V>, bit: number, at: number, edit: Edit): Node<K, V> =>
-  made(node.toSpliced(at, 2), edit, dataMap(node) & ~bit, nodeMap(node));
+  made(node.toSpliced(at, 2), edit, node[dataMap] & ~bit, node[nodeMap]);
 
 /** A node of one entry. */
 export const ofEntry = <K extends MapKey, V>(bit: number, key: K, value: V, edit: Edit): Node<K, V> =>
@@ -72,7 +72,7 @@ export const entryToChild = <K extends MapKey, V>(
   const to = childPlace(node, bit) - 1;
   const parts = node.toSpliced(to, 2, child);
   for (let at = from; at < to; at++) parts[at] = node[at + 2] as V;
-  return made(parts, edit, dataMap(node) & ~bit, nodeMap(node) | bit);
+  return made(parts, edit, node[dataMap] & ~bit, node[nodeMap] | bit);
 };
 
 /** `node` with its child at `bit` replaced by the one entry that is left in `child`. */
@@ -86,5 +86,5 @@ export const childToEntry = <K extends MapKey, V>(
   const to = entryPlace(node, bit);
   const parts = node.toSpliced(to, 1, keyAt(child, firstEntry), valueAt(child, firstEntry));
   for (let at = to; at < from; at++) parts[at + 2] = node[at] as V;
-  return made(parts, edit, dataMap(node) | bit, nodeMap(node) & ~bit);
+  return made(parts, edit, node[dataMap] | bit, node[nodeMap] & ~bit);
 };

@@ -12,16 +12,17 @@ const two32 = 0x1_0000_0000;
 /** The 32-bit hash of `key`. Throws for a number that is not a safe natural, including -0, which would duplicate 0. */
 export const hashOf = (key: MapKey): number => {
   if (typeof key === 'string') return hashOfText(key);
-  if (key >>> 0 === key && !Object.is(key, -0)) return hashOfLow(key);
-  if (!Number.isSafeInteger(key) || key < two32) throw new RangeError(`${key} is not a natural number up to 2^53 - 1`);
-  return hashOfLow(key ^ Math.imul(Math.floor(key / two32), 0x85ebca60));
-};
-
-/** A 32-bit permutation: 10 bits of the hashed block number, 5 for the offset in the block, then the other 17. */
-const hashOfLow = (low: number): number => {
-  // 2^27 divided by the golden ratio. It is odd, so multiplying by it permutes the 27-bit block numbers.
+  const low = key >>> 0 === key && !Object.is(key, -0) ? key : folded(key);
+  // A 32-bit permutation: 10 bits of the hashed block number, 5 for the offset in the block, then the other 17. The
+  // factor is 2^27 divided by the golden ratio. It is odd, so multiplying by it permutes the 27-bit block numbers.
   const block = Math.imul(low >>> 5, 0x4f1bbcd);
   return ((block >>> 17) << 22) | ((low & 31) << 17) | (block & 0x1ffff);
+};
+
+/** Reduces a number of more than 32 bits to 32. */
+const folded = (key: number): number => {
+  if (!Number.isSafeInteger(key) || key < two32) throw new RangeError(`${key} is not a natural number up to 2^53 - 1`);
+  return key ^ Math.imul(Math.floor(key / two32), 0x85ebca60);
 };
 
 /** FNV-1a over UTF-16 code units, then MurmurHash3's finalizer, because FNV mixes short strings' top bits poorly. */

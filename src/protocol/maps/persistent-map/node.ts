@@ -39,6 +39,12 @@ export class Edit {
  */
 export type Node<K extends MapKey, V> = [owner: Edit, dataMap: number, nodeMap: number, ...(K | V | Node<K, V>)[]];
 
+/** The index of the bits at which a node has an entry; none in a bucket. */
+export const dataMap = 1;
+
+/** The index of the bits at which a node has a child. */
+export const nodeMap = 2;
+
 /** The index of a node's first key. */
 export const firstEntry = 3;
 
@@ -62,23 +68,24 @@ const bitCount = (map: number): number => {
 
 type AnyNode = Node<MapKey, unknown>;
 
-/** The bits at which `node` has an entry; none in a bucket. */
-export const dataMap = (node: AnyNode): number => node[1];
-
-/** The bits at which `node` has a child. */
-export const nodeMap = (node: AnyNode): number => node[2];
-
 /** Whether both have entries, and children, at the same bits. */
-export const isShapedLike = (a: AnyNode, b: AnyNode): boolean => dataMap(a) === dataMap(b) && nodeMap(a) === nodeMap(b);
+export const isShapedLike = (a: AnyNode, b: AnyNode): boolean => a[dataMap] === b[dataMap] && a[nodeMap] === b[nodeMap];
 
 /** The index at which `node` has, or would insert, the key for `bit`. The value follows the key. */
-export const entryPlace = (node: AnyNode, bit: number): number => firstEntry + 2 * bitCount(dataMap(node) & (bit - 1));
+export const entryPlace = (node: AnyNode, bit: number): number => {
+  const earlier = node[dataMap] & (bit - 1);
+  return earlier === 0 ? firstEntry : firstEntry + 2 * bitCount(earlier);
+};
 
 /** The index of the child for `bit`. */
-export const childPlace = (node: AnyNode, bit: number): number => node.length - 1 - bitCount(nodeMap(node) & (bit - 1));
+export const childPlace = (node: AnyNode, bit: number): number => {
+  const earlier = node[nodeMap] & (bit - 1);
+  return earlier === 0 ? node.length - 1 : node.length - 1 - bitCount(earlier);
+};
 
 /** The index after the last entry, at which the children start. */
-export const entriesEnd = (node: AnyNode): number => node.length - bitCount(nodeMap(node));
+export const entriesEnd = (node: AnyNode): number =>
+  node[nodeMap] === 0 ? node.length : node.length - bitCount(node[nodeMap]);
 
 /** The key of the entry at index `at`. */
 export const keyAt = <K extends MapKey, V>(node: Node<K, V>, at: number): K => node[at] as K;
@@ -89,18 +96,21 @@ export const valueAt = <K extends MapKey, V>(node: Node<K, V>, at: number): V =>
 /** The child at index `at`. */
 export const childAt = <K extends MapKey, V>(node: Node<K, V>, at: number): Node<K, V> => node[at] as Node<K, V>;
 
-/** Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. */
+/**
+ * Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. Like the other hot loops,
+ * it indexes nodes directly: until V8 has optimized it, a call for each field would be most of its cost.
+ */
 export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, hash: number, key: K): V | undefined => {
   let node = from;
   let rest = hash;
   for (let l = level; l < bucketLevel; l++) {
-    const bit = bitOf(rest);
-    if ((dataMap(node) & bit) !== 0) {
-      const at = entryPlace(node, bit);
-      return keyAt(node, at) === key ? valueAt(node, at) : undefined;
+    const bit = 1 << (rest >>> 27);
+    if ((node[dataMap] & bit) !== 0) {
+      const at = firstEntry + 2 * bitCount(node[dataMap] & (bit - 1));
+      return node[at] === key ? (node[at + 1] as V) : undefined;
     }
-    if ((nodeMap(node) & bit) === 0) return undefined;
-    node = childAt(node, childPlace(node, bit));
+    if ((node[nodeMap] & bit) === 0) return undefined;
+    node = node[node.length - 1 - bitCount(node[nodeMap] & (bit - 1))] as Node<K, V>;
     rest <<= 5;
   }
   const at = placeInBucket(node, key);
@@ -124,7 +134,7 @@ export const bucketSize = (root: AnyNode, hash: number): number => {
   let node = root;
   for (let level = 0; level < bucketLevel; level++) {
     const bit = bitOf(restOf(hash, level));
-    if ((nodeMap(node) & bit) === 0) return 0;
+    if ((node[nodeMap] & bit) === 0) return 0;
     node = childAt(node, childPlace(node, bit));
   }
   return (node.length - firstEntry) / 2;

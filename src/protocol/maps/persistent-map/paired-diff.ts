@@ -29,23 +29,21 @@ export class PairedDiff<K extends MapKey, V> {
       return true;
     }
     const end = entriesEnd(a);
-    for (let at = firstEntry; at < end; at += 2) if (!this.#entry(aBefore, a, bBefore, b, at)) return false;
+    for (let at = firstEntry; at < end; at += 2) {
+      const hasKeys = Object.is(a[at], aBefore[at]) && Object.is(b[at], bBefore[at]);
+      if (hasKeys && Object.is(a[at + 1], aBefore[at + 1]) && Object.is(b[at + 1], bBefore[at + 1])) continue;
+      if (hasKeys && share(a, b, at)) {
+        if (!this.#onReplaced(valueAt(aBefore, at), valueAt(a, at), valueAt(bBefore, at), valueAt(b, at))) return false;
+      } else {
+        addChanged(aBefore, a, at, this.aKeys);
+        addChanged(bBefore, b, at, this.bKeys);
+      }
+    }
     for (let at = a.length - 1; at >= end; at--) {
-      if (share(a, aBefore, at) && share(b, bBefore, at)) continue;
+      if (Object.is(a[at], aBefore[at]) && Object.is(b[at], bBefore[at])) continue;
       if (!this.walk(childAt(aBefore, at), childAt(a, at), childAt(bBefore, at), childAt(b, at), level + 1))
         return false;
     }
-    return true;
-  }
-
-  #entry(aBefore: Node<K, V>, a: Node<K, V>, bBefore: Node<K, V>, b: Node<K, V>, at: number): boolean {
-    if (share(a, aBefore, at) && share(b, bBefore, at)) {
-      if (share(a, aBefore, at + 1) && share(b, bBefore, at + 1)) return true;
-      if (share(a, b, at))
-        return this.#onReplaced(valueAt(aBefore, at), valueAt(a, at), valueAt(bBefore, at), valueAt(b, at));
-    }
-    addChanged(aBefore, a, at, this.aKeys);
-    addChanged(bBefore, b, at, this.bKeys);
     return true;
   }
 }

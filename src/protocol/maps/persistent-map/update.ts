@@ -2,9 +2,7 @@
 import { childToEntry, entryToChild, ofEntry, withEntry, withoutEntry, withPart, withValue } from './edit.js';
 import { hashOf, type MapKey } from './hash.js';
 import {
-  bitOf,
   bucketLevel,
-  childAt,
   childPlace,
   dataMap,
   type Edit,
@@ -22,7 +20,7 @@ import {
 export const buckets = { longest: 0 };
 
 /** The bitmap bit for the remaining hash at `level`; 0 in a bucket. */
-const bitAt = (level: number, hash: number): number => (level === bucketLevel ? 0 : bitOf(hash));
+const bitAt = (level: number, hash: number): number => (level === bucketLevel ? 0 : 1 << (hash >>> 27));
 
 /**
  * Sets `key` to `value`, and returns `node` if nothing changes. A new key increments `edit.growth`. `hash` holds the
@@ -37,14 +35,14 @@ export const insert = <K extends MapKey, V>(
   edit: Edit,
 ): Node<K, V> => {
   const bit = bitAt(level, hash);
-  if ((nodeMap(node) & bit) !== 0) {
+  if ((node[nodeMap] & bit) !== 0) {
     const at = childPlace(node, bit);
-    const child = childAt(node, at);
+    const child = node[at] as Node<K, V>;
     const next = insert(child, level + 1, hash << 5, key, value, edit);
     return next === child ? node : withPart(node, at, next, edit);
   }
   const at = bit === 0 ? placeInBucket(node, key) : entryPlace(node, bit);
-  const isTaken = (dataMap(node) & bit) !== 0;
+  const isTaken = (node[dataMap] & bit) !== 0;
   if ((isTaken || bit === 0) && node[at] === key) return withValue(node, at, value, edit);
   if (!isTaken) {
     edit.growth++;
@@ -65,17 +63,17 @@ export const remove = <K extends MapKey, V>(
   edit: Edit,
 ): Node<K, V> => {
   const bit = bitAt(level, hash);
-  if (bit === 0 || (dataMap(node) & bit) !== 0) {
+  if (bit === 0 || (node[dataMap] & bit) !== 0) {
     const at = bit === 0 ? placeInBucket(node, key) : entryPlace(node, bit);
     if (node[at] !== key) return node;
     edit.growth--;
     return withoutEntry(node, bit, at, edit);
   }
-  if ((nodeMap(node) & bit) === 0) return node;
+  if ((node[nodeMap] & bit) === 0) return node;
   const at = childPlace(node, bit);
-  const child = childAt(node, at);
+  const child = node[at] as Node<K, V>;
   const next = remove(child, level + 1, hash << 5, key, edit);
   // Move a lone entry up to keep the canonical form: it would be there had the removed key never existed.
-  if (next.length === firstEntry + 2 && nodeMap(next) === 0) return childToEntry(node, bit, next, edit);
+  if (next.length === firstEntry + 2 && next[nodeMap] === 0) return childToEntry(node, bit, next, edit);
   return next === child ? node : withPart(node, at, next, edit);
 };

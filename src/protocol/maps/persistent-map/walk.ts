@@ -30,23 +30,27 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
   private readonly pick: (key: K, value: V) => T;
   private node: Node<K, V>;
   private at = firstEntry;
+  /** The `entriesEnd` of `node`. */
+  private end: number;
 
   constructor(root: Node<K, V>, pick: (key: K, value: V) => T) {
     this.node = root;
+    this.end = entriesEnd(root);
     this.pick = pick;
   }
 
   next(): IteratorResult<T, undefined> {
-    while (this.at === entriesEnd(this.node)) {
+    while (this.at === this.end) {
       this.putOff(this.node.length);
       const node = this.later.pop();
       if (node === undefined) return { done: true, value: undefined };
       this.node = node;
+      this.end = entriesEnd(node);
       this.at = firstEntry;
     }
     const { node, at } = this;
     this.at += 2;
-    return { done: false, value: this.pick(keyAt(node, at), valueAt(node, at)) };
+    return { done: false, value: this.pick(node[at] as K, node[at + 1] as V) };
   }
 
   [Symbol.iterator](): this {
@@ -58,11 +62,12 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
     let rest = hashOf(key);
     for (let level = 0; level < bucketLevel; level++, rest <<= 5) {
       const bit = bitOf(rest);
-      if ((dataMap(this.node) & bit) !== 0) return this.skipEntry(entryPlace(this.node, bit), key);
-      if ((nodeMap(this.node) & bit) === 0) return false;
+      if ((this.node[dataMap] & bit) !== 0) return this.skipEntry(entryPlace(this.node, bit), key);
+      if ((this.node[nodeMap] & bit) === 0) return false;
       const at = childPlace(this.node, bit);
       this.putOff(at);
       this.node = childAt(this.node, at);
+      this.end = entriesEnd(this.node);
     }
     return this.skipEntry(placeInBucket(this.node, key), key);
   }
@@ -74,7 +79,7 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
 
   /** Pushes the current node's children below index `end`, to visit them later. */
   private putOff(end: number): void {
-    for (let at = entriesEnd(this.node); at < end; at++) this.later.push(childAt(this.node, at));
+    for (let at = this.end; at < end; at++) this.later.push(this.node[at] as Node<K, V>);
   }
 }
 
@@ -124,22 +129,14 @@ export const diffTries = <K extends MapKey, V>(
 ): void => {
   if (a === b) return;
   if (level === bucketLevel) diffBuckets(a, b, out, isExact);
-  else if (isShapedLike(a, b)) {
+  else if (a[dataMap] === b[dataMap] && a[nodeMap] === b[nodeMap]) {
+    // Most parts are shared. `===` would dereference each of them, a likely cache miss.
     const end = entriesEnd(a);
-    for (let at = firstEntry; at < end; at += 2) diffEntries(a, at, b, at, out, isExact);
-    for (let at = a.length - 1; at >= end; at--) diffChildren(childAt(a, at), childAt(b, at), level, out, isExact);
+    for (let at = firstEntry; at < end; at += 2)
+      if (!Object.is(a[at], b[at]) || !Object.is(a[at + 1], b[at + 1])) diffEntries(a, at, b, at, out, isExact);
+    for (let at = a.length - 1; at >= end; at--)
+      if (!Object.is(a[at], b[at])) diffTries(a[at] as Node<K, V>, b[at] as Node<K, V>, level + 1, out, isExact);
   } else diffBits(a, b, level, out, isExact);
-};
-
-// Most children are shared. `===` alone would dereference each of them, a likely cache miss.
-const diffChildren = <K extends MapKey, V>(
-  a: Node<K, V>,
-  b: Node<K, V>,
-  level: number,
-  out: K[],
-  isExact: boolean,
-): void => {
-  if (!Object.is(a, b)) diffTries(a, b, level + 1, out, isExact);
 };
 
 /** Compares two entries in the same slot. */
@@ -151,11 +148,11 @@ const diffEntries = <K extends MapKey, V>(
   out: K[],
   isExact: boolean,
 ): void => {
-  if (!Object.is(keyAt(a, i), keyAt(b, j))) out.push(keyAt(a, i), keyAt(b, j));
-  else if (!Object.is(valueAt(a, i), valueAt(b, j)) && (isExact || valueAt(a, i) !== valueAt(b, j)))
-    out.push(keyAt(a, i));
+  if (!Object.is(a[i], b[j])) out.push(a[i] as K, b[j] as K);
+  else if (!Object.is(a[i + 1], b[j + 1]) && (isExact || a[i + 1] !== b[j + 1])) out.push(a[i] as K);
 };
 
+/** Visits the slots of both nodes in bit order, with a cursor into each node's entries and children. */
 const diffBits = <K extends MapKey, V>(
   a: Node<K, V>,
   b: Node<K, V>,
@@ -163,16 +160,27 @@ const diffBits = <K extends MapKey, V>(
   out: K[],
   isExact: boolean,
 ): void => {
-  for (let rest = dataMap(a) | nodeMap(a) | dataMap(b) | nodeMap(b); rest !== 0; rest &= rest - 1) {
+  const aEntries = a[dataMap];
+  const aChildren = a[nodeMap];
+  const bEntries = b[dataMap];
+  const bChildren = b[nodeMap];
+  let i = firstEntry;
+  let j = firstEntry;
+  let aChild = a.length;
+  let bChild = b.length;
+  for (let rest = aEntries | aChildren | bEntries | bChildren; rest !== 0; rest &= rest - 1) {
     const bit = rest & -rest;
-    const childA = (nodeMap(a) & bit) === 0 ? undefined : childAt(a, childPlace(a, bit));
-    const childB = (nodeMap(b) & bit) === 0 ? undefined : childAt(b, childPlace(b, bit));
-    if (childA !== undefined && childB !== undefined) diffChildren(childA, childB, level, out, isExact);
-    else if (childA !== undefined) diffSlot(childA, b, bit, level, out, isExact);
+    const childA = (aChildren & bit) === 0 ? undefined : (a[--aChild] as Node<K, V>);
+    const childB = (bChildren & bit) === 0 ? undefined : (b[--bChild] as Node<K, V>);
+    if (childA !== undefined && childB !== undefined) {
+      if (!Object.is(childA, childB)) diffTries(childA, childB, level + 1, out, isExact);
+    } else if (childA !== undefined) diffSlot(childA, b, bit, level, out, isExact);
     else if (childB !== undefined) diffSlot(childB, a, bit, level, out, isExact);
-    else if ((dataMap(a) & bit) === 0) out.push(keyAt(b, entryPlace(b, bit)));
-    else if ((dataMap(b) & bit) === 0) out.push(keyAt(a, entryPlace(a, bit)));
-    else diffEntries(a, entryPlace(a, bit), b, entryPlace(b, bit), out, isExact);
+    else if ((aEntries & bit) === 0) out.push(b[j] as K);
+    else if ((bEntries & bit) === 0) out.push(a[i] as K);
+    else if (!Object.is(a[i], b[j]) || !Object.is(a[i + 1], b[j + 1])) diffEntries(a, i, b, j, out, isExact);
+    if ((aEntries & bit) !== 0) i += 2;
+    if ((bEntries & bit) !== 0) j += 2;
   }
 };
 
@@ -185,7 +193,7 @@ const diffSlot = <K extends MapKey, V>(
   out: K[],
   isExact: boolean,
 ): void => {
-  if ((dataMap(other) & bit) === 0) {
+  if ((other[dataMap] & bit) === 0) {
     addKeys(child, out);
     return;
   }
@@ -226,11 +234,11 @@ export const partAt = <K extends MapKey, V>(root: Node<K, V>, turn: number, leve
   for (let left = levels; left > 0; left--) {
     const bit = 1 << Math.floor(rest / 32 ** (left - 1));
     rest %= 32 ** (left - 1);
-    if ((nodeMap(node) & bit) !== 0) {
+    if ((node[nodeMap] & bit) !== 0) {
       node = childAt(node, childPlace(node, bit));
       continue;
     }
-    if ((dataMap(node) & bit) === 0) return emptyNode;
+    if ((node[dataMap] & bit) === 0) return emptyNode;
     // An entry that is stored above the depth of the parts still belongs to the one part that its hash selects. Other
     // keys can move it up or down during a scan, and the scan would miss it if that changed its part.
     const at = entryPlace(node, bit);
