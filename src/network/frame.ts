@@ -17,6 +17,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { E } from '../spec/prelude.js';
+import { putUint32, putUint48, uint16At, uint32At } from './big-endian.js';
 import { checksumOf } from './checksum.js';
 import type { DatagramDrop } from './counters.js';
 
@@ -34,7 +35,7 @@ const shortestBytes = 8;
 
 /** The wire version of an untrusted datagram, if it has our magic and a version other than this build's. */
 export const otherVersionIn = (datagram: Uint8Array): number | undefined => {
-  const isOurs = datagram.length >= shortestBytes && uint16(datagram, 0) === magic;
+  const isOurs = datagram.length >= shortestBytes && uint16At(datagram, 0) === magic;
   return isOurs && datagram[2] !== wireVersion ? datagram[2] : undefined;
 };
 const bundleKind = 1;
@@ -152,9 +153,9 @@ export const isSpokenIn = (datagram: Uint8Array, head: FrameHead): boolean =>
 
 /** The sender identity in a datagram that `readFrame` accepted. Numbers beyond the safe integers are rounded. */
 export const speakerIn = (datagram: Uint8Array): Speaker => {
-  const uint64 = (at: number): number => uint32(datagram, at) * 2 ** 32 + uint32(datagram, at + 4);
+  const uint64 = (at: number): number => uint32At(datagram, at) * 2 ** 32 + uint32At(datagram, at + 4);
   return {
-    configuration: uint32(datagram, checkedFrom),
+    configuration: uint32At(datagram, checkedFrom),
     birth: uint64(checkedFrom + 4),
     life: uint64(checkedFrom + 12),
   };
@@ -180,16 +181,12 @@ const drops: Readonly<Record<DatagramDrop, E.Either<DatagramDrop, never>>> = {
   droppedStopping: E.left('droppedStopping'),
 };
 
-const uint16 = (b: Uint8Array, at: number): number => ((b[at] as number) << 8) | (b[at + 1] as number);
-
-const uint32 = (b: Uint8Array, at: number): number => uint16(b, at) * 65_536 + uint16(b, at + 2);
-
 const readBundle = (datagram: Uint8Array, messagesMax: number): E.Either<DatagramDrop, Frame> => {
   const messages: Uint8Array[] = [];
   let at = frameHeaderBytes;
   while (at < datagram.length) {
     if (at + bundledMessageHeaderBytes > datagram.length) return drops.droppedMalformed;
-    const length = uint32(datagram, at);
+    const length = uint32At(datagram, at);
     at += bundledMessageHeaderBytes;
     // Reject empty messages, or a single datagram could hold very many.
     if (length === 0 || length > datagram.length - at) return drops.droppedMalformed;
@@ -207,12 +204,12 @@ const readBundle = (datagram: Uint8Array, messagesMax: number): E.Either<Datagra
 const readChunk = (datagram: Uint8Array): E.Either<DatagramDrop, Frame> => {
   if (datagram.length <= chunkFrameBytes) return drops.droppedMalformed;
   const at = frameHeaderBytes;
-  const id = uint16(datagram, at) * 2 ** 32 + uint32(datagram, at + 2);
+  const id = uint16At(datagram, at) * 2 ** 32 + uint32At(datagram, at + 2);
   const wanted = datagram[at + 6] as number;
-  const index = uint32(datagram, at + 7);
-  const count = uint32(datagram, at + 11);
-  const length = uint32(datagram, at + 15);
-  const digest = uint32(datagram, at + 19);
+  const index = uint32At(datagram, at + 7);
+  const count = uint32At(datagram, at + 11);
+  const length = uint32At(datagram, at + 15);
+  const digest = uint32At(datagram, at + 19);
   const bytes = new Uint8Array(
     datagram.buffer,
     datagram.byteOffset + chunkFrameBytes,
@@ -234,9 +231,9 @@ const readAck = (datagram: Uint8Array): E.Either<DatagramDrop, Frame> => {
   const status = ackStatuses[datagram[at + 12] as number];
   if (status === undefined || bitmap.at(-1) === 0) return drops.droppedMalformed;
   if (status !== 'partial' && bitmap.length > 0) return drops.droppedMalformed;
-  const id = uint16(datagram, at) * 2 ** 32 + uint32(datagram, at + 2);
-  const assembly = uint16(datagram, at + 6) * 2 ** 32 + uint32(datagram, at + 8);
-  return E.right({ tag: 'ack', id, assembly, status, missing: uint32(datagram, at + 13), bitmap });
+  const id = uint16At(datagram, at) * 2 ** 32 + uint32At(datagram, at + 2);
+  const assembly = uint16At(datagram, at + 6) * 2 ** 32 + uint32At(datagram, at + 8);
+  return E.right({ tag: 'ack', id, assembly, status, missing: uint32At(datagram, at + 13), bitmap });
 };
 
 /**
@@ -249,12 +246,12 @@ export const readFrame = (
   messagesMax: number,
 ): E.Either<DatagramDrop, Frame> => {
   if (datagram.length <= frameHeaderBytes) return drops.droppedTooShort;
-  if (uint16(datagram, 0) !== magic) return drops.droppedMagic;
+  if (uint16At(datagram, 0) !== magic) return drops.droppedMagic;
   if (datagram[2] !== wireVersion) return drops.droppedVersion;
-  if (uint32(datagram, 4) !== clusterId) return drops.droppedCluster;
+  if (uint32At(datagram, 4) !== clusterId) return drops.droppedCluster;
   const kind = datagram[3];
   if (kind === undefined || kind < bundleKind || kind > controlKind) return drops.droppedKind;
-  if (checksum(datagram, clusterId, kind) !== uint32(datagram, 8)) return drops.droppedChecksum;
+  if (checksum(datagram, clusterId, kind) !== uint32At(datagram, 8)) return drops.droppedChecksum;
   if (kind === bundleKind) return readBundle(datagram, messagesMax);
   if (kind === controlKind) return E.right({ tag: 'aside', message: datagram.subarray(frameHeaderBytes) });
   return kind === chunkKind ? readChunk(datagram) : readAck(datagram);
@@ -263,7 +260,7 @@ export const readFrame = (
 const seal = (datagram: Buffer, head: FrameHead, kind: number): Buffer => {
   datagram.set(head);
   datagram[3] = kind;
-  datagram.writeUInt32BE(checksum(datagram, uint32(head, 4), kind), 8);
+  putUint32(datagram, 8, checksum(datagram, uint32At(head, 4), kind));
   return datagram;
 };
 
@@ -279,7 +276,7 @@ export const writeBundle = (
   let at = frameHeaderBytes;
   for (let i = from; i < to; i++) {
     const message = messages[i] as Uint8Array;
-    at = datagram.writeUInt32BE(message.length, at);
+    at = putUint32(datagram, at, message.length);
     datagram.set(message, at);
     at += message.length;
   }
@@ -289,12 +286,12 @@ export const writeBundle = (
 /** Writes one chunk as a datagram. */
 export const writeChunk = (chunk: Omit<Chunk, 'tag'>, head: FrameHead): Buffer => {
   const datagram = Buffer.allocUnsafe(chunkFrameBytes + chunk.bytes.length);
-  const at = datagram.writeUIntBE(chunk.id, frameHeaderBytes, 6);
+  const at = putUint48(datagram, frameHeaderBytes, chunk.id);
   datagram[at] = chunk.ackWanted ? 1 : 0;
-  datagram.writeUInt32BE(chunk.index, at + 1);
-  datagram.writeUInt32BE(chunk.count, at + 5);
-  datagram.writeUInt32BE(chunk.length, at + 9);
-  datagram.writeUInt32BE(chunk.digest, at + 13);
+  putUint32(datagram, at + 1, chunk.index);
+  putUint32(datagram, at + 5, chunk.count);
+  putUint32(datagram, at + 9, chunk.length);
+  putUint32(datagram, at + 13, chunk.digest);
   datagram.set(chunk.bytes, chunkFrameBytes);
   return seal(datagram, head, chunkKind);
 };
@@ -302,9 +299,9 @@ export const writeChunk = (chunk: Omit<Chunk, 'tag'>, head: FrameHead): Buffer =
 /** Writes an ack as a datagram. */
 export const writeAck = (ack: Omit<Ack, 'tag'>, head: FrameHead): Buffer => {
   const datagram = Buffer.allocUnsafe(frameHeaderBytes + ackHeaderBytes + ack.bitmap.length);
-  const at = datagram.writeUIntBE(ack.assembly, datagram.writeUIntBE(ack.id, frameHeaderBytes, 6), 6);
+  const at = putUint48(datagram, putUint48(datagram, frameHeaderBytes, ack.id), ack.assembly);
   datagram[at] = ackStatuses.indexOf(ack.status);
-  datagram.writeUInt32BE(ack.missing, at + 1);
+  putUint32(datagram, at + 1, ack.missing);
   datagram.set(ack.bitmap, at + 5);
   return seal(datagram, head, ackKind);
 };

@@ -25,7 +25,10 @@ export const decodedBytesOf = (value: unknown): number => {
   let bytes = objectBytes;
   if (Array.isArray(value)) for (let i = 0; i < value.length; i++) bytes += itemBytes + decodedBytesOf(value[i]);
   else if (!ArrayBuffer.isView(value))
-    for (const name in value) bytes += decodedBytesOf(fieldAt(value as Readonly<Record<string, unknown>>, name));
+    for (const name in value) {
+      const field = fieldAt(value as Readonly<Record<string, unknown>>, name);
+      if (typeof field === 'object') bytes += decodedBytesOf(field);
+    }
   return bytes;
 };
 

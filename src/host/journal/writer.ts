@@ -6,7 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { putUint32, putUint48 } from '../../network/big-endian.js';
 import { checksumOf } from '../../network/checksum.js';
 import { endPointText, packEndPoint } from '../../network/codec/packed-endpoint.js';
 import { firstConfiguration } from '../../network/incarnation-filter.js';
@@ -112,6 +112,7 @@ export class JournalWriter<W> {
   readonly #nodes: ReadonlySet<string>;
   /** The length and the checksum of the last abridged message, which a broadcast repeats. */
   readonly #abridgement = Buffer.alloc(abridgedBytes);
+  readonly #reference = new Uint8Array(4);
   #path = '';
   #salt = '';
   #handle = -1;
@@ -414,10 +415,7 @@ export class JournalWriter<W> {
   #appendStep({ step, events, actions, stateDigest }: StepRecord<W>, kind: number): boolean {
     this.#beginBlock();
     if (this.#numbersByText.size > numberedActionsMax) this.#forgetNumbers();
-    const ids = actions.map((action) => this.#numberOf(action, step));
-    const payload = Buffer.allocUnsafe(actionNumberBytes * ids.length);
-    for (const [i, id] of ids.entries()) payload.writeUInt32BE(id, actionNumberBytes * i);
-    if (ids.length > 0) this.#addRecord(recordKinds.actions, step, 0, undefined, payload);
+    if (actions.length > 0) this.#addActions(actions, step);
     let sends = false;
     let last: Uint8Array | undefined;
     let lastRecord = 0;
@@ -444,14 +442,22 @@ export class JournalWriter<W> {
     return sends;
   }
 
+  #addActions(actions: readonly W[], step: number): void {
+    // Numbering an action for the first time adds a record, which must precede this one.
+    const numbers = actions.map((action) => this.#numberOf(action, step));
+    let at = this.#beginRecord(recordKinds.actions, actionNumberBytes * numbers.length);
+    for (const number of numbers) at = putUint32(this.#buffer, at, number);
+    this.#endRecord(at, step);
+  }
+
   #abridges(target: EndPoint, { length }: Uint8Array): boolean {
     if (!this.#abridgesSends || length <= wholeBytesMax.toClient) return false;
     return length > wholeBytesMax.toNode || !this.#nodes.has(target);
   }
 
   #abridge(message: Uint8Array): void {
-    this.#abridgement.writeUInt32BE(message.length);
-    this.#abridgement.writeUInt32BE(crc32(message), 4);
+    putUint32(this.#abridgement, 0, message.length);
+    putUint32(this.#abridgement, 4, checksumOf(message, 0, message.length, 0));
   }
 
   #addEvent(event: StepEvent, step: number): void {
@@ -471,8 +477,8 @@ export class JournalWriter<W> {
 
   /** Adds a packet as a reference to the message in record `same` of this step. */
   #addSame(event: StepEvent, step: number, same: number): void {
-    const reference = Buffer.allocUnsafe(4);
-    reference.writeUInt32BE(same);
+    const reference = this.#reference;
+    putUint32(reference, 0, same);
     if (event.tag === 'send') this.#addPacket(recordKinds.sameSend, step, event.target, reference);
     else this.#addRecord(recordKinds.sameSelf, step, 0, undefined, reference);
   }
@@ -495,20 +501,14 @@ export class JournalWriter<W> {
   #addRecord(
     kind: number,
     step: number,
-    width: number,
+    width: 0 | typeof actionNumberBytes | typeof endPointBytes,
     number: number | undefined,
     bytes: Uint8Array | undefined,
     text?: Uint8Array,
   ): void {
-    const length = width + (text?.length ?? 0) + (bytes?.length ?? 0);
-    this.#reserve(recordHeaderBytes + length + checksumBytes);
+    let at = this.#beginRecord(kind, width + (text?.length ?? 0) + (bytes?.length ?? 0));
     const buffer = this.#buffer;
-    const from = this.#end;
-    buffer[from] = kind;
-    buffer.writeUInt32BE(this.#record++, from + 1);
-    buffer.writeUInt32BE(length, from + 5);
-    let at = from + recordHeaderBytes;
-    if (width > 0) at = buffer.writeUIntBE(number as number, at, width);
+    if (width > 0) at = (width === endPointBytes ? putUint48 : putUint32)(buffer, at, number as number);
     if (text !== undefined) {
       buffer.set(text, at);
       at += text.length;
@@ -517,7 +517,19 @@ export class JournalWriter<W> {
       buffer.set(bytes, at);
       at += bytes.length;
     }
-    this.#end = buffer.writeUInt32BE(recordChecksum(buffer, from, at, step), at);
+    this.#endRecord(at, step);
+  }
+
+  /** Writes the header of a record with `length` bytes of payload, and returns the payload's index. */
+  #beginRecord(kind: number, length: number): number {
+    this.#reserve(recordHeaderBytes + length + checksumBytes);
+    const buffer = this.#buffer;
+    buffer[this.#end] = kind;
+    return putUint32(buffer, putUint32(buffer, this.#end + 1, this.#record++), length);
+  }
+
+  #endRecord(payloadEnd: number, step: number): void {
+    this.#end = putUint32(this.#buffer, payloadEnd, recordChecksum(this.#buffer, this.#end, payloadEnd, step));
   }
 
   #mark(kind: number, step: number, body?: Uint8Array): void {
@@ -541,11 +553,11 @@ export class JournalWriter<W> {
     this.#reserve(digestBytes);
     const buffer = this.#buffer;
     const from = this.#blockStart;
-    buffer.writeUInt32BE(this.#end - from - blockHeaderBytes, from);
+    putUint32(buffer, from, this.#end - from - blockHeaderBytes);
     buffer[from + 4] = kind;
-    buffer.writeUIntBE(++this.#block, from + 5, 6);
-    buffer.writeUIntBE(step, from + 11, 6);
-    buffer.writeUInt32BE(checksumOf(buffer, from, from + blockHeaderBytes - 4, 0), from + blockHeaderBytes - 4);
+    putUint48(buffer, from + 5, ++this.#block);
+    putUint48(buffer, from + 11, step);
+    putUint32(buffer, from + blockHeaderBytes - 4, checksumOf(buffer, from, from + blockHeaderBytes - 4, 0));
     writeDigest(buffer, from - digestBytes, this.#end);
     this.#end += digestBytes;
   }

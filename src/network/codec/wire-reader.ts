@@ -8,6 +8,7 @@ import { isUtf8 } from 'node:buffer';
 import { type EndPoint, endPointLengthMax } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
+import { uint32At } from '../big-endian.js';
 import { endPointInText, unpackEndPoint } from './packed-endpoint.js';
 import { bigintIn, bigintLengthMax, type IronSchemable1, interpret } from './schema.js';
 
@@ -51,46 +52,51 @@ const uint16 = (): number => {
   return value;
 };
 
-const uint32 = (): number => uint16() * 65_536 + uint16();
+const uint32 = (): number => {
+  const value = uint32At(source, at);
+  at += 4;
+  return value;
+};
 
-/** Returns `value` if its token was the shortest possible, and NaN otherwise. */
-const shortest = (is: boolean, value: number): number => (is ? value : Number.NaN);
+const float64 = (): number => {
+  for (let i = 0; i < 8; i++) double.setUint8(i, source[at++] as number);
+  return double.getFloat64(0);
+};
 
 /** A whole number that needs the eight bytes of a double. */
 const readDouble = (): number => {
-  double.setUint32(0, uint32());
-  double.setUint32(4, uint32());
-  const value = double.getFloat64(0);
-  return shortest(Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000), value);
+  const value = float64();
+  return Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000) ? value : Number.NaN;
 };
 
+/** NaN unless the token is the shortest possible for its value. */
 const readLongNumber = (token: number): number => {
   switch (token) {
     case 0xcb:
       return readDouble();
     case 0xcc: {
       const value = source[at++] as number;
-      return shortest(value >= 0x80, value);
+      return value >= 0x80 ? value : Number.NaN;
     }
     case 0xcd: {
       const value = uint16();
-      return shortest(value >= 0x100, value);
+      return value >= 0x100 ? value : Number.NaN;
     }
     case 0xce: {
       const value = uint32();
-      return shortest(value >= 0x1_0000, value);
+      return value >= 0x1_0000 ? value : Number.NaN;
     }
     case 0xd0: {
       const value = source[at++] as number;
-      return shortest(value >= 0x80 && value < 0xe0, value - 0x100);
+      return value >= 0x80 && value < 0xe0 ? value - 0x100 : Number.NaN;
     }
     case 0xd1: {
       const value = uint16();
-      return shortest(value >= 0x8000 && value < 0xff80, value - 0x1_0000);
+      return value >= 0x8000 && value < 0xff80 ? value - 0x1_0000 : Number.NaN;
     }
     case 0xd2: {
       const value = uint32();
-      return shortest(value >= 0x8000_0000 && value < 0xffff_8000, value - 0x1_0000_0000);
+      return value >= 0x8000_0000 && value < 0xffff_8000 ? value - 0x1_0000_0000 : Number.NaN;
     }
     default:
       return Number.NaN;
@@ -194,9 +200,7 @@ const nullable = <A>(or: WireReader<A>): WireReader<A | null> => ({
 const float: WireReader<number> = {
   read: () => {
     if (readBytesLength() !== 8) return FAIL;
-    double.setUint32(0, uint32());
-    double.setUint32(4, uint32());
-    const value = double.getFloat64(0);
+    const value = float64();
     return Number.isFinite(value) && !Object.is(value, -0) ? value : FAIL;
   },
 };

@@ -63,7 +63,7 @@ export class MessageHeaders {
   }
 
   dataAt(slot: number): number {
-    return this.controlAt(slots) + slot * slotBytes;
+    return controlsAt + slots * this.#controlBytes + slot * slotBytes;
   }
 
   /** Sets how many bytes a slot sends or can receive. Initially, that is the whole slot. */

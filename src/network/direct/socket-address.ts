@@ -3,6 +3,7 @@
  * big-endian order. An IPv4 address follows at offset 4, and an IPv6 address at offset 8.
  */
 import { canonicalIpv6 } from '../../spec/endpoint.js';
+import { uint16At, uint32At } from '../big-endian.js';
 
 /** The size of `sockaddr_in6`. The kernel accepts this length for both families. */
 export const socketAddressBytes = 28;
@@ -67,7 +68,7 @@ export const writePlace = (bytes: Uint8Array, address: string, port: number, fro
 };
 
 const ipv4TextAt = (bytes: Buffer, at: number): string => {
-  const packed = bytes.readInt32BE(at);
+  const packed = uint32At(bytes, at) | 0;
   return texts.get(packed) ?? remember(texts, packed, bytes.subarray(at, at + 4).join('.'));
 };
 
@@ -79,5 +80,5 @@ const ipv6TextAt = (bytes: Buffer, at: number): string => {
 /** Reads the socket address at `at`. */
 export const placeAt = (bytes: Buffer, at: number): Place => ({
   address: bytes[at] === ipv6 ? ipv6TextAt(bytes, at + ipv6At) : ipv4TextAt(bytes, at + 4),
-  port: bytes.readUInt16BE(at + 2),
+  port: uint16At(bytes, at + 2),
 });
