@@ -68,7 +68,8 @@ export class ResumedHost<T extends HostTypes> {
 
   /** The nodes that agree on protocol versions. In a cluster with groups, these are the members of all groups. */
   get versionMembers(): readonly EndPoint[] {
-    return this.health?.clusterNodes ?? this.members;
+    const { clusterNodes, members } = this.health ?? {};
+    return clusterNodes ?? members ?? this.#context.contacts;
   }
 
   /** Brings the host into the recovered state. Returns whether the start goes on. */

@@ -34,6 +34,7 @@ export class ServiceCheck implements CodeCheck {
   #sinceMs = 0;
   #isRunning = false;
   #query: CodeQuery<Layout> | undefined;
+  #lastAnswer: { readonly layout: Layout; readonly bytes: Uint8Array } | undefined;
 
   constructor(parts: ServiceCheckParts) {
     this.#parts = parts;
@@ -109,8 +110,15 @@ export class ServiceCheck implements CodeCheck {
     const isQuery = answerQuery(transport, source, bytes, (topic) => {
       if (topic !== 'layout') return packed(null);
       const layout = this.#isRunning ? logged()?.layout : undefined;
-      return layout && packed(withFirstVersion(layout, code.firstVersion));
+      return layout && this.#packed(withFirstVersion(layout, code.firstVersion));
     });
     return isQuery || this.#query?.receive(source, bytes) === true;
+  }
+
+  /** Each busy connection asks several times a second, and comparing a layout costs less than compressing it. */
+  #packed(layout: Layout): Uint8Array {
+    if (this.#lastAnswer === undefined || !equalValues(this.#lastAnswer.layout, layout))
+      this.#lastAnswer = { layout, bytes: packed(layout) };
+    return this.#lastAnswer.bytes;
   }
 }
