@@ -29,19 +29,19 @@ export class Scheduler {
 
   /** Returns `true` once no action is enabled, or `false` if it runs out of rounds first. Exceptions propagate. */
   run(): boolean {
+    const actions = this.#actions;
+    // From this index on, the actions have been tried in the present state, so a round need not try them again.
+    let triedFrom = actions.length;
     for (let round = 0; round < this.#roundsMax; round++) {
-      if (!this.#runRound()) return true;
+      let lastTaken = -1;
+      for (let i = 0; i < (lastTaken < 0 ? triedFrom : actions.length); i++) {
+        if (!(actions[i] as NamedAction).run()) continue;
+        lastTaken = i;
+        this.#afterAction();
+      }
+      if (lastTaken < 0) return true;
+      triedFrom = lastTaken + 1;
     }
     return false;
-  }
-
-  #runRound(): boolean {
-    let acted = false;
-    for (const action of this.#actions) {
-      if (!action.run()) continue;
-      acted = true;
-      this.#afterAction();
-    }
-    return acted;
   }
 }

@@ -38,6 +38,19 @@ describe('the scheduler', () => {
     expect(log).toEqual(['second', 'first']);
   });
 
+  test('does not try an action again if none has been taken since its last try', () => {
+    const tried: string[] = [];
+    const actions = [countdown('a', 0, []), countdown('b', 1, []), countdown('c', 0, [])].map(({ name, run }) => ({
+      name,
+      run: (): boolean => {
+        tried.push(name);
+        return run();
+      },
+    }));
+    expect(new Scheduler(actions, 10, () => undefined).run()).toBe(true);
+    expect(tried.join('')).toBe('abcab');
+  });
+
   test('stops after its rounds and says that work may be left', () => {
     const log: string[] = [];
     const scheduler = new Scheduler([countdown('a', 7, log)], 5, () => undefined);

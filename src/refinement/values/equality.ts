@@ -35,20 +35,19 @@ const checked = (value: object): false => {
 
 const equalArrays = (a: readonly unknown[], b: readonly unknown[]): boolean => {
   if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (!equalValues(a[i], b[i])) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i] && !equalValues(a[i], b[i])) return false;
   return true;
 };
-
-/** Whether a lookup may have missed, or found an inherited property such as `toString` or `__proto__`. */
-const mayBeInherited = (value: unknown): boolean =>
-  value === undefined || typeof value === 'function' || value === Object.prototype;
 
 const equalObjects = (a: PlainObject, b: PlainObject): boolean => {
   let count = 0;
   for (const key in a) {
-    const value = fieldAt(b, key);
-    if (mayBeInherited(value) && !Object.hasOwn(b, key)) return false;
-    if (fieldAt(a, key) !== value && !equalValues(fieldAt(a, key), value)) return false;
+    const own = fieldAt(a, key);
+    const other = fieldAt(b, key);
+    // The lookup may have missed, or found an inherited property such as `toString` or `__proto__`.
+    const mayBeInherited = other === undefined || typeof other === 'function' || other === Object.prototype;
+    if (mayBeInherited && !Object.hasOwn(b, key)) return false;
+    if (own !== other && !equalValues(own, other)) return false;
     count++;
   }
   for (const _ in b) count--;

@@ -24,3 +24,11 @@ export const actions = {
 export type ReplicaAction = ActionRecord<
   keyof typeof actions | ServiceAction['action'] | 'nominate' | 'checkProgress' | 'handOver' | 'tick'
 >;
+
+const nominations: ReplicaAction[] = [];
+
+/** The shared record of a proposal of `count` requests. The WAL must serialize each record that it has not seen. */
+export const nominated = (count: number): ReplicaAction => {
+  nominations[count] ??= { action: 'nominate', witness: count };
+  return nominations[count];
+};
