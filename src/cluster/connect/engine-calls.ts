@@ -75,8 +75,11 @@ export class EngineCalls {
       await Promise.all([opened.right.check.close(), opened.right.requester.close()]);
   }
 
-  #send({ service }: Clients, request: Request, timeoutMs: number, idempotencyKey: string | undefined): Outcome {
-    return service.call(serviceFor(this.#context.config, this.#service), request, { timeoutMs, idempotencyKey });
+  async #send(clients: Clients, request: Request, timeoutMs: number, idempotencyKey: string | undefined): Outcome {
+    const service = serviceFor(this.#context.config, this.#service);
+    const outcome = await clients.service.call(service, request, { timeoutMs, idempotencyKey });
+    if (E.isRight(outcome)) clients.check.answeredBy(clients.requester.leader);
+    return outcome;
   }
 
   async #callAfterCheck(request: Request, timeoutMs: number, idempotencyKey: string | undefined): Outcome {

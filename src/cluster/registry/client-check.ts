@@ -19,10 +19,14 @@ import type { AnyService } from '../../services/api.js';
 import { type Definition, definitionOf } from '../../services/definition.js';
 import { firstVersionIn, type Layout, type Misreading, misreadings, requestLayout } from '../../services/layout.js';
 import { foundedAt } from '../../services/retired.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 
 /** Shorter than a restart, because a new cluster with other code may take over the addresses. */
 const validMs = 250;
+
+/** How long replies may stand in for a new question. The node that answered the last one may have been behind. */
+const renewedMsMax = 2000;
 
 /** Nodes without a layout count each question as an invalid message. */
 const validWithoutLayoutMs = 10_000;
@@ -48,6 +52,9 @@ export class LayoutCheck {
   #query: CodeQuery<Layout> | undefined;
   #misreadings: readonly Misreading[] = [];
   #validUntilMs = -Infinity;
+  /** The leader that has answered every call since before the last layout arrived, and how long that counts. */
+  #leader: EndPoint | undefined;
+  #renewedUntilMs = -Infinity;
 
   constructor(socket: Socket, config: ClusterConfig, own: (theirs: Layout) => Layout) {
     this.#socket = socket;
@@ -61,6 +68,18 @@ export class LayoutCheck {
   /** Whether the request `name` may be sent at once. Otherwise ask `objectionTo`. */
   allows(name: string): boolean {
     return performance.now() < this.#validUntilMs && !this.#misreadings.some(({ owner }) => owner === name);
+  }
+
+  /**
+   * Records that `leader` has answered a call. While its replies follow each other within `validMs`, it has not
+   * restarted, so it still runs the same code. A busy client thus saves most questions, and the wait for each.
+   */
+  answeredBy(leader: EndPoint | undefined): void {
+    if (leader === undefined || leader !== this.#leader) this.#renewedUntilMs = -Infinity;
+    this.#leader = leader;
+    const nowMs = performance.now();
+    if (nowMs < this.#validUntilMs)
+      this.#validUntilMs = Math.max(this.#validUntilMs, Math.min(nowMs + validMs, this.#renewedUntilMs));
   }
 
   /** Why the request `name` must not be sent. Calls end in the order in which they were made. */
@@ -83,6 +102,7 @@ export class LayoutCheck {
     this.#query = new CodeQuery<Layout>(this.#socket, nodes, 'layout', (layout) => {
       this.#misreadings = misreadings(this.#own(layout ?? {}), layout ?? {});
       this.#validUntilMs = performance.now() + (layout === null ? validWithoutLayoutMs : validMs);
+      this.#renewedUntilMs = performance.now() + renewedMsMax;
       for (const settle of this.#waiting) settle();
     });
   }

@@ -5,6 +5,7 @@
 import { badArgument, closedError, timeoutProblem } from '../../client/failure.js';
 import type { SessionChoices } from '../../client/session-port.js';
 import { TimedClient } from '../../client/timed-client.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { wireMax } from '../shared/messages.js';
 import { type ClientError, type Outcome, refusedAsTooLarge } from './outcome.js';
@@ -59,6 +60,11 @@ export class RsmClient implements Requester {
   static async open(options: RsmClientOptions): Promise<E.Either<string, RsmClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new RsmClient(port.right, options.requestBytesMax));
+  }
+
+  /** The address of the presumed leader, if any. */
+  get leader(): EndPoint | undefined {
+    return this.#port.leader;
   }
 
   /**

@@ -104,6 +104,11 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     return this.#leader.replicas;
   }
 
+  /** The presumed leader. It is `undefined` after a silence, until a replica answers. */
+  get leader(): EndPoint | undefined {
+    return this.#leader.believed;
+  }
+
   /** The session, `undefined` while none is open. */
   get session(): ClientSession | undefined {
     const w = this.#window;

@@ -106,6 +106,11 @@ export class ClientPort extends SessionPort<ServiceMessage, Asked, Outcome, Clie
     return new ClientPort(this.socket, { ...this.#options, ...choices });
   }
 
+  /** The presumed leader, if any. */
+  get leader(): EndPoint | undefined {
+    return this.core.leader;
+  }
+
   /** The session, `undefined` while none is open. */
   get session(): ClientSession | undefined {
     return this.core.session;
