@@ -54,6 +54,19 @@ describe('a node with --metrics', () => {
     client.destroy();
   });
 
+  it("exports the room that a service's idempotency keys have", async () => {
+    const config = await bench.cluster(1, `system: ironrsm\napplication: ${import.meta.dirname}/../http/shop.mjs\n`);
+    const port = metricsPortOf((await bench.serve(config, 'a', '--metrics', '0')).stderr);
+    await bench.run('client', '--config', config, '--timeout', '60000', '--idempotency-key', 'k', 'buy', '1');
+    const figures = async () => {
+      const { text } = await get(port, '/metrics');
+      const figure = (name: string): number => figureIn(text, `ironkeel_${name}`);
+      const share = figure('idempotency_keys_quota_bytes') / figure('store_quota_bytes');
+      return [figure('idempotency_keys'), figure('idempotency_keys_bytes') > 200, share];
+    };
+    await expect.poll(figures, { timeout: 60_000 }).toEqual([1, true, expect.closeTo(0.25)]);
+  });
+
   it('exports the latency of etcd calls without a Redis gateway', async () => {
     const config = await bench.cluster(1, 'system: raft\napplication: etcd\n');
     const node = await bench.serve(config, 'a', '--metrics', '0', '--etcd', '0');
