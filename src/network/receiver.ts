@@ -82,6 +82,8 @@ export interface ReceiverParts<M> {
 
 /** Turns datagrams into packets of the inbox. */
 export class Receiver<M> {
+  /** See `Transport.discard`. */
+  isObsolete: ((message: M) => boolean) | undefined;
   readonly #parts: ReceiverParts<M>;
   readonly #sizes: TransportSizes;
   readonly #clusterId: number;
@@ -273,6 +275,10 @@ export class Receiver<M> {
 
   #enqueue(datum: Datum<M>): boolean {
     const { inbox, counters } = this.#parts;
+    if (this.isObsolete?.(datum.packet.message) === true) {
+      counters.messagesReceived++;
+      return false;
+    }
     if (!inbox.push(datum)) {
       counters.droppedInboxFull++;
       return false;

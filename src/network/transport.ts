@@ -394,6 +394,11 @@ export class Transport<M> {
     this.#onMessages = callback;
   }
 
+  /** From now on, a message that passes the test counts as received, but reaches neither the inbox nor `onMessages`. */
+  discard(isObsolete: (message: M) => boolean): void {
+    this.#receiver.isObsolete = isObsolete;
+  }
+
   /** Sets the handler of control-channel messages, such as those of bootstrap. It may keep the bytes. */
   onAside(callback: (source: EndPoint, message: Uint8Array) => void): void {
     this.#onAside = callback;

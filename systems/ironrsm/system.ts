@@ -5,6 +5,7 @@ import { defineSystem } from '../../src/define/define-system.js';
 import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { serviceParts } from '../../src/replication/system.js';
 import { plainIronrsm } from './checks/plain-constants.js';
+import { lateVotes } from './late-votes.js';
 import { ironrsmNodes, ironrsmParameters } from './nodes.js';
 import { withPromiseAdmission } from './promise-admission.js';
 import { ironrsmCluster } from './refinement/cluster.js';
@@ -18,7 +19,7 @@ const shared = serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true });
 export const ironrsm = defineSystem({
   ...shared,
   ...ironrsmNodes,
-  gateway: withPromiseAdmission(shared.gateway),
+  gateway: { ...withPromiseAdmission(shared.gateway), obsolete: lateVotes },
   schema: rsmSchema,
   wire2: () => import('./earlier/wire-2.js'),
   parameters: ironrsmParameters,

@@ -58,6 +58,18 @@ const send = (from: Transport<SampleMessage>, target: EndPoint, messages: readon
 };
 
 describe('the transport over loopback UDP', () => {
+  test('discards an obsolete message without a wake-up, and keeps the others of its datagram', async () => {
+    const from = await opened();
+    const to = await opened();
+    to.discard((message) => message.tag === 'ping' && message.epoch < 2);
+    const firstWakeUp = new Promise((resolve) => to.onMessages(() => resolve(to.counters.messagesReceived)));
+    send(from, to.me, [ping(0)]);
+    send(from, to.me, [ping(2), ping(1), ping(3)]);
+    expect(await firstWakeUp).toBe(4);
+    expect((await arrivals(to, 2)).map((datum) => datum?.packet.message)).toEqual([ping(2), ping(3)]);
+    expect(to.counters.droppedInboxFull).toBe(0);
+  });
+
   test('carries messages with their bytes, naming their sender', async () => {
     const [a, b] = [await opened(), await opened()];
     send(a, b.me, [ping(1), ping(2)]);

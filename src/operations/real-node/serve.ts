@@ -4,7 +4,7 @@ import type { OpenDoor } from '../../client/gateway-sessions.js';
 import type { LocalService } from '../../client/local-service.js';
 import { realTime } from '../../host/real-time.js';
 import type { KeyLimit } from '../../network/encryption/key-ring.js';
-import type { Inbox, Resequencer } from '../../network/inbox.js';
+import type { Resequencer } from '../../network/inbox.js';
 import type { Understudy } from '../../node/bootstrap/messages.js';
 import type { Peer } from '../../node/bootstrap/peer-watch.js';
 import type { ConfirmationStatus } from '../../node/confirmation/confirmation.js';
@@ -148,6 +148,8 @@ export interface GatewayParts<T extends HostTypes> {
     parts: RespStoreParts<T>,
     queueBytes: number,
   ) => ((message: T['message'], source: EndPoint) => boolean) | undefined;
+  /** Tests whether the node would ignore a message, now and in every later state. It then takes no step for it. */
+  readonly obsolete?: (parts: RespStoreParts<T>) => (message: T['message']) => boolean;
   /** Tests whether a key with a limit may send a message. Without it, such a key can only ask for the status. */
   readonly permits?: (parts: RespStoreParts<T>) => (message: T['message'], limit: KeyLimit) => boolean;
   /** Restores the order of requests that the network has reordered. */
@@ -182,11 +184,13 @@ const watchesFor = async <T extends HostTypes>(
 
 /** The node's own gateway, whose addresses are `doors`, is exempt, because it paces its requests itself. */
 const filterInbox = <T extends HostTypes>(
-  inbox: Inbox<T['message']>,
+  transport: RealNode<T>['transport'],
   gateway: GatewayParts<T> | undefined,
   parts: RespStoreParts<T>,
   doors: ReadonlySet<EndPoint>,
 ): void => {
+  if (gateway?.obsolete) transport.discard(gateway.obsolete(parts));
+  const { inbox } = transport;
   const { crowdedBytes } = inbox;
   const admits = crowdedBytes === undefined ? undefined : gateway?.admission?.(parts, crowdedBytes);
   if (admits !== undefined) inbox.filter((message, source) => doors.has(source) || admits(message, source));
@@ -241,7 +245,7 @@ const servedNodeOf = <T extends HostTypes>(
   });
   access.permits = permitsOf(gateway, gatewayParts(0));
   serveWatches?.(real, gatewayParts(0));
-  filterInbox(transport.inbox, gateway, gatewayParts(0), doors);
+  filterInbox(transport, gateway, gatewayParts(0), doors);
   if (gateway?.resequencer) transport.inbox.resequence = gateway.resequencer(gatewayParts(0));
   const { service: openService, link: openLink } = gateway ?? {};
   let gatewayFigures: (() => NodeHealth['figures']) | undefined;

@@ -134,6 +134,7 @@ const gatewayOf = ({
   service,
   watched,
   admission,
+  obsolete,
   permits,
   resequencer,
   ...gateway
@@ -142,6 +143,7 @@ const gatewayOf = ({
   open: (parts) => gateway.open(upperParts(parts)),
   ...(watched && { watched: (parts) => watched(upperParts(parts)) }),
   ...(admission && { admission: (parts, queueBytes) => admission(upperParts(parts), queueBytes) }),
+  ...(obsolete && { obsolete: (parts) => obsolete(upperParts(parts)) }),
   ...(permits && { permits: (parts) => permits(upperParts(parts)) }),
   ...(resequencer && { resequencer: (parts) => resequencer(upperParts(parts)) }),
   ...(service && { service: (parts) => service(upperParts(parts)) }),
