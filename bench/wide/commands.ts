@@ -12,8 +12,9 @@ export interface CommandLine extends RedisClient {
   readonly configFile: string;
 }
 
-const ironkeel = ({ bin }: CommandLine, ...words: string[]): Promise<unknown> =>
-  promisify(execFile)(process.execPath, [bin, ...words]);
+/** The output of a command. Throws if it fails. */
+export const ironkeel = async ({ bin }: Pick<CommandLine, 'bin'>, ...words: string[]): Promise<string> =>
+  (await promisify(execFile)(process.execPath, [bin, ...words], { maxBuffer: Infinity })).stdout;
 
 /** A correct history in Jepsen's EDN. Each round is a list of overlapping operations, in the order of their effects. */
 const lincheck = (

@@ -26,6 +26,7 @@ export interface Feature<C> {
 /** Running servers, and a client of theirs. */
 export interface Target<C> {
   readonly client: C;
+  /** Read anew for each measurement, because a feature may restart a server. */
   readonly pids: readonly (number | undefined)[];
 }
 
@@ -89,15 +90,15 @@ const awaitIdle = async (cpuMs: () => number, servers: number, scale: number): P
 /** Measures the chosen features. The time includes that of the commands which they run. */
 export const measureAll = async <C>(
   features: readonly Feature<C>[],
-  { client, pids }: Target<C>,
+  target: Target<C>,
   { scale, features: pattern }: Settings,
 ): Promise<readonly Cost[]> => {
-  const cpuMs = (): number => pids.reduce<number>((sum, pid) => sum + threadsCpuMs(pid), childrenCpuMs());
+  const cpuMs = (): number => target.pids.reduce<number>((sum, pid) => sum + threadsCpuMs(pid), childrenCpuMs());
   const scaled = (size: number): number => Math.ceil(scale * size);
   const chosen = features.filter(({ name }) => pattern.test(name));
   const measure = async ({ prepare, sizes }: Feature<C>, size: 0 | 1, rounds = 3): Promise<number> => {
-    const trial = await prepare(client, scaled(sizes[size]));
-    if (rounds > 1) await awaitIdle(cpuMs, pids.length, scale);
+    const trial = await prepare(target.client, scaled(sizes[size]));
+    if (rounds > 1) await awaitIdle(cpuMs, target.pids.length, scale);
     const costs: number[] = [];
     while (costs.length < rounds) costs.push(await measureRound(trial, cpuMs, scale));
     await trial.end?.();

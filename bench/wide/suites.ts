@@ -1,20 +1,24 @@
 /** Starts each store, and measures the features of one of its interfaces. */
-import { join } from 'node:path';
+
+import type { Connection } from '../../src/cluster/connect/connection.js';
 import { connect } from '../../src/index.js';
-import { binFile, packageRoot } from '../../src/platform/package-root.js';
+import { binFile } from '../../src/platform/package-root.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
 import { diskOf } from '../../src/tools/bench/disk.js';
+import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { graceMsDefault } from '../../src/tools/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
 import { EtcdCluster } from '../peers/etcd.js';
-import { usingCluster } from '../report/loads.js';
+import { httpPortOf, usingCluster } from '../report/loads.js';
 import { tracing } from '../report/recompilations.js';
 import { awaitReply, redisServer, using } from '../report/resp-servers.js';
 import { commandFeatures } from './commands.js';
 import { etcdFeatures, usingEtcd } from './etcd.js';
 import { type Cost, type Feature, measureAll, type Settings, type Target } from './measure.js';
 import { type RedisClient, redisFeatures, usingRedis } from './redis.js';
-import { type Players, serviceFeatures } from './service.js';
+import { serviceFeatures } from './service.js';
+import { httpPlayers, libraryPlayers } from './service-clients.js';
+import { lifecycleFeatures, PlayersModule } from './service-lifecycle.js';
 
 /** The settings of a run, and of its nodes. */
 export interface Options extends Settings {
@@ -87,7 +91,24 @@ const redisSuite = (name: string, store: Store): Suite =>
 
 const etcdStore: Store = { system: 'ironrsm', application: 'etcd', nodes: 3, serveFlags: () => ['--etcd', '0'] };
 
-const players: Store = { system: 'ironrsm', application: join(packageRoot, 'bench', 'wide', 'players.mjs') };
+const usingPlayers = async (
+  options: Options,
+  use: (cluster: ProcessCluster, connection: Connection, module: PlayersModule) => Promise<readonly Cost[]>,
+): Promise<readonly Cost[]> => {
+  using module = new PlayersModule();
+  const store: Store = { system: 'ironrsm', application: module.file, serveFlags: () => ['--http', '0'] };
+  return await usingNodes(options, store, async (cluster) => {
+    const connection = await connect(cluster.configFile, { timeoutMs: 60_000 });
+    return use(cluster, connection, module).finally(() => connection.close());
+  });
+};
+
+const targetOf = <C>(cluster: ProcessCluster, client: C): Target<C> => ({
+  client,
+  get pids() {
+    return cluster.nodes.flatMap(({ gone, pid }) => (gone ? [] : pid));
+  },
+});
 
 /** By the name that `--only` takes. */
 export const suites: Readonly<Record<string, Suite>> = {
@@ -101,9 +122,17 @@ export const suites: Readonly<Record<string, Suite>> = {
     }),
   ),
   service: suite('Service', 'IronRSM', serviceFeatures, (options, use) =>
-    usingNodes(options, players, async ({ configFile }, pids) => {
-      const client = (await connect(configFile, { timeoutMs: 60_000 })) as Players;
-      return use({ client, pids }).finally(() => client.close());
+    usingPlayers(options, (cluster, connection) => use(targetOf(cluster, libraryPlayers(connection)))),
+  ),
+  http: suite('HTTP', 'IronRSM', serviceFeatures, (options, use) =>
+    usingPlayers(options, (cluster) =>
+      use(targetOf(cluster, httpPlayers(httpPortOf(cluster.nodes[0] as NodeProcess)))),
+    ),
+  ),
+  lifecycle: suite('Service', 'IronRSM', lifecycleFeatures, (options, use) =>
+    usingPlayers(options, (cluster, connection, module) => {
+      const bin = options.nodes.bin ?? binFile;
+      return use(targetOf(cluster, { cluster, module, bin, players: libraryPlayers(connection) }));
     }),
   ),
   commands: suite('Command', 'IronRSM', commandFeatures, (options, use) =>

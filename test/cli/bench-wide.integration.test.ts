@@ -33,7 +33,8 @@ describe('the table', () => {
 });
 
 describe.runIf(process.platform === 'linux' && isInstalled('redis-cli'))('a small run', () => {
-  it.for([['service', '', 4], ['commands', 'queue', 1], ...campaignOnly(['group', '', 12], ['etcd', '', 9])] as const)(
+  const further = campaignOnly(['group', '', 12], ['etcd', '', 9], ['http', '', 11], ['lifecycle', '', 6]);
+  it.for([['service', '', 11], ['commands', 'queue', 1], ...further] as const)(
     'measures the features of %s',
     async ([name, features, count]) => {
       const costs = await suites[name].measure({ scale: 0.01, features: new RegExp(features), nodes: {} });
