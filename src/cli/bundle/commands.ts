@@ -3,6 +3,7 @@ export const bundledCommands: readonly string[] = [
   'serve',
   'init',
   'client',
+  'events',
   'status',
   'dashboard',
   'member',
