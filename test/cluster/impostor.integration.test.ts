@@ -145,7 +145,9 @@ const started = async (keys: boolean): Promise<Place & { readonly store: () => P
   const options = { name: 'impostor', nodes: 3, application: 'kv', check: 'inline', durable: true, keys } as const;
   const traceDir = mkdtempSync(join(tmpdir(), 'ironkeel-impostor-'));
   folders.push(traceDir);
-  const made = await ProcessCluster.start({ system: 'ironrsm', ...options, traceDir });
+  // A slow machine must not end a view, so that only the impostor could.
+  const parameters = { viewTimeoutMs: 600_000, viewTimeoutMsMax: 600_000 };
+  const made = await ProcessCluster.start({ system: 'ironrsm', ...options, traceDir, parameters });
   cluster = made;
   const store = async (): Promise<KvClient> => {
     const client = await RsmClient.open({ cluster: made.name, replicas: made.replicas, keys: made.keys });
