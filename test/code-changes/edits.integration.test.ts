@@ -112,7 +112,7 @@ const ordersOn = async (form: string, size: number) => {
     await node.printed('"event":"ready"');
     return node;
   };
-  return { config, serve, active: `"event":"versionActive","version":${form === 'raft(api)' ? 6 : 10}` };
+  return { config, serve };
 };
 
 const forms = ['ironrsm', 'raft', 'raft(api)'];

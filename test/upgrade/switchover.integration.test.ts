@@ -159,7 +159,7 @@ describe('a rolling upgrade to a version with new semantics', () => {
     await clusterOf(2);
     const journal = join(bench.folder, 'journal');
     const both = [start('v2', 'a', '--journal', journal), start('v2', 'b', '--journal', journal)];
-    await Promise.all(both.map((node) => node.printed('"event":"versionActive"')));
+    await Promise.all(both.map(ready));
     expect(await add()).toBe(10);
     await Promise.all(both.map((node) => end(node, 'SIGTERM')));
     const audit = (build: Build) =>
@@ -246,7 +246,7 @@ describe('a node that was killed under version 1', () => {
     expect((await restore('v1', 'v2Eager')).stderr).toContain('was written under version 2 of the tally protocol');
     expect(await restore('v2Eager', 'v1')).toMatchObject({ code: 0 });
     const flags = ['--config', config('v2Eager', 'new'), '--node', 'a', '--data-dir', dataDir('a')];
-    await bench.start('serve', ...flags).printed('"event":"versionActive"');
+    await ready(bench.start('serve', ...flags));
     expect(await add('new')).toBe(12);
   });
 });

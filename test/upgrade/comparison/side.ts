@@ -17,7 +17,7 @@ const peakMebibytesOf = ({ pid }: NodeProcess): number => {
   return Math.round(Number((existsSync(file) && /VmHWM:\s*(\d+)/.exec(readFileSync(file, 'utf8'))?.[1]) || 0) / 1024);
 };
 
-/** A new cluster starts at protocol version 1, and replies differently until it has switched. */
+/** Up to release 0.9.0, a new cluster is ready at protocol version 1, and replies differently until it switches. */
 const switched = (node: NodeProcess): Promise<void> =>
   vi.waitFor(
     () => {
@@ -59,7 +59,7 @@ export class Side<Request> {
       ...this.#subject.options(bin === undefined ? packageRoot : dirname(dirname(bin))),
       ...this.#build,
     });
-    await switched(this.#node);
+    if (bin !== undefined) await switched(this.#node);
     this.#session = await this.#subject.open(this.#cluster);
   }
 
