@@ -55,6 +55,12 @@ const unit: ProjectConfig = {
   exclude: ['test/**/*.{source,smoke,system,integration,package,campaign}.test.ts'],
 };
 
+/** Simulations make much short-lived garbage, and spend a tenth less CPU time with fewer collections on one thread. */
+const simulating = (name: string): ProjectConfig => ({
+  ...optionsOf(name, 300_000, 'none'),
+  execArgv: ['--min-semi-space-size=128', '--max-semi-space-size=128', '--single-threaded-gc'],
+});
+
 const onBuild = (options: ProjectConfig): TestProjectInlineConfiguration => ({
   plugins: [builtPackage],
   test: { ...options, globalSetup: ['test/setup/fresh-build.ts', 'test/setup/shared-directory.ts'] },
@@ -70,8 +76,8 @@ export default defineConfig(({ mode }) => {
     onBuild(unit),
     // These unit tests replace a module's exports, which needs vitest's transform of the source.
     { test: optionsOf('source', 120_000, 'none') },
-    onBuild(optionsOf('smoke', 300_000, 'none')),
-    onBuild(optionsOf('system', 300_000, 'none')),
+    onBuild(simulating('smoke')),
+    onBuild(simulating('system')),
     onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
     onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),
     onBuild(optionsOf('campaign', 1_800_000, 'sockets and processes')),

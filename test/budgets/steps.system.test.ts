@@ -1,4 +1,5 @@
 /** A batch, a step of a host, and a step of the understudy each do a bounded amount of work. */
+
 import { describe, expect, it } from 'vitest';
 import { costlyCommands } from '../../src/checks/key-value/costly.js';
 import { systemNamed } from '../../src/cluster/registry/systems.js';
@@ -8,6 +9,7 @@ import { type KvOperation, operationCodec, operationReplyCodec } from '../../src
 import { joined } from '../../src/replication/shared/messages.js';
 import { natMax } from '../../src/spec/nat.js';
 import { versionSource } from '../../src/spec/version-source.js';
+import { campaignOnly } from '../campaign-size.js';
 import { client, judgedCluster, judgedNodes } from '../replication/judged-cluster.js';
 
 const mebibyte = 2 ** 20;
@@ -30,7 +32,7 @@ const sessionOn = async (engine: string) => {
   return { ...cluster, send, replies };
 };
 
-describe.each(['ironrsm', 'raft', 'wormpaxos'])('%s', (engine) => {
+describe.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])('%s', (engine) => {
   it('drops the costly requests after the first of a batch, executes the cheap ones, and takes a retry', async () => {
     const { send, run, replies } = await sessionOn(engine);
     send(1, costly);
@@ -100,10 +102,7 @@ it('the judge keeps the states before only 4 MiB of work for its trace', async (
   }
 });
 
-describe.each([
-  ['ironkv', undefined],
-  ['ironkv-replicated', 'g'],
-])('%s', (name, group) => {
+describe.each([['ironkv', undefined], ...campaignOnly(['ironkv-replicated', 'g'])])('%s', (name, group) => {
   it.each(['host', 'understudy'])('copies at most 4 MiB and one more value in a step of the %s', async (actor) => {
     const definition = await (await systemNamed(name))?.definition();
     const { nodes, toAll, run, sent } = judgedNodes(definition, {}, { group });

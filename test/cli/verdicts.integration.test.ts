@@ -171,13 +171,13 @@ describe('a bounded model', () => {
 describe('a system with "eventually"', () => {
   const greeter = (liveUnder: string, wrapper = ''): string =>
     bench.file(
-      'greeter.mjs',
+      `greeter-${wrapper}-${liveUnder.length}.mjs`,
       `import { seqNum } from '${distFile('src/define/transformers/index.js')}';
        import { greeter } from '${pathToFileURL(join(packageRoot, 'test/checks/episodes/timed-systems.ts'))}';
        export default ${wrapper}(greeter(100, { liveUnder: ${liveUnder} }));`,
     );
   const simulate = (path: string, ...flags: string[]): Promise<Ended> =>
-    bench.start('simulate', path, '--seed=2', '--runs=1', '--steps=100', '--tier=light', '--jobs=1', ...flags).ended;
+    bench.run('simulate', path, '--seed=2', '--runs=1', '--steps=100', '--tier=light', '--jobs=1', ...flags);
 
   it('does not pass a simulation with an empty liveUnder', async () => {
     expect(verdictOf(await simulate(greeter('[]')))).toEqual(inconclusive('acquainted.*liveUnder'));
@@ -203,7 +203,8 @@ it('a system whose monitor no node runs does not pass', async () => {
     );
   const idle = system('idle.mjs', '{ ...election.parts.monitor, protocol: {} }');
   expect(verdictOf(await bench.start('check', idle, '--seconds=1').ended)).toEqual(inconclusive('no node runs it'));
-  const simulated = (path: string): Promise<Ended> => bench.start('simulate', path, '--seed=1', '--runs=1').ended;
+  const simulated = (path: string): Promise<Ended> =>
+    bench.run('simulate', path, '--seed=1', '--runs=1', '--steps=100', '--tier=light', '--jobs=1');
   expect(verdictOf(await simulated(idle))).toEqual(inconclusive('no node runs it'));
   expect((await simulated(system('plain.mjs', 'undefined'))).code).toBe(0);
 });

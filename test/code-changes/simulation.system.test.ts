@@ -32,9 +32,10 @@ describe.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])('on %s', (engin
   it('deployments migrate, change builds and roll back', { timeout: 1_800_000 }, async () => {
     const system = await simulated(engine, 'stock');
     const options = { ...light, systemOptions: { builds: true } };
-    expect(await goodRuns(system, sized(2, 100), faultNames, options)).toHaveProperty(['new build takes over']);
-    await firstReaching(system, 'switch to version 2 of the service', [], options);
-    await firstReaching(system, 'earlier build takes over', [], options);
+    const reached = await goodRuns(system, sized(2, 100), faultNames, options);
+    expect(reached).toHaveProperty(['new build takes over']);
+    for (const goal of ['switch to version 2 of the service', 'earlier build takes over'])
+      if (!reached[goal]) await firstReaching(system, goal, [], options);
   });
 
   it.each([

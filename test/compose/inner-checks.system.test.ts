@@ -20,7 +20,7 @@ it.runIf(isCampaign)('seqNum keeps the reply and TTL checks of IronKV', async ()
   expect(reached['TTL compared with real time']).toBeGreaterThan(0);
 });
 
-it('the clients of replicated IronKV use key versions', async () => {
+it.runIf(isCampaign)('the clients of replicated IronKV use key versions', async () => {
   const reached = await goodRuns(await ironkvReplicated.simulated(), 2, [], { nodes: 2, steps: 800 });
   expect(reached['key version issued']).toBeGreaterThan(0);
   expect(reached[compared]).toBeGreaterThan(0);

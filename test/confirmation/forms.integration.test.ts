@@ -73,7 +73,7 @@ it.each([
   expect(await nodes[odd].ended).toMatchObject({ code, stderr: expect.stringContaining('STATE_DIFFERS') });
 });
 
-it.each(['primaryBackup(api)', 'reliable(primaryBackup(api))', ...campaignOnly('seqNum(primaryBackup(api))')])(
+it.each(['primaryBackup(api)', ...campaignOnly('reliable(primaryBackup(api))', 'seqNum(primaryBackup(api))')])(
   'under %s, a request with two results fails and changes nothing',
   async (form) => {
     const { nodes, serve, kill, ask } = await tills(form);

@@ -6,7 +6,7 @@ import { primaryBackup, reliable, seqNum } from '../../src/define/transformers/i
 import { S, service } from '../../src/index.js';
 import { HeldResults } from '../../src/node/confirmation/held-results.js';
 import { raft } from '../../systems/raft/transformer.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { goodRuns } from '../transformers/runs.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -19,7 +19,7 @@ const api = service({
 
 it.each([
   ['seqNum(raft(api))', () => seqNum(raft(api))],
-  ['reliable(raft(api))', () => reliable(raft(api))],
+  ...campaignOnly(['reliable(raft(api))', () => reliable(raft(api))]),
   ['seqNum(reliable(primaryBackup(api)))', () => seqNum(reliable(primaryBackup(api)))],
 ])('%s keeps its spec across the switch', { timeout: 600_000 }, async (name, make) => {
   const marked = vi.spyOn(HeldResults.prototype, 'mark');

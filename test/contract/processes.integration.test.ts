@@ -73,7 +73,7 @@ const options: Readonly<Record<string, ContractOptions>> = {
 const withoutSpecSteps = /^(wormspace|wormlog|lockserv)/;
 
 /** Variants of a system that CI tests here, and systems that other tests run on real processes. */
-const leftToCampaigns = /^(lock.*|primary-backup|raft|ironkv-replicated|vard|worm.*|dqueue|pbkvs|raftkvs)$/;
+const leftToCampaigns = /^(lock.*|primary-backup|raft|ironkv.*|vard|worm.*|dqueue|pbkvs|raftkvs)$/;
 
 const examples = ['locksvc', 'dqueue', 'pbkvs', 'raftkvs'];
 

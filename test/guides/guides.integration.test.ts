@@ -70,6 +70,7 @@ const leftToCampaigns: Readonly<Record<string, string>> = {
   'running IronKV': 'test/cli/kv',
   'proving a protocol': 'test/proofs and test/guides/register',
   'giving a protocol a monitor': 'test/proofs/skeleton',
+  'securing a cluster': 'test/cli/config-new',
   'changing credentials': 'test/cli/credential',
   'using host names': 'test/cluster/host-names',
   'changing members': 'test/cluster/member',

@@ -4,7 +4,7 @@ import type { RunResult } from '../../src/checks/simulator/run-result.js';
 import { simulationNamed } from '../../src/cluster/registry/systems.js';
 import { snapshotGoals } from '../../systems/ironkv/checks/simulation/key-snapshots.js';
 import { KeySpace } from '../../systems/ironkv/client/key-space.js';
-import { isCampaign, sized } from '../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -31,7 +31,7 @@ const redisSeeds = [61, 7] as const;
 
 test.each([
   ['ironkv', snapshotGoals.filter((goal) => isCampaign || goal !== 'delete executed in a drain')],
-  ['ironkv-replicated', sized(['write refused by a pause', 'page of a changed table compared'], snapshotGoals)],
+  ...campaignOnly(['ironkv-replicated', snapshotGoals]),
 ])('%s keeps every check while a client takes and abandons snapshots', async (system, goals) => {
   let unreached: readonly string[] = goals;
   const found = await firstViolation(system, snapshotSeeds, ({ reached }, runs) => {

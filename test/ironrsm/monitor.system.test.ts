@@ -31,7 +31,7 @@ const simulateWith = (afterStep: Tidy, run: Partial<RunOptions> & { readonly see
   return simulate({ ...ironrsmSimulation, definition }, options);
 };
 
-it.each(Array.from({ length: sized(3, 200) }, (_, i) => i + 1))('may adopt any state of seed %i', async (seed) => {
+it.each(Array.from({ length: sized(2, 200) }, (_, i) => i + 1))('may adopt any state of seed %i', async (seed) => {
   let steps = 0;
   const adopt: Tidy = ({ host, after }, linked) => {
     if (++steps % 5 > 0) return;

@@ -1,5 +1,5 @@
 /** Programs of others on the packed package: in plain JavaScript, in TypeScript, and an application for IronRSM. */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { packageRoot } from '../../src/platform/package-root.js';
@@ -9,7 +9,7 @@ import { Bench } from '../cli/command-line.js';
 import { command, RawClient } from '../redis/raw-client.js';
 import { addressOf, chromiumPath, Pages } from '../web/browser.js';
 import { Outside } from './outside.js';
-import { unpackInto } from './packed.js';
+import { linkPackages } from './packed.js';
 import { blocksIn } from './read-document.js';
 
 let outside: Outside;
@@ -28,21 +28,12 @@ const onOurPorts = (text: string): string => text.replace(/700([123])/g, (_, i: 
 const serving = (config: string): readonly string[] =>
   ['a', 'b', 'c'].map((node) => `npx ironkeel serve --config ${config} --node ${node} --in-memory`);
 
-/** In CI, the tests of the tutorial, of `new` and of the Dockerfile install the package with npm. */
-const linkPackages = async (project: string): Promise<void> => {
-  const home = await unpackInto(project);
-  const modules = join(project, 'node_modules');
-  mkdirSync(join(modules, '.bin'));
-  symlinkSync(join(home, 'bin/ironkeel.js'), join(modules, '.bin/ironkeel'));
-  for (const name of ['@types', 'vitest', '.bin/vitest'])
-    symlinkSync(join(packageRoot, 'node_modules', name), join(modules, name));
-};
-
 beforeAll(async () => {
   outside = await Outside.make();
   mkdirSync(join(outside.folder, 'mine'));
   ports = await freePorts(3);
   file('package.json', '{ "name": "mine", "type": "module" }');
+  // In CI, the tests of `new` and of the Dockerfile install the package with npm.
   if (isCampaign)
     expect(await outside.run('npm install ironkeel typescript @types/node vitest', 'mine')).toMatchObject({ code: 0 });
   else await linkPackages(join(outside.folder, 'mine'));

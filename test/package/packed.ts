@@ -46,3 +46,14 @@ export const unpackInto = async (project: string): Promise<string> => {
   symlinkSync(join(root, 'node_modules'), join(home, 'node_modules'));
   return home;
 };
+
+/** Stands for `npm install` of the package, TypeScript, Node's types and vitest. */
+export const linkPackages = async (project: string): Promise<void> => {
+  const home = await unpackInto(project);
+  const modules = join(project, 'node_modules');
+  mkdirSync(join(modules, '.bin'));
+  symlinkSync(join(home, 'bin/ironkeel.js'), join(modules, '.bin/ironkeel'));
+  symlinkSync(join(root, 'node_modules/typescript-7/bin/tsc'), join(modules, '.bin/tsc'));
+  for (const name of ['@types', 'vitest', '.bin/vitest'])
+    symlinkSync(join(root, 'node_modules', name), join(modules, name));
+};

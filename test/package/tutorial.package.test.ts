@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../src/tools/processes/free-ports.js';
 import { isCampaign } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
+import { linkPackages } from './packed.js';
 import { applyDiff } from './read-document.js';
 import { fileOf, tutorial } from './tutorial.js';
 
@@ -46,7 +47,10 @@ const fine = { code: 0 };
 const passed = { code: 0, said: expect.stringMatching(/^PASSED/) };
 
 it('leads from an empty directory to a replicated service', async () => {
-  for (const ended of await follow('Tutorial: write a system')) expect(ended).toMatchObject(fine);
+  // In CI, new.package.test.ts installs the same packages with npm.
+  const lines = write('Tutorial: write a system').filter((line) => isCampaign || !line.startsWith('npm install'));
+  for (const ended of await outside.follow(lines, 'tickets')) expect(ended).toMatchObject(fine);
+  if (!isCampaign) await linkPackages(folder());
   expect(await follow('Declare the service')).toEqual([]);
   expect(await follow('Replicate it')).toMatchObject([{ said: '2\n' }, fine, { code: 0, said: '5\n' }]);
 });

@@ -19,7 +19,9 @@ const stranger = endPoint('10.9.9.9:9');
 const sending = (tag: string) => (taken) => taken.sends.some(({ message }) => message.tag === tag);
 const seeds = Array.from({ length: sized(1, 60) }, (_, i) => i + 1);
 
-describe.each([ironkv, raftSystem, vard, ironkvReplicated, seqNum(lock), reliable(lock)])('$name', (system) => {
+const systems = [ironkv, raftSystem, seqNum(lock), ...sized([], [vard, ironkvReplicated, reliable(lock)])];
+
+describe.each(systems)('$name', (system) => {
   it.each(seeds)('may adopt any state of seed %i', async (seed) => {
     let steps = 0;
     const mistakes = new Set<string>();

@@ -7,7 +7,7 @@ import { ironrsmInvariants } from '../../systems/ironrsm/refinement/invariants/i
 import { campaignOnly } from '../campaign-size.js';
 
 describe.each([
-  ['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', ...campaignOnly('R21', 'R22', 'M2')]],
+  ...campaignOnly(['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', 'R21', 'R22', 'M2']]),
   ['ironrsm', 'Execution', ironrsmInvariants, ['R51']],
 ])('the link from %s to %s', (system, module, invariants, ids) => {
   it.each(ids)('refuses the plant %s', async (id) => {

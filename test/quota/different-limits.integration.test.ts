@@ -4,7 +4,7 @@ import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import type { ProcessCluster } from '../../src/tools/processes/process-cluster.js';
 import { command } from '../../src/vitest/contract/command.js';
 import { redis } from '../../src/vitest/contract/redis.js';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { expectHealthy, patiently, refuses, startStore } from './processes.js';
 import { asIn512MiB } from './resident.js';
 
@@ -28,7 +28,7 @@ it('follows the smallest replica, which replays its WAL alike under any limit', 
 
 it.each([
   { system: 'ironkv', groups: undefined, recipient: 'r2' },
-  { system: 'ironkv-replicated', groups: ['g1', 'g2'], recipient: 'g2' },
+  ...campaignOnly({ system: 'ironkv-replicated', groups: ['g1', 'g2'], recipient: 'g2' }),
 ])('$system ends a move to a full host, and keeps all keys available', async ({ recipient, ...options }) => {
   const cluster = await startStore({ ...options, nodes: 2, memoryBytesMax: 100_000 });
   const node = cluster.node('r1');

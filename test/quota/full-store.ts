@@ -1,7 +1,7 @@
 /** A full store on real nodes, whose keys are overwritten during a checkpoint, a backup and a state transfer. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { txnRequest } from '../../src/etcd/api/messages.js';
 import { versionBytes } from '../../src/etcd/store/charges.js';
 import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
@@ -108,6 +108,9 @@ export interface FullStore {
 /** Writes the keys into the checkpoints of a new cluster, which costs far less than sending them. */
 const stoppedAndFull = async (run: FullStore) => {
   const { system, application, mebibytes, memoryBytesMax } = run;
+  // The preload would otherwise turn off the bundle, from which users' nodes start.
+  vi.stubEnv('IRONKEEL_BUNDLE', 'on');
+  onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = await startStore({
     system,
     application,

@@ -31,8 +31,12 @@ it.each([
   ['raft', [140]],
   ['vard', [400, 400, 1]],
   ['vard', [1, 400, 400]],
-  ['ironkv-replicated', [170]],
-  ...campaignOnly(['vard', [600]], ['vard', [1, 300, 1, 300, 300]], ['raft', [1, 200, 200]]),
+  ...campaignOnly(
+    ['ironkv-replicated', [170]],
+    ['vard', [600]],
+    ['vard', [1, 300, 1, 300, 300]],
+    ['raft', [1, 200, 200]],
+  ),
 ])('%s makes progress with syncs of %j ms', async (name, syncMs) => {
   for (let seed = 1; seed <= sized(1, 10); seed++) expect((await run(name, syncMs, seed)).found).toBeUndefined();
 });

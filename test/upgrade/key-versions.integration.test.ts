@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { awaitKeyVersions, noticesSameValue } from '../../bench/upgrade/watch-probe.js';
 import type { NodeProcess } from '../../src/tools/processes/node-process.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/tools/processes/process-cluster.js';
-import { isCampaign } from '../campaign-size.js';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { PipelinedClient } from '../redis/pipelined-client.js';
 
 describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
@@ -17,7 +17,7 @@ describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
     return cluster;
   };
 
-  it.each([{ check: 'off' }, { check: 'inline' }] as const)(
+  it.each([{ check: 'inline' }, ...campaignOnly({ check: 'off' })] as const)(
     'has key versions from its first command on: %j',
     async (options) => {
       const [node] = (await started(options)).nodes;

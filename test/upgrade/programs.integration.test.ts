@@ -48,8 +48,8 @@ it.each(rows)('$name replies as under $release, also after another kill', async 
   unpack(source, bench.folder);
   const commands = commandsOf(bench.folder);
   const restarts = jsonIn<readonly (readonly Reply[])[]>(join(source, repliesFile));
-  // CI repeats the kill only for the latest two releases.
-  const isRecent = Object.keys(releases).slice(-2).includes(release);
+  // CI repeats the kill only for the last release.
+  const isRecent = Object.keys(releases).at(-1) === release;
   for (const expected of restarts.slice(0, sized(isRecent ? 2 : 1, Infinity))) {
     const nodes = commands.nodes.map((args) => bench.start(...args, ...flagsOf(name)));
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));

@@ -18,7 +18,7 @@ it.each([...campaignOnly(['paxos', 'sticky']), ['chain', 'rotating']])(
   240_000,
 );
 
-it.each(['sticky', 'rotating'])(
+it.each(['sticky', ...campaignOnly('rotating')])(
   'serves its clients under all faults while it pads its segments, with %s leadership',
   async (leadership) => {
     const options = { steps: 200, nodes: 3, parameters: { segmentBytesMax: 40 }, systemOptions: { leadership } };

@@ -11,7 +11,7 @@ import { Inbox } from '../../../src/network/inbox.js';
 import { SilentMachines } from '../../../src/network/silent-machines.js';
 import { SupplyScale } from '../../../src/replication/host/supply-scale.js';
 import { E } from '../../../src/spec/prelude.js';
-import { campaignOnly } from '../../campaign-size.js';
+import { campaignOnly, isCampaign } from '../../campaign-size.js';
 import { runOnLink } from './link-runs.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -40,7 +40,7 @@ it('transfers a state in larger pieces before protocol version 5', async () => {
   expect(Math.max(...scales.mock.results.map(({ value }) => value))).toBeGreaterThan(2);
 });
 
-it('wormpaxos sends no more than the two copies of its protocol', async () => {
+it.runIf(isCampaign)('wormpaxos sends no more than the two copies of its protocol', async () => {
   const { found, linkCosts } = await runOnLink('wormpaxos', 'rtt=150', { seed: 5 });
   expect(found).toBeUndefined();
   expect(linkCosts?.wirePerByte).toBeLessThan(2);

@@ -1,4 +1,5 @@
 /** The judge of a host compares all that a protocol's state consists of: of these systems, and of no broken one. */
+
 import { describe, expect, it } from 'vitest';
 import { alterationsOf, partsOf } from '../../../src/checks/suite/parts.js';
 import type { TypesOf } from '../../../src/define/define-system.js';
@@ -8,6 +9,7 @@ import { equalValues } from '../../../src/refinement/values/index.js';
 import { lock } from '../../../systems/lock/system.js';
 import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';
+import { isCampaign } from '../../campaign-size.js';
 import { expectSeenWhole, type ShapeOf } from './state-shape.js';
 
 type StateOf<S> = TypesOf<S>['state'];
@@ -71,7 +73,7 @@ describe('the judge of a host sees every part of the state of', () => {
   it('LockServ', () =>
     expectSeenWhole(lockServ, { role } satisfies ShapeOf<Omit<StateOf<typeof lockServ>, 'place'>>, seeds));
 
-  it('LockServ with sequence numbers', async () => {
+  it.runIf(isCampaign)('LockServ with sequence numbers', async () => {
     const shape: ShapeOf<StateOf<typeof lockServSeqNum>> = {
       inner: { place: { me: true, nodes: { each: true }, parameters: { holdMs: true, restMs: true } }, role },
       next: { each: true },

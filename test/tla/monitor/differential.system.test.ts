@@ -22,7 +22,7 @@ it.each([
   ['without functions', false],
   ['with functions and enumerated constants', true],
 ])('a monitor %s takes exactly the steps that the evaluator takes, to the same states', (_, hasFunctions) => {
-  const count = sized(hasFunctions ? modulesInCi / 2 : modulesInCi, 600);
+  const count = sized(modulesInCi / 2, 600);
   const outcomes = compareAll({ ...tables, compileMonitor }, firstSeed, count, hasFunctions);
   expect(outcomes.taken).toBeGreaterThan(0.3 * count * stepsPerModule);
   expect(outcomes.disabled).toBeGreaterThan(0.2 * count * stepsPerModule);
@@ -120,7 +120,7 @@ const functionMutations: typeof mutations = [
   ['the domain has fields instead of arguments', 'prelude', '.map(argumentOf)', ''],
 ];
 
-const sample = [...mutations, ...functionMutations].filter((_, i) => sized(i % 6 === 0, true));
+const sample = [...mutations, ...functionMutations].filter((_, i) => sized(i % 12 === 0, true));
 
 it.each(sample)('the comparison fails if %s', async (what, file, find, replacement) => {
   const hasFunctions = functionMutations.some(([name]) => name === what);

@@ -62,14 +62,14 @@ const expectNoWorse = async <Request>(subject: Subject<Request>, stream: Stream<
 
 /** With `keys`, a campaign also fills the store. */
 const subjects: Record<string, { subject: Subject<unknown>; episodes: number; keys?: number }> = {
-  'kv on ironrsm': { subject: kvOn('ironrsm'), episodes: sized(8, 30), keys: 1_000_000 },
+  'kv on ironrsm': { subject: kvOn('ironrsm'), episodes: sized(4, 30), keys: 1_000_000 },
   'kv on raft': { subject: kvOn('raft'), episodes: 10 },
   'kv on wormpaxos': { subject: kvOn('wormpaxos'), episodes: 6 },
   ironkv: { subject: ironkv, episodes: sized(10, 20), keys: 300_000 },
   'a group of ironkv': { subject: ironkvGroup, episodes: 10 },
-  'etcd on raft': { subject: etcdOn('raft'), episodes: sized(3, 8), keys: 200_000 },
+  'etcd on raft': { subject: etcdOn('raft'), episodes: sized(2, 8), keys: 200_000 },
   'etcd on ironrsm': { subject: etcdOn('ironrsm'), episodes: 4 },
-  'a service on raft': { subject: serviceOn('raft'), episodes: sized(3, 8), keys: 50_000 },
+  'a service on raft': { subject: serviceOn('raft'), episodes: sized(2, 8), keys: 50_000 },
   'a service on ironrsm': { subject: serviceOn('ironrsm'), episodes: 4 },
 };
 
