@@ -121,6 +121,9 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "holds({ x: S.int(0, 1e9) }, new Function('const f = 1, keep = () => f; with (Object.create({ f: 2 })) return ({ x }) => x * 7 !== 864192 || f === 1')())",
     'a function whose name is assigned':
       '(() => { function f(n) { return n === 0 ? 0 : f(0); } const g = f; f = () => 1; return holds({}, () => g(1) === 0); })()',
+    'the name that the Function constructor does not bind': `rare(new Function("return typeof anonymous === 'function'"))`,
+    'an array from another realm':
+      "one(0, { x: S.int(0, 1e9) }, process.getBuiltinModule('node:vm').runInNewContext('(s, { x }) => (x * 7 === 864192 ? [1] : s)'), () => true)",
     'a function in a block, outside strict mode':
       "((g) => holds({}, () => g() === 0))(new Function('const f = () => 0; return [() => f, () => { { function f() { return 1; } } return f(); }]')()[1])",
     try: 'holds({}, () => { try { throw new Error(); } catch { return false; } })',
@@ -154,6 +157,10 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       'holds({ x: S.int(0, 1e9) }, ({ x }) => { if (x * 7 !== 864192) return true; const c = []; for (const v of Object.values({ a: 1, b: 2 })) c.push(() => { c.push(0); }); c[0](); return c.length === 2; })',
     'an array that is too long to exist':
       'one({ a: 0 }, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? { a: 2 ** 33 } : s), ({ a }) => { Array.from({ length: a }).toReversed().slice(0, 5); return a < 10; })',
+    "a callback's array that changes later":
+      'rare(() => { const a = [1], [b] = a.map((_, __, all) => all); a.push(2); return b.length === 1; })',
+    "a callback's array in a row that changes later":
+      'holds({ ns: S.list(n, 3) }, ({ ns }) => { if (ns[0] !== 777) return true; const a = [...ns], [b] = a.map((_, __, all) => all); a.push(2); return b.length === ns.length; })',
     'a closure in a row':
       'ofList((list) => { const fs = list.map(() => { let c = 0; return () => c++; }); return fs.length === 0 || fs[0]() === fs[0](); })',
     'an object in a slice in a row':
@@ -277,6 +284,17 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       'one({ m: empty, c: 0 }, { ns: S.list(n, 9) }, (s, { ns }) => { let { m } = s; const box = { c: 0 }; for (const n of ns) { m = m.set(n, 1); box.c = 1; } return { m, c: box.c }; }, (s) => s.c === 0)',
     'a transition':
       "request({ c: 0 }, { args: { ns: S.list(n, 9) }, apply: (s, { ns }) => [ns.reduce((next) => ({ c: next.c + 1 }), s), 'ok'] }, { transitions: { claim: (a, b) => b.c <= a.c + 1 } })",
+  },
+  // A request of an earlier version may fail, so an exception that JavaScript does not throw would hide its change.
+  'exceptions that do not occur': {
+    'for an item that a callback has removed':
+      'after(() => { const a = [1, 2]; a.map((v) => { if (v === 2) throw 0; a.pop(); }); return 1; })',
+    'for an item after a break':
+      'after(() => { const c = []; for (const v of Object.values({ b: 1, 0: 2 })) { if (v === 2) break; if (v === 1) throw 0; c.push(v); } return 1; })',
+    'for an item after a write':
+      'after(() => { let seen = false; Object.values({ b: 1, 0: 2 }).map((v) => { if (v === 2) seen = true; else if (!seen) throw 0; }); return 1; })',
+    'for an array that a loop has filled':
+      'after(() => { const c = [], same = c; for (const v of Object.values({ a: 1, b: 2 })) { if (v === 2 && same.length === 0) throw 0; c.push(v); } return 1; })',
   },
   'clocks and random values': {
     'a clock': 'one(0, {}, () => Date.now(), (s) => s === 0)',

@@ -13,6 +13,9 @@ const helpers = `
   const one = (init, args, next, claim) =>
     request(init, { args, apply: (s, a) => [next(s, a), 'ok'] }, { invariants: { claim } });
   const holds = (args, claim) => one(true, args, (_, a) => claim(a), (s) => s);
+  const rare = (claim) => holds({ x: S.int(0, 1e9) }, ({ x }) => x * 7 !== 864192 || claim());
+  const after = (next) => request(0, { apply: (s) => [s, 'ok'] }, { upgrade: {
+    from: one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? next(s) : s), (s) => s === 0) } });
   const ofList = (claim) => one([], { n }, append, claim);
   const ofMap = (claim) => one(empty, { key, n }, put, claim);
 `;

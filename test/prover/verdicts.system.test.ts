@@ -100,14 +100,16 @@ it('a proof ends at its time limit, and the next one works', async () => {
   expect(await reportFor(code)).toContain('PROVED');
 });
 
-it('a changed built-in method is refused', async () => {
-  const { includes } = Array.prototype;
-  Array.prototype.includes = function (this: unknown[], item: unknown) {
-    return includes.call(this, item);
-  };
-  onTestFinished(() => {
-    Array.prototype.includes = includes;
-  });
+it.each<readonly [string, object, PropertyKey]>([
+  ['includes', Array.prototype, 'includes'],
+  ['getTime', Date.prototype, 'getTime'],
+  ['size', Set.prototype, 'size'],
+  ['species', Array, Symbol.species],
+])('a changed built-in member is refused: %s', async (_, owner, key) => {
+  const original = Object.getOwnPropertyDescriptor(owner, key) as PropertyDescriptor;
+  const kind = original.get ? 'get' : 'value';
+  Object.defineProperty(owner, key, { [kind]: new Proxy(original[kind], {}) });
+  onTestFinished(() => void Object.defineProperty(owner, key, original));
   expect(await reportFor('holds({}, () => true)')).toMatch(/^REFUSED: a module has added or replaced a method/);
 });
 

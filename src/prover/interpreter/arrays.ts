@@ -78,17 +78,23 @@ const sealed = (result: V.Held | typeof V.dropped, since: number): V.Held | type
 /** Runs `change` on an arbitrary item of each part, to rule out its errors, and effects whose order would matter. */
 const screen = (seq: V.Seq, run: (item: V.Held, where: R.Where) => V.Held | typeof V.dropped): ReadonlySet<unknown> =>
   P.pinningReads(() => {
-    const errors = seq.parts.flatMap((part) => {
+    const screened = seq.parts.map((part) => {
       const paths = R.forAnyItem(part, (item, where) => {
         const since = P.here.clock;
         const result = run(item, where);
         if (V.isRows(part)) sealed(result, since);
       });
-      R.excludeErrors(part, paths, true);
-      return paths.map(({ stop }) => stop).filter((stop) => stop instanceof P.Thrown);
+      return { part, paths, mayRefuse: paths.some(({ stop }) => stop instanceof P.Refused) };
     });
-    return new Set(errors.map(errorKey));
+    // Refusals come first: such a path may run before an exception, and prevent it by a write or by leaving the loop.
+    for (const { part, paths } of screened.toSorted((a, b) => Number(b.mayRefuse) - Number(a.mayRefuse)))
+      R.excludeErrors(part, paths, true);
+    const stops = screened.flatMap(({ paths }) => paths.map(({ stop }) => stop));
+    return new Set(stops.filter((stop) => stop instanceof P.Thrown).map(errorKey));
   });
+
+/** Whether `transform` runs its callback once on each item, in JavaScript's order. Otherwise it refuses all writes. */
+const isDirect = (seq: V.Seq): boolean => R.hasOrder(seq) && !seq.parts.some(V.isRows);
 
 const errorKey = ({ why, place }: P.Thrown): string => `${JSON.stringify(place?.node.loc)} ${why}`;
 
@@ -96,8 +102,7 @@ const errorKey = ({ why, place }: P.Thrown): string => `${JSON.stringify(place?.
 export const transform = (seq: V.Seq, change: Change, kind: 'map' | 'filter' | 'both'): V.Seq => {
   const positionOf = R.positionsIn(seq);
   const run = (item: V.Held, where: R.Where): V.Held | typeof V.dropped => change(item, positionOf(where));
-  const isDirect = R.hasOrder(seq) && !seq.parts.some(V.isRows);
-  const excluded = isDirect ? new Set() : screen(seq, run);
+  const excluded = isDirect(seq) ? new Set() : screen(seq, run);
   const changed = (part: V.Part): readonly V.Part[] => {
     if (!V.isRows(part)) {
       const value = run(part.value, { part });
@@ -266,17 +271,16 @@ const asking = (seq: V.Seq, fn: V.Value): ((...args: V.Held[]) => V.Value) => {
   };
 };
 
-/** `transform` with a callback. It may run after the array has changed, so it gets a fixed copy. */
+/** `transform` with a callback. For rows, the array may change later, unless the callback reads it and so pins it. */
 const transformWith = (
   seq: V.Seq,
   fn: V.Value,
   kind: 'map' | 'filter' | 'both',
   use: (result: V.Value, item: V.Held) => V.Held | typeof V.dropped,
 ): V.Seq => {
-  const { parts } = seq;
-  const ask = asking(V.fixed(new V.Seq(parts, seq.isOrdered)), fn);
-  const result = transform(seq, (item, position) => use(ask(item, position), item), kind);
-  return seq.parts === parts ? result : P.refuse('an array is changed during a loop over it');
+  const checked = asking(seq, fn);
+  const ask = isDirect(seq) ? checked : (...args: V.Held[]): V.Value => V.invoke(fn, [...args, seq]);
+  return transform(seq, (item, position) => use(ask(item, position), item), kind);
 };
 
 /** The first item for which `fn` gives `wanted`. */

@@ -220,21 +220,38 @@ export const construct = (real: unknown, args: readonly V.Value[]): V.Value => {
   return real === Set ? new V.Seq(items.parts, items.isOrdered, 'set') : dictOf('Map', items);
 };
 
-const modeled: readonly object[] = [
-  ...[Array, String, Object, Map, Set, Number, Function, Iterator, MapValue, PersistentMap, OrderedMap].map(
-    ({ prototype }) => prototype,
-  ),
-  ...[[], new Map(), new Set(), PersistentMap.empty()].map((items) => Object.getPrototypeOf(items.values())),
-];
+const classes = [Array, String, Object, Map, Set, Number, Function, Iterator, Date, Uint8Array];
+const maps = [MapValue, PersistentMap, OrderedMap];
+const iterators = [[], new Map(), new Set(), PersistentMap.empty(), OrderedMap.empty()].map((items) => items.values());
 
-const membersOf = (): readonly unknown[] =>
-  modeled.flatMap((prototype) =>
-    Reflect.ownKeys(prototype).map((key) => Object.getOwnPropertyDescriptor(prototype, key)?.value),
-  );
+const chainOf = (object: object | null): readonly object[] =>
+  object === null ? [] : [object, ...chainOf(Object.getPrototypeOf(object))];
+
+/** The objects whose members the models stand for. `Array` itself holds the species of `map` and `filter`. */
+const modeled: ReadonlySet<object> = new Set(
+  [
+    ...[...classes, ...maps].map(({ prototype }) => prototype),
+    ...[...iterators, [].values().map(String)].map(Object.getPrototypeOf),
+    Array,
+    ...maps,
+  ].flatMap(chainOf),
+);
+
+/** `construct` reads the global `Map` and `Set` at each call. */
+const membersOf = (): readonly unknown[] => [
+  Map,
+  Set,
+  ...[...modeled].flatMap((object) =>
+    Reflect.ownKeys(object).map((key) => {
+      const field = Object.getOwnPropertyDescriptor(object, key);
+      return field?.get ?? field?.value;
+    }),
+  ),
+];
 
 const originalMembers = membersOf();
 
-/** Whether some code has added or replaced a method of a modeled class since this module was loaded. */
+/** Whether some code has added or replaced a member of a modeled class since this module was loaded. */
 export const areBuiltInsChanged = (): boolean => {
   const members = membersOf();
   return members.length !== originalMembers.length || members.some((member, i) => member !== originalMembers[i]);

@@ -100,21 +100,23 @@ export const fill = (
   evaluate: (bound: A.Expression) => V.Value,
 ): void => {
   const { place } = P.here;
-  const added =
-    limit === undefined
-      ? pushedItems(items, turn, false)
-      : // JavaScript stops at the limit, so it may never reach an item that would throw.
-        P.refusingThrows('in a loop that stops at a limit', () =>
-          firstItems(
-            target,
-            items,
-            turn,
-            P.pinningReads(() => evaluate(limit.bound)),
-            limit.isLast,
-          ),
-        );
+  const turns = (): V.Seq => {
+    if (limit === undefined) return pushedItems(items, turn, false);
+    // JavaScript stops at the limit, so it may never reach an item that would throw.
+    return P.refusingThrows('in a loop that stops at a limit', () => {
+      const bound = P.pinningReads(() => evaluate(limit.bound));
+      return firstItems(target, items, turn, bound, limit.isLast);
+    });
+  };
+  let added: V.Seq;
+  try {
+    added = turns();
+  } finally {
+    P.here.place = place;
+    // If a turn or the limit has read the array under another name, it is pinned, and the write is refused. That also
+    // replaces an exception, which may have come from the array's outdated contents.
+    P.write(target);
+  }
   const { parts, isOrdered } = joined([target, added]);
-  P.here.place = place;
-  // If a turn or the limit has read the array under another name, it is pinned, and this write is refused.
-  Object.assign(P.write(target), { parts, isOrdered, order: undefined });
+  Object.assign(target, { parts, isOrdered, order: undefined });
 };

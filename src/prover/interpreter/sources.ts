@@ -64,6 +64,10 @@ const withSession = <A>(work: (session: Session) => A): A => {
   }
 };
 
+/**
+ * The function without its name. The text does not show what that name is bound to, so it is looked up like any other
+ * outer name.
+ */
 const parsed = (code: string): FunctionNode | undefined => {
   // The second form is that of a method, as in `apply(state) { ... }`.
   for (const wrapped of [`(${code})`, `({${code}})`])
@@ -72,7 +76,7 @@ const parsed = (code: string): FunctionNode | undefined => {
       const outer = statement?.type === 'ExpressionStatement' ? statement.expression : undefined;
       const [property] = outer?.type === 'ObjectExpression' ? outer.properties : [];
       const node = property?.type === 'Property' ? property.value : outer;
-      if (node?.type === 'ArrowFunctionExpression' || node?.type === 'FunctionExpression') return node;
+      if (node?.type === 'ArrowFunctionExpression' || node?.type === 'FunctionExpression') return { ...node, id: null };
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
     }
@@ -81,17 +85,6 @@ const parsed = (code: string): FunctionNode | undefined => {
 
 /** A function that captures nothing. */
 export const sourceOfCode = (code: string): Source => ({ node: parsed(code) as FunctionNode, scopes: [globalThis] });
-
-/**
- * Whether `fn` mentions its own name, while an outer variable of that name holds another value. The name then means
- * that value in a declaration, and `fn` in an expression. The text does not show which of the two `fn` is.
- */
-const isNameAmbiguous = (fn: object, node: FunctionNode, scopes: readonly object[]): boolean => {
-  const { id } = node;
-  const holder = id && scopes.find((variables) => Object.hasOwn(variables, id.name));
-  if (!holder || Object.getOwnPropertyDescriptor(holder, id.name)?.value === fn) return false;
-  return nodesIn(node as AnyNode).some((one) => one !== id && one.type === 'Identifier' && one.name === id.name);
-};
 
 /** In a script, `<!--` starts a comment. `parsed` reads a module, and takes it for the operators `<`, `!` and `--`. */
 const mayHaveHtmlComment = (code: string, node: FunctionNode): boolean =>
@@ -140,7 +133,8 @@ export const sourceOf = (fn: object): Source | undefined => {
     if (listed.some(({ description }) => description.startsWith('With'))) return undefined;
     if (listed.some((scope) => namesCallerOfEval(node, scope))) return undefined;
     const scopes = listed.map(({ object }) => object);
-    if (isNameAmbiguous(fn, node, scopes)) return undefined;
+    // In another realm, even `[]` and `{}` have other prototypes, and cannot be stored.
+    if (scopes.at(-1) !== globalThis) return undefined;
     return { node, scopes, location: { scriptId: start.scriptId, line: start.lineNumber, code } };
   });
 };
@@ -172,7 +166,7 @@ const namedExpressionsIn = (text: string): readonly FunctionNode[] => {
   return [...nodes].filter((node) => node.type === 'FunctionExpression').filter(({ id }) => id);
 };
 
-/** Whether `name` may mean a function expression around `source`. The inspector omits such a name from the scopes. */
+/** Whether `name` may mean a function expression that is or encloses `source`. The inspector omits such a name. */
 export const isEnclosingName = ({ location }: Source, name: string): boolean => {
   const script = location && scriptOf(location.scriptId);
   if (location === undefined || !script?.mayHaveFunction(name)) return false;
