@@ -54,15 +54,17 @@ const stricterRules = [
   "a follower acknowledges only the entries and the round of its leader's message",
 ];
 
-it.each(
-  campaignOnly<readonly [string, string]>(
-    ...['K1', 'K2', 'K10', 'K22', 'K23', 'KV1', 'KV5', 'KV6'].map((id) => ['ironkv', id] as const),
-    ...['V1', 'V6', 'V8', 'V16'].map((id) => ['vard', id] as const),
+it.each([
+  ['ironkv', 'K2'],
+  ['vard', 'V8'],
+  ...campaignOnly<readonly [string, string]>(
+    ...['K1', 'K10', 'K22', 'K23', 'KV1', 'KV5', 'KV6'].map((id) => ['ironkv', id] as const),
+    ...['V1', 'V6', 'V16'].map((id) => ['vard', id] as const),
     ...['VE1', 'VE2', 'VE3', 'VE4', 'VE5', 'VE6', 'VE7', 'VE8', 'VE9'].map((id) => ['raft', id] as const),
     ...['EA2', 'EA5', 'EA6', 'EA7'].map((id) => ['ironrsm', id] as const),
     ['ironkv-replicated', 'G1'],
   ),
-)('the monitor of %s refuses the plant %s', async (name, id) => {
+])('the monitor of %s refuses the plant %s', async (name, id) => {
   const located = (await locatedPlants(name))?.find(({ plant }) => plant.id === id) as LocatedPlant;
   const { registry, system, patches, plant } = located;
   const hunt = { ...plant.hunt, runs: 500, monitored: true };

@@ -96,12 +96,9 @@ describe.each(theorems)('%s', async (name, system, mutations) => {
   });
 });
 
-it.runIf(isCampaign).each([['LivePaxos', 'ironrsm']])(
-  '%s passes the model checker at a small size',
-  async (name, system) => {
-    expect(await checkTla((await declared(system, name)).path)).toMatchObject({ complete: true, violations: [] });
-  },
-);
+it.each([['LivePaxos', 'ironrsm']])('%s passes the model checker at a small size', async (name, system) => {
+  expect(await checkTla((await declared(system, name)).path)).toMatchObject({ complete: true, violations: [] });
+});
 
 it("the guide's first liveness proof fails as it shows, and the second is the module's", async () => {
   const guide = readFileSync(new URL('../../docs/guides/prove-a-protocol.md', import.meta.url), 'utf8');
