@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import type { Bench, Ended } from '../cli/command-line.js';
+import type { Bench, Ended, RunOptions } from '../cli/command-line.js';
 import type { Order } from './probe/meter.js';
 import type { Figure } from './table.js';
 
@@ -14,24 +14,26 @@ export type Run = (bench: Bench, name: string) => Promise<readonly Figure[]>;
 
 type Probed = Ended & { readonly figures: readonly Figure[] };
 
+const probeFile = (name: string): URL => new URL(`probe/${name}.ts`, import.meta.url);
+
+type Program = Pick<RunOptions, 'program' | 'execArgv'>;
+
+const withPreload = (probe: 'command' | 'node'): Program => ({
+  program: `${root}bin/ironkeel.js`,
+  // V8 leaves out a function without branches if only optimized code has run it, which depends on a compiler thread.
+  execArgv: ['--no-turbofan', '--no-maglev', '--expose-gc', '--import', probeFile(probe).href],
+});
+
 const probed = async (
   bench: Bench,
-  probe: 'command' | 'node',
-  given: Pick<Order, 'name' | 'workload' | 'config'>,
+  program: Program,
+  given: Omit<Order, 'root' | 'figuresFile'>,
   words: readonly string[],
 ): Promise<Probed> => {
   const figuresFile = bench.file('figures.jsonl', '');
   const order: Order = { ...given, root, figuresFile };
   const options = {
-    program: `${root}bin/ironkeel.js`,
-    // V8 leaves out a function without branches if only optimized code has run it, which depends on a compiler thread.
-    execArgv: [
-      '--no-turbofan',
-      '--no-maglev',
-      '--expose-gc',
-      '--import',
-      new URL(`probe/${probe}.ts`, import.meta.url).href,
-    ],
+    ...program,
     env: {
       COUNTS_ORDER: JSON.stringify(order),
       IRONKEEL_CACHE_DIR: join(bench.folder, 'cache'),
@@ -49,7 +51,7 @@ const command =
   (line: string, outcome: RegExp): Run =>
   async (bench, name) => {
     const words = line.split(' ').map((word) => word.replace(/^\.\//, root));
-    const { stdout, stderr, figures } = await probed(bench, 'command', { name }, words);
+    const { stdout, stderr, figures } = await probed(bench, withPreload('command'), { name }, words);
     expect(stdout, stderr).toMatch(outcome);
     return figures;
   };
@@ -62,11 +64,27 @@ const node =
     const words = ['serve', '--config', config, '--node', 'a', ...flags.split(' ').filter(Boolean)];
     const all: Figure[] = [];
     for (const [workload, name] of Object.entries(workloads)) {
-      const { stdout, stderr, figures } = await probed(bench, 'node', { name: name || run, workload, config }, words);
+      const { stdout, stderr, figures } = await probed(
+        bench,
+        withPreload('node'),
+        { name: name || run, workload, config },
+        words,
+      );
       expect(stdout, stderr).toBe('finished\n');
       all.push(...figures);
     }
     return all;
+  };
+
+/** Runs a workload of probe/cluster.ts. */
+export const threeNodes =
+  (given: Pick<Order, 'workload' | 'sizes' | 'requestCount'>): Run =>
+  async (bench, name) => {
+    const config = await bench.cluster(3, 'system: ironrsm\napplication: ./stock.mjs\n');
+    const program = { program: fileURLToPath(probeFile('cluster')), execArgv: ['--max-old-space-size=4096'] };
+    const { stdout, stderr, figures } = await probed(bench, program, { ...given, name, config }, []);
+    expect(stdout, stderr).toBe('finished\n');
+    return figures;
   };
 
 // The default quota, and with it the size of the retained log, depends on the machine's memory.
@@ -105,7 +123,8 @@ export const runs: Readonly<Record<string, Run>> = {
   'kv on raft': node('system: raft\napplication: kv', redisPort, { requests: '' }),
   ironkv: node(ironkv, redisPort, { requests: '' }),
   etcd: node(etcd, etcdPort, { requests: '' }),
-  service: node(`system: ironrsm\napplication: ${bank}`, '', { requests: '', restart: 'service: restart' }),
+  service: node(`system: ironrsm\napplication: ${bank}`, '--http 0', { requests: '', restart: 'service: restart' }),
+  'three nodes': threeNodes({ workload: 'requests' }),
   'restart after large reads': node(ironrsm, redisPort, { 'large reads': '', restart: '' }),
   'memory of kv': node(ironrsm, redisPort, { memory: '' }),
   'large heap': node(ironrsm, redisPort, { 'large heap': '' }),

@@ -58,7 +58,7 @@ export const writeTable = (rows: readonly Recorded[]): void => {
 const shown = (count: number): string => count.toLocaleString('en');
 
 /** The parts that moved most in the direction of the whole row. */
-const movedParts = (before: Figure, now: Figure): readonly string[] => {
+export const movedParts = (before: Figure, now: Figure): readonly string[] => {
   const unrecordedMax = Math.floor(partShareMin * before.value);
   const direction = Math.sign(now.value - before.value);
   return Object.keys({ ...before.parts, ...now.parts })

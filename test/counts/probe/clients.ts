@@ -11,6 +11,7 @@ import { order } from './meter.ts';
 export interface Ports {
   readonly resp?: number;
   readonly etcd?: number;
+  readonly http?: number;
 }
 
 type Entry = readonly [key: string, value: string];
@@ -42,14 +43,17 @@ const redisClient = (port: number): Client => {
   };
 };
 
+const postJson = async (port: number, path: string, body: object): Promise<unknown> => {
+  const headers = { 'Content-Type': 'application/json' };
+  const sent = request({ host: '127.0.0.1', port, method: 'POST', path, headers }).end(JSON.stringify(body));
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  const reply = await json(response);
+  assert.equal(response.statusCode, 200, JSON.stringify(reply));
+  return reply;
+};
+
 const etcdClient = (port: number): Client => {
-  const post = async (path: string, body: object): Promise<unknown> => {
-    const sent = request({ host: '127.0.0.1', port, method: 'POST', path: `/v3/kv/${path}` }).end(JSON.stringify(body));
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    const reply = await json(response);
-    assert.equal(response.statusCode, 200, JSON.stringify(reply));
-    return reply;
-  };
+  const post = (path: string, body: object): Promise<unknown> => postJson(port, `/v3/kv/${path}`, body);
   return {
     write: async (entries) => {
       const puts = entries.map(([key, value]) => ({ key: btoa(key), value: btoa(value) }));
@@ -70,19 +74,24 @@ interface Bank {
   balance(args: { account: string }): Promise<number>;
 }
 
-/** For the service of `templates/replicated`. An entry deposits the length of its value. Client calls count too. */
-const bankClient = async (): Promise<Client> => {
-  const library = await import(pathToFileURL(`${order.root}dist/src/index.js`).href);
-  const bank = (await library.connect(order.config)) as Bank;
-  return {
-    write: async (entries) => {
-      await Promise.all(entries.map(([account, { length }]) => bank.deposit({ account, amount: length })));
-    },
-    read: async ([account, { length }]) => assert.equal(await bank.balance({ account }), length),
-  };
+/** For the service of `templates/replicated`. An entry deposits the length of its value. */
+const bankClient = (bank: Bank): Client => ({
+  write: async (entries) => {
+    await Promise.all(entries.map(([account, { length }]) => bank.deposit({ account, amount: length })));
+  },
+  read: async ([account, { length }]) => assert.equal(await bank.balance({ account }), length),
+});
+
+export const httpBankClient = (port: number): Client => {
+  const call = (name: string) => async (args: object) =>
+    ((await postJson(port, `/requests/${name}`, args)) as { result: number }).result;
+  return bankClient({ deposit: call('deposit'), balance: call('balance') });
 };
 
+/** A service gets the library's client, whose calls count too. */
 export const clientOf = async ({ resp, etcd }: Ports): Promise<Client> => {
   if (resp !== undefined) return redisClient(resp);
-  return etcd === undefined ? bankClient() : etcdClient(etcd);
+  if (etcd !== undefined) return etcdClient(etcd);
+  const library = await import(pathToFileURL(`${order.root}dist/src/index.js`).href);
+  return bankClient((await library.connect(order.config)) as Bank);
 };

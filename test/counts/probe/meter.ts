@@ -14,6 +14,9 @@ export interface Order {
   readonly figuresFile: string;
   readonly workload?: string;
   readonly config?: string;
+  /** The sizes of the state at which the workload `growth` counts, and its requests in each round. */
+  readonly sizes?: readonly number[];
+  readonly requestCount?: number;
 }
 
 export const order = JSON.parse(process.env.COUNTS_ORDER ?? '{}') as Order;
@@ -56,7 +59,17 @@ export const takeCalls = (): Record<string, number> => {
   return calls;
 };
 
-const figureOf = (row: string, unit: Figure['unit'], parts: Record<string, number>): Figure => ({
+/** Counts only during `work`, so that a large state can be built at full speed. In this mode V8 stops optimizing. */
+export const whileCounting = async (work: () => Promise<void>): Promise<void> => {
+  session.connect();
+  session.post('Profiler.enable');
+  session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false });
+  takeCalls();
+  await work();
+  session.disconnect();
+};
+
+export const figureOf = (row: string, unit: Figure['unit'], parts: Record<string, number>): Figure => ({
   row,
   unit,
   value: Object.values(parts).reduce((sum, count) => sum + count, 0),

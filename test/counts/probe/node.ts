@@ -1,8 +1,9 @@
 /** A preload for `serve`. It runs a workload against the node in virtual time, and then kills the process. */
-import { type Client, clientOf, type Ports } from './clients.ts';
+import { type Client, clientOf, httpBankClient, type Ports } from './clients.ts';
 import { heapAtNextCollection } from './large-heap.ts';
 import { keptBytes, order, report, reportCalls, reportFiles, startCounting, takeCalls } from './meter.ts';
-import { sleep, spendCpu, useVirtualTime } from './virtual-time.ts';
+import { repeat, settleMs } from './pacing.ts';
+import { sleep, useVirtualTime } from './virtual-time.ts';
 
 const entryAt = (i: number, bytes = 128): readonly [string, string] => [
   `key:${String(i).padStart(12, '0')}`,
@@ -11,26 +12,14 @@ const entryAt = (i: number, bytes = 128): readonly [string, string] => [
 
 const entries = (from: number, count: number) => Array.from({ length: count }, (_, i) => entryAt(from + i));
 
-/** Each request finds the node at rest, so that no race decides what shares a batch or a sync. */
-const repeat = async (count: number, send: (i: number) => Promise<void>, cpuMsEach = 1): Promise<void> => {
-  for (let i = 0; i < count; i++) {
-    await sleep(1);
-    spendCpu(cpuMsEach);
-    await send(i);
-  }
-  await sleep(1);
-};
-
-/** The protocol version rises, and results are confirmed, some time after a new cluster is ready. */
-const settleMs = 3_000;
-
 const requestCount = 200;
+const httpCount = 50;
 const batchSize = 100;
 const largeEntry = entryAt(0, 100_000);
 const largeReadCpuMs = 10;
 
-const workloads: Readonly<Record<string, (client: Client) => Promise<void>>> = {
-  requests: async (client) => {
+const workloads: Readonly<Record<string, (client: Client, ports: Ports) => Promise<void>>> = {
+  requests: async (client, { http }) => {
     await sleep(settleMs);
     await client.write([entryAt(-1)]);
     await repeat(1, () => client.read(entryAt(-1)));
@@ -41,6 +30,14 @@ const workloads: Readonly<Record<string, (client: Client) => Promise<void>>> = {
     reportCalls(`${order.name}: ${requestCount} reads`);
     await repeat(10, (i) => client.write(entries(requestCount + i * batchSize, batchSize)));
     reportCalls(`${order.name}: 10 batches of ${batchSize} writes`);
+    if (http === undefined) return;
+    const web = httpBankClient(http);
+    await repeat(1, () => web.read(entryAt(0)));
+    takeCalls();
+    await repeat(httpCount, (i) => web.write([entryAt(-2 - i)]));
+    reportCalls(`${order.name}: ${httpCount} HTTP writes`);
+    await repeat(httpCount, (i) => web.read(entryAt(i)));
+    reportCalls(`${order.name}: ${httpCount} HTTP reads`);
   },
   memory: async (client) => {
     const keptAfter = async (from: number, count: number): Promise<number> => {
@@ -78,7 +75,7 @@ const workloads: Readonly<Record<string, (client: Client) => Promise<void>>> = {
 const run = async (ports: Ports): Promise<void> => {
   await sleep(1);
   if (order.workload === 'requests') reportFiles(`${order.name}: files that serve loads`, takeCalls());
-  await workloads[order.workload ?? '']?.(await clientOf(ports));
+  await workloads[order.workload ?? '']?.(await clientOf(ports), ports);
   process.stdout.write('finished\n', () => process.kill(process.pid, 'SIGKILL'));
 };
 
