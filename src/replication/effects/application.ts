@@ -8,7 +8,7 @@ import { asReloaded } from '../../protocol/purity/reloaded.js';
 import type { NodeBuild, ServicePorts, StartedService } from '../../refinement/service-control.js';
 import type { AnyService } from '../../services/api.js';
 import { type Definition, definitionOf } from '../../services/definition.js';
-import { requestLayout } from '../../services/layout.js';
+import { type Layout, requestLayout } from '../../services/layout.js';
 import type { ActiveService } from '../../services/link.js';
 import { requestNameIn } from '../../services/logged-request.js';
 import { textOf } from '../../services/machine.js';
@@ -99,6 +99,9 @@ const activeServiceIn = (latest: Definition, store: Store): ActiveService => {
 /** The host, the judge and the evaluator of a process have an application each, but load the service only once. */
 const sharedByService = new WeakMap<Definition, SharedContents>();
 
+/** Every client asks for the layout several times a second. */
+const layouts = new WeakMap<Definition, Layout>();
+
 /** The code that `ironkeel dev` has put in the place of the configured one. */
 const replacements = new WeakMap<Definition, ServiceRunner>();
 
@@ -177,7 +180,7 @@ export const serviceApplication = (api: AnyService, configured?: ConfiguredBuild
     loggedCodeIn: (app) => {
       const { sinceMs = 0, layout = {} } = (isStore(app) && app.code) || {};
       // The logged positions come last, because this node's code may turn out to read them differently.
-      const own = requestLayout(current(), undefined);
+      const own = layouts.getOrInsertComputed(current(), (service) => requestLayout(service, undefined));
       return isStore(app) && app.code === null ? undefined : { sinceMs, layout: { ...own, ...layout } };
     },
     activeService: (app) =>
