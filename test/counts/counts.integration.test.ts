@@ -28,7 +28,7 @@ it.skipIf(isRecording)('the table has every run for the version of Node that the
 
 /** CI counts one run for each kind of work. */
 const further =
-  /^(explore handlers|explore a PlusCal|prove|simulate (raft|wormpaxos|ironkv)|kv on raft|memory of (ironkv|etcd))/;
+  /^(explore handlers|explore a PlusCal|prove|simulate (raft|wormpaxos|ironkv)|kv on raft|three nodes|memory of (ironkv|etcd))/;
 const counted = Object.keys(runs).flatMap((run) => (isRecording || !further.test(run) ? [run] : campaignOnly(run)));
 
 it.skipIf(!hasFigures && !isRecording).each(counted)('the cost of %s is as recorded', async (run) => {

@@ -36,7 +36,7 @@ export const requestTimeoutMsDefault = 5000;
 export type RsmClientOptions = ClientOptions;
 
 /** The public part of a `ClientPort`, so that an engine's own subclass fits too. */
-interface Port extends Omit<ClientPort, 'another'> {
+interface Port extends Omit<ClientPort, 'another' | 'leader'>, Partial<Pick<ClientPort, 'leader'>> {
   another(choices?: SessionChoices): Port;
 }
 
