@@ -166,7 +166,8 @@ it('through a leader kill, fifty scripted updates of one key execute once, and p
         if (wasKilled) afterKill++;
         continue;
       }
-      // On a slow machine, a gateway can lose conflicts for longer than a script may wait. The list must lack the entry.
+      // On a slow machine, a gateway can lose conflicts for longer than a script may wait. The list must lack the
+      // entry.
       if (/could not commit within .* nothing was written$/.test(reply)) continue;
       // Only the killed node's clients may be left in doubt. The other gateways resend their commits.
       expect({ node, reply }).toEqual({ node: leader, reply: '' });

@@ -97,7 +97,8 @@ export const valueAt = <K extends MapKey, V>(node: Node<K, V>, at: number): V =>
 export const childAt = <K extends MapKey, V>(node: Node<K, V>, at: number): Node<K, V> => node[at] as Node<K, V>;
 
 /**
- * Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. Like the other hot loops,
+ * Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. Like the other hot
+ * loops,
  * it indexes nodes directly: until V8 has optimized it, a call for each field would be most of its cost.
  */
 export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, hash: number, key: K): V | undefined => {
