@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Random } from '../platform/random.js';
 import { endsWithin } from '../refinement/ends-within.js';
 import type { AnyService } from '../services/api.js';
-import { type Definition, definitionOf, isTimed } from '../services/definition.js';
+import { type Definition, definitionOf, isTimed, versionsOf } from '../services/definition.js';
 import { errorLengthMax, resultBytesMax } from '../services/language.js';
 import type { FieldType } from '../services/shape.js';
 import { stepClaimsOf } from '../services/step-claims.js';
@@ -94,6 +94,7 @@ const assumptionsOf = (attempts: readonly Attempt[]): readonly string[] => {
     stepsMax < Infinity &&
       `At most 10^${Math.log10(stepsMax).toFixed()} ${counted} change the state. After that, a number may exceed 2^53.`,
     hasClock && 'Every clock stays between 0 and 10^13 ms, which is about 300 years.',
+    here.usesLocale && `On every node, localeCompare uses the locale ${new Intl.Collator().resolvedOptions().locale}.`,
     large.length > 0 && `No result of ${large.join(', ')} is larger than ${resultBytesMax} bytes.`,
     largeEvents.length > 0 && `No event ${largeEvents.join(', ')} is larger than ${resultBytesMax} bytes.`,
     stranded.length > 0 &&
@@ -110,13 +111,27 @@ const goalsOf = ({ subject, lost, open }: Attempt): Goals => {
   };
 };
 
+const typesOf = ({ requests, events }: Definition): readonly FieldType[] => [
+  ...requests.values().flatMap(({ args, returns, errors }) => [...args.values(), returns, ...(errors?.values() ?? [])]),
+  ...(events?.values() ?? []),
+];
+
+/** Why the encoding cannot stand for the service, whatever its code does. */
+const obstacleTo = (service: Definition): string | undefined => {
+  if (areBuiltInsChanged()) return 'a module has added or replaced a method of a built-in class';
+  const types = versionsOf(service).flatMap(typesOf);
+  return types.some(({ hasForeignTag }) => hasForeignTag)
+    ? "a member of a sum allows a tag other than the member's name: use S.union"
+    : undefined;
+};
+
 const verdictOf = (
   service: Definition,
   solver: Solver,
   { effort = 1, seed = 1, isInductionOnly = false }: ProofOptions,
 ): Verdict => {
-  if (areBuiltInsChanged())
-    return { result: 'refused', reason: 'a module has added or replaced a method of a built-in class', gaps: [] };
+  const reason = obstacleTo(service);
+  if (reason !== undefined) return { result: 'refused', reason, gaps: [] };
   const random = new Random(seed);
   const refuted = (found: Counterexample): Verdict => {
     const { violation, lines } = shortened(service, found);

@@ -20,7 +20,7 @@ import { freeze, mayHoldBytes } from '../protocol/purity/storable.js';
 import { Views } from '../protocol/purity/views.js';
 import type { AbortCause } from '../refinement/call-limiter.js';
 import { E } from '../spec/prelude.js';
-import { isRefusal, type Request } from './api.js';
+import { isRefusal, type Refusal, type Request } from './api.js';
 import { type Recorded, recordingContext, requestContext, type TimerChange } from './context.js';
 import {
   type Circumstances,
@@ -33,7 +33,7 @@ import {
   thrownText,
 } from './definition.js';
 import { brokenEnsures } from './ensures.js';
-import { failure } from './language.js';
+import { failure, isFailure, refusal } from './language.js';
 import { executeMigration } from './migration.js';
 
 /**
@@ -155,6 +155,12 @@ const evaluated = <A>(
   return isLost.right ? E.right({ state, reply: ignoredWriteFailure(call.name) }) : executed;
 };
 
+/** The claims see a refusal without its mark, as in the checkers and in a proof. Otherwise a caller could break one. */
+const withOwnText = (executed: Executed, text: string | undefined): Executed =>
+  text === undefined || isFailure(executed.reply)
+    ? executed
+    : { ...executed, reply: { ...(executed.reply as Refusal), ...refusal(text) } };
+
 export interface Evaluation extends Pick<Circumstances, 'markRefusal'> {
   readonly nowMs: number;
   /** The name of the client's credential. By default `null`, as it must be for a timer. */
@@ -180,8 +186,19 @@ export const evaluate = <A>(
   freeze(args);
   const checked = (): Executed => {
     const unchecked = { writeRule: 'none', checksBytes: false, reloads: true, isPart: true } as const;
-    const executed = execute(service, state, request, { nowMs, caller, checksNumbers, markRefusal, ...unchecked });
-    const broken = brokenEnsures(service, state, request, executed);
+    let ownText: string | undefined;
+    const mark = (given: Refusal): Refusal => {
+      ownText = given.error;
+      return markRefusal?.(given) ?? given;
+    };
+    const executed = execute(service, state, request, {
+      nowMs,
+      caller,
+      checksNumbers,
+      markRefusal: mark,
+      ...unchecked,
+    });
+    const broken = brokenEnsures(service, state, request, withOwnText(executed, ownText));
     if (broken === undefined) return executed;
     return { state, reply: failure(`${tag} would break its claim ${JSON.stringify(broken)}, so nothing was changed`) };
   };

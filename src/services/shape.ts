@@ -26,9 +26,6 @@ const words = {
   defaulted: (present: Shape, fallback: unknown): Shape => ({ kind: 'optional', present, fallback: toPlain(fallback) }),
   extended: (base: Shape, longer: Shape): Shape => ({ kind: 'union', members: [base, longer] }),
   firstOf: (members: readonly Shape[]): Shape => ({ kind: 'union', members }),
-  sum:
-    () =>
-    (members: Record<string, Shape>): Shape => ({ kind: 'union', members: Object.values(members) }),
 };
 
 /** The type of an argument or a result. */
@@ -39,6 +36,8 @@ export interface FieldType {
   readonly normalize: (value: unknown) => unknown;
   /** Turns decimal strings into bigints where the type has those. Absent if it has none. */
   readonly parseBigints?: (value: unknown) => unknown;
+  /** Set if a member of a sum allows a tag other than its name. `fits` rejects such a tag, although `shape` has it. */
+  readonly hasForeignTag?: boolean;
 }
 
 const hasBigint = (shape: Shape): boolean => {
@@ -48,13 +47,27 @@ const hasBigint = (shape: Shape): boolean => {
   return shape.kind === 'struct' ? Object.values(shape.fields).some(hasBigint) : shape.kind === 'bigint';
 };
 
+const isTaggedAs = (member: Shape, tag: string, name: string): boolean =>
+  alternativesOf(member).every((one) => {
+    const field = one.kind === 'struct' ? one.fields[tag] : undefined;
+    return field?.kind === 'literal' && field.values.every((value) => value === name);
+  });
+
 export const typeOf = (schema: Schema<unknown>): FieldType => {
-  const shape = (schema as unknown as (given: typeof words) => Shape)(words);
+  let hasForeignTag = false;
+  const sum =
+    (tag: string) =>
+    (members: Record<string, Shape>): Shape => {
+      hasForeignTag ||= Object.entries(members).some(([name, member]) => !isTaggedAs(member, tag, name));
+      return { kind: 'union', members: Object.values(members) };
+    };
+  const shape = (schema as unknown as (given: object) => Shape)({ ...words, sum });
   return {
     shape,
     fits: guardOf(schema).is,
     normalize: normalizerOf(schema),
     ...(hasBigint(shape) && { parseBigints: bigintParserOf(schema) }),
+    ...(hasForeignTag ? { hasForeignTag } : {}),
   };
 };
 

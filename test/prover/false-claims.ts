@@ -315,6 +315,10 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "request(0, { args: { b: S.struct({ n }) }, timed: true, apply: (s, a, { schedule }) => { const b = { n: 1 }; schedule('k', 1, { tag: 'go', b }); if (a.b.n * 7 === 5439) b.n = () => 1; return [s, 'ok']; } })",
     'a timer that resembles the inside of a map':
       "request(0, { args: { n, b: S.optional(S.struct({ tree: S.struct({ owner: key, digits: n }) })) }, timed: true, apply: (s, { n }, { schedule }) => { if (n * 7 === 5439) schedule('k', 1, { tag: 'go', n, b: { tree: { owner: 'a', digits: 1 } } }); return [s, 'ok']; } })",
+    "an earlier version's timer whose tag comes from data":
+      "service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { args: { key }, timed: true, apply: (s, { key }, { schedule }) => (schedule('k', 9, { tag: key, key }), [s, 'ok']) }) } })",
+    "an earlier version's timer without a prototype":
+      "((timer) => service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { timed: true, apply: (s, _, { schedule }) => (schedule('k', 9, timer), [s, 'ok']) }) } }))(Object.assign(Object.create(null), { tag: 'go' }))",
     'a struct with a longer form':
       "holds({ x: S.int(0, 1e9), b: (w) => w.extended?.(w.struct({ a: w.nat }), w.struct({ a: w.nat, more: w.nat }), 'more') ?? w.struct({ a: w.nat }) }, ({ b }) => b.more === undefined)",
     "an undefined field that a kept request's union loses":

@@ -1,4 +1,6 @@
 /** What an author learns from each verdict. */
+import nodeCrypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { expect, it, onTestFinished } from 'vitest';
 import { proveService } from '../../src/prover/prove.js';
 import { reportOf } from '../../src/prover/report.js';
@@ -111,6 +113,33 @@ it.each<readonly [string, object, PropertyKey]>([
   Object.defineProperty(owner, key, { [kind]: new Proxy(original[kind], {}) });
   onTestFinished(() => void Object.defineProperty(owner, key, original));
   expect(await reportFor('holds({}, () => true)')).toMatch(/^REFUSED: a module has added or replaced a method/);
+});
+
+it.each<readonly [string, object, string, string]>([
+  ['randomUUID of node:crypto', nodeCrypto, 'randomUUID', 'randomUUID().length <= 36'],
+  ['the global crypto.randomUUID', Object.getPrototypeOf(crypto), 'randomUUID', 'crypto.randomUUID().length <= 36'],
+  ['Date', globalThis, 'Date', 'new Date().getTime() >= 0'],
+  ['RangeError', globalThis, 'RangeError', "!!new RangeError('no')"],
+])('a replaced global is refused: %s', async (_, owner, key, claim) => {
+  const original = Reflect.get(owner, key);
+  Reflect.set(owner, key, new Proxy(original, {}));
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    Reflect.set(owner, key, original);
+    syncBuiltinESMExports();
+  });
+  expect(await reportFor(`rare(() => ${claim})`, { isInductionOnly: true })).toMatch(/^REFUSED/);
+});
+
+it('a proof states the locale if the code depends on it', async () => {
+  expect(await reportFor("holds({}, () => 'a'.localeCompare('b') < 0)")).toContain('localeCompare uses the locale');
+});
+
+it('a sum is refused if its guard rejects a tag that a member allows', async () => {
+  const tagged = (tags: string): string =>
+    `request(0, { returns: (w) => w.sum('t')({ a: w.struct({ t: w.literal(${tags}) }) }), read: () => ({ t: 'a' }) })`;
+  expect(await reportFor(tagged("'a'"))).toContain('PROVED');
+  expect(await reportFor(tagged("'a', 'b'"))).toMatch(/^REFUSED: a member of a sum/);
 });
 
 it('a difference between the encoding and the real code is no proof', async () => {

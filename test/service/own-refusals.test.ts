@@ -35,3 +35,9 @@ it('any other refusal keeps its text, and a failure that a request passes on sta
   expect(await shop.call('passOn')).toMatchObject({ tag: 'Failed', message: expect.stringMatching(/^internal error/) });
   expect((await shop.call('plain', { name: 'internal error:' })).tag).toBe('Refused');
 });
+
+it.each(reserved)('a claim sees a refusal that starts with %j as the code has written it', async (name) => {
+  const ensures = { 'names it': (_, { name }, reply) => reply.error === `${name} is taken` && reply.code === 'taken' };
+  const shop = new Shop({ requests: { coded: { ...requests.coded, ensures } } });
+  expect(await shop.call('coded', { name })).toMatchObject({ tag: 'Refused', message: `refused: ${name} is taken` });
+});

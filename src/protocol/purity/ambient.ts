@@ -172,12 +172,19 @@ const temporalClocks: Readonly<Record<string, Fake>> = {
   plainTimeISO: (probe, args) => zonedOf(probe, args).toPlainTime(),
 };
 
+const originals = new WeakMap<object, object>();
+
+/** The function of Node's modules that `fn` watches, or else `fn`. */
+export const unwatched = (fn: object): object => originals.get(fn) ?? fn;
+
 /** Watches the sources in Node's modules, including their named imports. Returns the function that undoes it. */
 const watchBuiltIns = (): (() => void) => {
   const undo: (() => void)[] = [];
   const watch = (owner: object, key: string, source: Source, fake?: Fake): void => {
-    const real: unknown = Reflect.get(owner, key);
-    Reflect.set(owner, key, watched(real, source, fake));
+    const real: object = Reflect.get(owner, key);
+    const wrapper = watched(real, source, fake);
+    originals.set(wrapper, real);
+    Reflect.set(owner, key, wrapper);
     undo.push(() => Reflect.set(owner, key, real));
   };
   for (const key of ['randomBytes', 'randomFillSync', 'randomInt', 'randomUUID', 'randomUUIDv7'])

@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import { unwatched } from '../../protocol/purity/ambient.js';
 import * as T from '../logic/terms.js';
 import { transform } from './arrays.js';
 import { toBigint } from './bigints.js';
@@ -160,6 +161,7 @@ const functions = new Map<unknown, V.Native>([
   ],
   [Math.random, () => new V.Chance()],
   [Date.now, clockReading],
+  [unwatched(crypto.randomUUID), randomUuid],
   [String, (...args) => (args.length === 0 ? '' : toText(args[0]))],
   [BigInt, toBigint],
   [Boolean, (value) => V.boolean(V.truth(value))],
@@ -187,9 +189,8 @@ const functions = new Map<unknown, V.Native>([
   [OrderedMap.of, (entries) => dictOf('OrderedMap', iterate(entries))],
 ]);
 
-/** The checks of purity replace `randomUUID` with a wrapper, so it is looked up at each call. */
-export const builtInFunction = (real: object): V.Native | undefined =>
-  real === crypto.randomUUID ? randomUuid : functions.get(real);
+/** The checks of purity replace `randomUUID` with a wrapper. */
+export const builtInFunction = (real: object): V.Native | undefined => functions.get(unwatched(real));
 
 /** Functions whose result does not depend on `this`. */
 const namespaces = new Set<unknown>([Math, Number, Array, Object, Date, PersistentMap, OrderedMap, crypto]);
@@ -197,8 +198,16 @@ const namespaces = new Set<unknown>([Math, Number, Array, Object, Date, Persiste
 /** Whether the members of `real` can be read like variables. */
 export const isNamespace = (real: object): boolean => namespaces.has(real) || types.isModuleNamespaceObject(real);
 
+const webUuid = (): object => unwatched(globalThis.crypto?.randomUUID);
+
+/** A module may replace a global, so only the values from before it was loaded are modeled. */
+const original = { Date, Map, Set, errors: new Set<unknown>([Error, RangeError, TypeError]), webUuid: webUuid() };
+
 /** The global `crypto`. */
-export const webCrypto: V.Namespace = new V.Namespace('crypto', new Map([['randomUUID', V.method(randomUuid)]]));
+export const webCrypto = (): V.Namespace =>
+  webUuid() === original.webUuid
+    ? new V.Namespace('crypto', new Map([['randomUUID', V.method(randomUuid)]]))
+    : P.refuse('a module has replaced crypto.randomUUID');
 
 const newDate = (): V.Value => {
   const nowMs = clockReading();
@@ -209,15 +218,15 @@ const newDate = (): V.Value => {
 /** `new`. */
 export const construct = (real: unknown, args: readonly V.Value[]): V.Value => {
   const [source] = args;
-  if (real === Date && args.length === 0) return newDate();
-  if (real === Error || real === RangeError || real === TypeError)
+  if (real === original.Date && args.length === 0) return newDate();
+  if (original.errors.has(real))
     return args.length < 2 && toText(source) !== undefined
       ? new V.Namespace('an Error', new Map())
       : P.refuse('the options of an Error are not supported');
-  if (real !== Set && real !== Map)
+  if (real !== original.Set && real !== original.Map)
     return P.refuse(`"new ${typeof real === 'function' ? real.name : ''}" is not supported`);
   const items = V.isNullish(source) ? V.array([]) : iterate(source);
-  return real === Set ? new V.Seq(items.parts, items.isOrdered, 'set') : dictOf('Map', items);
+  return real === original.Set ? new V.Seq(items.parts, items.isOrdered, 'set') : dictOf('Map', items);
 };
 
 const classes = [Array, String, Object, Map, Set, Number, Function, Iterator, Date, Uint8Array];
@@ -237,7 +246,7 @@ const modeled: ReadonlySet<object> = new Set(
   ].flatMap(chainOf),
 );
 
-/** `construct` reads the global `Map` and `Set` at each call. */
+/** The prover and a node use the global `Map` and `Set` themselves. */
 const membersOf = (): readonly unknown[] => [
   Map,
   Set,

@@ -135,6 +135,8 @@ interface Machine {
   /** Set in the search for a trace. Its result is replayed, so any order of a map will do. */
   isSearching: boolean;
   callDepth: number;
+  /** Whether some code has compared strings in the locale of this process. */
+  usesLocale: boolean;
   /** The literals that the code mentions, from which lemmas and traces are guessed. */
   readonly constants: Set<number | string>;
   readonly choosers: Map<string, T.Unknown>;
@@ -150,6 +152,7 @@ const newMachine = (): Machine => ({
   readings: [],
   isSearching: false,
   callDepth: 0,
+  usesLocale: false,
   constants: new Set(),
   choosers: new Map(),
 });

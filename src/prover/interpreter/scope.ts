@@ -97,6 +97,6 @@ export class Scope {
     const holder = [...this.source.scopes, globalThis].find((variables) => Object.hasOwn(variables, name));
     const field = holder && name !== 'arguments' ? variableOf(holder, name) : undefined;
     if (field !== undefined && 'value' in field) return liftConstant(field.value);
-    return field !== undefined && name === 'crypto' ? webCrypto : P.refuse(`${name} is not supported`);
+    return field !== undefined && name === 'crypto' ? webCrypto() : P.refuse(`${name} is not supported`);
   }
 }

@@ -3,7 +3,7 @@
  * the literals of a query.
  */
 import * as T from '../logic/terms.js';
-import { chooser, refuse } from './paths.js';
+import { chooser, here, refuse } from './paths.js';
 import * as V from './values.js';
 
 type Facts = Pick<T.Unknown, 'range' | 'fact'>;
@@ -193,7 +193,7 @@ const isNoLonger = (call: T.Application): T.Term => T.le(lengthOfText(call), len
 const staysFormed = (call: T.Application): T.Term => T.implies(isWellFormed(T.arg(call, 0)), isWellFormed(call));
 const trimming: Facts = { fact: (call) => T.and(isNoLonger(call), staysFormed(call)) };
 
-/** These methods never throw for strings and numbers, and depend on nothing but their arguments. */
+/** These methods never throw for strings and numbers, and depend on nothing but their arguments and the locale. */
 const methods = new Map<string, readonly [gives: T.Scalar, facts?: Facts]>([
   ['toLowerCase', ['string', { fact: staysFormed }]],
   ['toUpperCase', ['string', { fact: staysFormed }]],
@@ -223,6 +223,7 @@ const callMethod = (self: V.Value, name: string, args: readonly V.Value[]): V.Va
   if (name.startsWith('pad') && !(typeof first === 'number' && first < paddingMax))
     refuse('the width of a padding must be a constant');
   if (name === 'localeCompare' && args.length !== 1) refuse('"localeCompare" is supported only with one argument');
+  here.usesLocale ||= name === 'localeCompare';
   const run = ([text, ...rest]: readonly unknown[]): V.Plain =>
     Reflect.apply(Reflect.get(String.prototype, name), text, rest);
   if ([self, ...args].every(V.isPlain)) return run([self, ...args]);

@@ -29,6 +29,9 @@ export interface Outcome {
 
 const isTimerRequest = ({ service, scheduled }: Context, timer: V.Value): T.Term => {
   const tag = timer instanceof V.Obj ? V.force(timer.fields.get('tag')) : undefined;
+  // An earlier version's requests may fail, so without a refusal, its timer would be missing from `scheduled`.
+  if (timer instanceof V.Foreign || tag instanceof V.Sym)
+    P.refuse("a timer's request must be a plain object whose tag is a constant");
   const request = typeof tag === 'string' ? service.requests.get(tag) : undefined;
   if (request === undefined || request.isRead || !(timer instanceof V.Obj)) return T.FALSE;
   scheduled?.add(tag as string);
