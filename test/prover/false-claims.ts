@@ -319,6 +319,8 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { args: { key }, timed: true, apply: (s, { key }, { schedule }) => (schedule('k', 9, { tag: key, key }), [s, 'ok']) }) } })",
     "an earlier version's timer without a prototype":
       "((timer) => service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { timed: true, apply: (s, _, { schedule }) => (schedule('k', 9, timer), [s, 'ok']) }) } }))(Object.assign(Object.create(null), { tag: 'go' }))",
+    'an undefined field of an event that hides an inherited one':
+      "request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => (x * 7 === 864192 && emit('e', { valueOf: undefined }), [s, 'ok']) }, { events: { e: S.union(S.struct({ valueOf: S.optional(n) }), S.struct({ n })) } })",
     'a struct with a longer form':
       "holds({ x: S.int(0, 1e9), b: (w) => w.extended?.(w.struct({ a: w.nat }), w.struct({ a: w.nat, more: w.nat }), 'more') ?? w.struct({ a: w.nat }) }, ({ b }) => b.more === undefined)",
     "an undefined field that a kept request's union loses":

@@ -170,9 +170,11 @@ const fitsMember = (member: Member, value: V.Value): T.Term => {
 const isBetween = (min: number, term: T.Term, max: number): T.Term =>
   T.and(min <= -V.safeMax ? T.TRUE : T.le(T.int(min), term), max >= V.safeMax ? T.TRUE : T.le(term, T.int(max)));
 
-/** A missing field reads as what every object inherits under its name. */
-export const fitsField = (shape: Shape, object: V.Obj, name: string): T.Term =>
-  !object.fields.has(name) && name in Object.prototype ? T.FALSE : fits(shape, V.force(object.fields.get(name)));
+/** A missing field reads as what every object inherits under its name. Events and timers lose an `undefined` field. */
+export const fitsField = (shape: Shape, object: V.Obj, name: string): T.Term => {
+  const value = V.force(object.fields.get(name));
+  return value === undefined && name in Object.prototype ? T.FALSE : fits(shape, value);
+};
 
 /** Implies that `value` fits `shape`. */
 export const fits = (shape: Shape, value: V.Value): T.Term =>
