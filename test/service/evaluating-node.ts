@@ -71,8 +71,11 @@ export class EvaluatingNode {
   #inbox = [];
   #seqno = 0;
 
-  /** With `from`, it continues that node's replicated state. */
-  constructor(api, { from = undefined, build = { id: 1, sinceMs: 1 }, parameters = {}, members = [me] } = {}) {
+  /** With `from`, it continues that node's replicated state. A `limiter` replaces the one that aborts at `loop`. */
+  constructor(
+    api,
+    { from = undefined, build = { id: 1, sinceMs: 1 }, parameters = {}, members = [me], limiter = undefined } = {},
+  ) {
     const app = serviceApplication(api, undefined);
     app.serviceCode().configured.id = build.id;
     const initial = initService(
@@ -89,7 +92,7 @@ export class EvaluatingNode {
         { tag: 'upgrade', version: 10 },
         { tag: 'open', client, token, ordered: false, opener: '' },
       ]);
-    this.service = viewOfState(this.state).start(this.#ports(build), () => viewOfState(this.state));
+    this.service = viewOfState(this.state).start(this.#ports(build, limiter), () => viewOfState(this.state));
   }
 
   get store() {
@@ -182,7 +185,7 @@ export class EvaluatingNode {
     for (const listener of this.#stepListeners) listener();
   }
 
-  #ports(build) {
+  #ports(build, limiter = limiterOn(this)) {
     const at = (atMs, callback) => {
       const timer = { atMs, callback };
       this.#timers.add(timer);
@@ -193,7 +196,7 @@ export class EvaluatingNode {
       me,
       birth: 1,
       build,
-      limiter: limiterOn(this),
+      limiter,
       timers: { nowMs: () => this.nowMs, at },
       periodMs: 100,
       draw: () => ++draws,

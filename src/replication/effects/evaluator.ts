@@ -28,7 +28,7 @@ import { type QueuedRead, ReadQueue } from './read-queue.js';
 import type { ReplicaView } from './replica-view.js';
 import { isDoomed, type QueuedRequest, RequestQueue } from './request-queue.js';
 import { Rollout } from './rollout.js';
-import type { ServiceRunner } from './service-runner.js';
+import type { Progress, ServiceRunner } from './service-runner.js';
 import type { SharedContents } from './shared-contents.js';
 import { contentsOf, isStore, type Store, serviceTime } from './store.js';
 
@@ -367,12 +367,12 @@ export class Evaluator {
     const endMs = this.#nowMs + sliceMs;
     const marginMs = Math.min(marginMsMax, 2 + 2 * this.#latencyMs);
     const next = (): QueuedRequest | undefined => this.#nextAdmitted(chain, replica, endMs, marginMs);
-    this.#runner.each(next(), next, (request) => {
+    this.#runner.each(next(), next, (request, progress) => {
       // A refusal or a failure is a link too, so that no reply leaves unless the state behind it is committed.
       const before = this.#draft(chain, store);
       const { value, until } = request.message;
       const untilMs = until - this.#seen.logMs + this.#seen.atMs;
-      const result = this.#run(before, parted(value), request.sender, untilMs);
+      const result = this.#run(before, parted(value), request.sender, untilMs, progress);
       const { draft, reply } = result ?? { draft: before, reply: noReply };
       this.#extend(chain, draft, reply, request);
     });
@@ -396,28 +396,28 @@ export class Evaluator {
     return undefined;
   }
 
-  /** Runs the operations of a request in order. `undefined` if it expires first, or its replies exceed a message. */
+  /** Runs the rest of a request's operations. `undefined` if it expires first, or its replies exceed a message. */
   #run(
     before: Draft,
     operations: readonly Uint8Array[],
     sender: SenderIdentity,
     untilMs: number,
+    progress: Progress,
   ): { draft: Draft; reply: Uint8Array } | undefined {
     const startMs = this.#nowMs;
-    const replies: Uint8Array[] = [];
-    let draft = before;
-    let room: number = wireMax.valueBytes;
-    for (const operation of operations) {
+    const { replies } = progress;
+    progress.draft ??= before;
+    while (replies.length < operations.length) {
       if (replies.length > 0 && this.#nowMs > untilMs) return undefined;
       // The watchdog sees only one long call, and not many short ones.
       if (replies.length > 0 && this.#nowMs > startMs + this.#ports.periodMs) this.#peers.busy();
-      const result = this.#runner.operation(draft, operation, sender);
-      room -= partHeaderBytes + result.reply.length;
-      if (room < 0) return undefined;
-      draft = result.draft;
+      const result = this.#runner.operation(progress.draft, operations[replies.length] as Uint8Array, sender);
+      progress.replyBytes += partHeaderBytes + result.reply.length;
+      if (progress.replyBytes > wireMax.valueBytes) return undefined;
+      progress.draft = result.draft;
       replies.push(result.reply);
     }
-    return { draft, reply: joined(replies) };
+    return { draft: progress.draft, reply: joined(replies) };
   }
 
   #answerReads(chain: Chain<QueuedRequest>, { version, code }: Store): void {
@@ -427,9 +427,9 @@ export class Evaluator {
     const first = this.#reads.shift();
     if (first === undefined) return;
     const next = (): typeof first | undefined => (this.#nowMs < endMs ? this.#reads.shift() : undefined);
-    this.#runner.each(first, next, ({ read, store }) => {
+    this.#runner.each(first, next, ({ read, store }, progress) => {
       const { source, message } = read;
-      const value = store !== undefined && chain.owns(store) ? this.#read(read, store) : null;
+      const value = store !== undefined && chain.owns(store) ? this.#read(read, store, progress) : null;
       this.#ports.send(source, serviceCodec.encode({ ...message, tag: 'answer', value }));
     });
     this.#ports.flush();
@@ -437,12 +437,12 @@ export class Evaluator {
   }
 
   /** Null sends the client to the log. */
-  #read({ message, sender, untilMs }: QueuedRead, store: Store): Uint8Array | null {
+  #read({ message, sender, untilMs }: QueuedRead, store: Store, progress: Progress): Uint8Array | null {
     if (this.#nowMs > untilMs) return null;
     const operations = parted(message.value);
     const before = { ...contentsOf(store), limitBytes: null, nowMs: store.clock[0] };
     if (!operations.every((operation) => this.#runner.isPlainRead(before, operation))) return null;
-    const result = this.#run(before, operations, sender, untilMs);
+    const result = this.#run(before, operations, sender, untilMs, progress);
     return result !== undefined && result.draft.state === before.state ? result.reply : null;
   }
 

@@ -57,7 +57,7 @@ export class Peers {
   #busyUntilMs = 0;
   readonly #blocking = new BlockingCalls();
   /** The running call: how long its notes last, when it last could send one, and its longest silence so far. */
-  #call: { readonly waitMs: number; seenMs: number; silentMs: number } | undefined;
+  #call: { readonly name: string; readonly waitMs: number; seenMs: number; silentMs: number } | undefined;
 
   readonly #crash: Crash | null;
   readonly #onCrash: (crash: Crash) => void;
@@ -112,21 +112,27 @@ export class Peers {
     if (nowMs >= this.#nextNoteMs) this.#sendNote(call?.waitMs || busyMs.lasts);
   }
 
-  /** Runs `work`, which calls the user's function `name` and returns even if that call is aborted. */
+  /** Runs `work`, which calls the user's function `name`. */
   during<A>(name: string, work: () => A): A {
-    const { timers } = this.#ports;
-    const call = { waitMs: this.#blocking.waitMsFor(name), seenMs: timers.nowMs(), silentMs: 0 };
+    const call = { name, waitMs: this.#blocking.waitMsFor(name), seenMs: this.#ports.timers.nowMs(), silentMs: 0 };
     if (call.waitMs > 0) this.#sendNote(call.waitMs);
     this.#call = call;
     try {
       return work();
     } finally {
-      this.#call = undefined;
-      const ms = Math.ceil(Math.max(call.silentMs, timers.nowMs() - call.seenMs));
-      this.#blocking.note({ name, ms });
-      const blocking = ms >= blockingMsMin && name.length <= nameLengthMax ? { name, ms } : null;
-      if (blocking !== null || call.waitMs > 0) this.#sendNote(busyMs.lasts, blocking);
+      this.endCall();
     }
+  }
+
+  /** Call it if an abort has ended `during` itself, because no `finally` runs then. */
+  endCall(): void {
+    if (this.#call === undefined) return;
+    const { name, waitMs, seenMs, silentMs } = this.#call;
+    this.#call = undefined;
+    const ms = Math.ceil(Math.max(silentMs, this.#ports.timers.nowMs() - seenMs));
+    this.#blocking.note({ name, ms });
+    const blocking = ms >= blockingMsMin && name.length <= nameLengthMax ? { name, ms } : null;
+    if (blocking !== null || waitMs > 0) this.#sendNote(busyMs.lasts, blocking);
   }
 
   /** The peers that could lead now. With `build`, only those that have it. */

@@ -50,6 +50,15 @@ export interface Crash {
 /** Tells other nodes about a call that may take long. */
 interface CallAnnouncer {
   during<A>(name: string, work: () => A): A;
+  /** Ends a `during` that an abort has cut short. */
+  endCall(): void;
+}
+
+/** The operations of a request that have run: their replies, the size of those, and the draft after the last. */
+export interface Progress {
+  readonly replies: Uint8Array[];
+  replyBytes: number;
+  draft: Draft | undefined;
 }
 
 /** The delay of a timer for which the quota, or the budget of its name, has no room. */
@@ -73,9 +82,9 @@ export class ServiceRunner {
   /** Keeps a call that has ended a process from running again for a while. */
   readonly #crashes: Rehearsals | undefined;
   #callStartMs = 0;
-  /** The call that has cut `each` short, while its item is handled again. */
+  /** The call that has cut `each` short, until its operation is handled again. */
   #aborted: AbortedCall | undefined;
-  #announcer: CallAnnouncer = { during: (_, work) => work() };
+  #announcer: CallAnnouncer = { during: (_, work) => work(), endCall: () => undefined };
 
   constructor(latest: Definition, build: NodeBuild, limiter: CallLimiter | undefined, clock: () => number) {
     this.latest = latest;
@@ -92,22 +101,27 @@ export class ServiceRunner {
 
   /**
    * Handles `first`, and the items of `next` until it has none. To enter the limiter costs more than most requests do,
-   * so that happens once. An abort then ends `handle` too, which must have changed nothing before its last call of the
-   * user's code. It gets its item again, and that call fails without running.
+   * so that happens once. An abort then ends `handle` too, which must have changed nothing but `progress` before its
+   * last call of the user's code. It gets both again, and must resume with that call, which fails without running.
    */
-  each<T>(first: T | undefined, next: () => T | undefined, handle: (item: T) => void): void {
+  each<T>(first: T | undefined, next: () => T | undefined, handle: (item: T, progress: Progress) => void): void {
     let item = first;
+    let progress: Progress | undefined;
     const work = (): void => {
-      for (; item !== undefined; item = next()) handle(item);
+      for (; item !== undefined; item = next()) {
+        progress = { replies: [], replyBytes: 0, draft: undefined };
+        handle(item, progress);
+      }
     };
     if (first === undefined) return;
     const aborted = this.#limiter?.together === undefined ? void work() : this.#limiter.together(work);
     if (aborted === undefined) return;
+    this.#announcer.endCall();
     if (aborted.call.isTrial !== true) {
       this.#budget.aborted(aborted.call.name, aborted.cause, this.#callStartMs);
       this.#aborted = aborted;
     }
-    handle(item as T);
+    handle(item as T, progress as Progress);
     this.#aborted = undefined;
     this.each(next(), next, handle);
   }
@@ -327,6 +341,8 @@ export class ServiceRunner {
   ): E.Either<{ readonly cause: AbortCause; readonly reply: unknown }, A> {
     const key = `${this.#build.id}.${name}.${requestDigest(identity)}`;
     const known = this.#aborted?.call.key === key ? this.#aborted.cause : this.#crashes?.verdictOn(key);
+    // An equal call later in the request meets another state, so it runs.
+    this.#aborted = undefined;
     if (known !== undefined) return E.left({ cause: known, reply: abortFailure(name, known) });
     const allowance = this.#budget.allowanceOf(name);
     if ('refusedFor' in allowance)
