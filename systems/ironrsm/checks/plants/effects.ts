@@ -106,7 +106,7 @@ export const effectPlants: readonly RsmPlant[] = [
     patch(
       'service-runner',
       "withFailed(timers, timer, executed.cause ?? 'error', nowMs)",
-      'changedTimers(timers, [{ key }], nowMs)',
+      'changedTimers(timers, [{ key: timer.key }], nowMs)',
     ),
   ]),
   plant(
