@@ -48,7 +48,8 @@ export class PostgresCluster {
   readonly #user = serversUser();
   readonly #ports: readonly number[];
   /** On the disk that Ironkeel's nodes use. */
-  readonly #directory = mkdtempSync(join(process.cwd(), '.ironkeel', 'postgres-'));
+  /** On the nodes' disk, but not in .ironkeel, which only its owner may enter. */
+  readonly #directory = mkdtempSync(join(process.cwd(), '.ironkeel-postgres-'));
   readonly #servers: { readonly child: ChildProcess; readonly exited: Promise<unknown> }[] = [];
   #serversLog = '';
 
