@@ -98,8 +98,7 @@ export const childAt = <K extends MapKey, V>(node: Node<K, V>, at: number): Node
 
 /**
  * Looks up `key` in the subtree `from` at `level`. `hash` holds the key's remaining hash bits. Like the other hot
- * loops,
- * it indexes nodes directly: until V8 has optimized it, a call for each field would be most of its cost.
+ * loops, it indexes nodes directly: until V8 has optimized it, a call for each field would be most of its cost.
  */
 export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, hash: number, key: K): V | undefined => {
   let node = from;
