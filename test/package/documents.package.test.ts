@@ -61,6 +61,7 @@ const otherThings = [
   'defaultInitValue',
   'deliveriesMax',
   'entriesFrom',
+  'failedTimers',
   'indexOf',
   'isInteger',
   'keyAt',

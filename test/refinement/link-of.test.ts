@@ -117,7 +117,7 @@ describe('a guard that reads a channel', () => {
       for (const source of [voter, 'c']) node.receive(source, vote(1));
       const sends = [{ source: 'a', target: 'b', message: win(1) }];
       const refinement = { protocol: { consumes: () => undefined }, codec: { decode: () => E.right(win(1)) } };
-      const events = [{ tag: 'send', target: 'b', settled: true }];
+      const events = [{ tag: 'send', target: 'b', bytes: new Uint8Array(), settled: true }];
       return node.monitor.check(events as never, [{ before: {}, after: initial, sends }] as never, refinement as never);
     };
     expect(E.isRight(verdictWith('b'))).toBe(true);

@@ -41,7 +41,7 @@ beforeAll(async () => {
   const ledger = fileURLToPath(new URL('../../examples/ledger/ledger.ts', import.meta.url));
   const ofLedger = await ofService.cluster(1, `system: ironrsm\napplication: ${ledger}\n`);
   const service = await ofService.serve(ofLedger, 'a', '--metrics', '0');
-  await ofService.run('client', '--config', ofLedger, 'balance', 'ann');
+  await ofService.run('client', '--config', ofLedger, '--idempotency-key', 'first', 'open', 'ann');
   await replica.printed('"event":"ready"');
   while (!(await scrape(replica)).includes('\nironkeel_peer_up{')) await sleep(100);
   while (!(await scrape(host)).includes('\nironkeel_store_quota_bytes')) await sleep(100);

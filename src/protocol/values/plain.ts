@@ -6,6 +6,7 @@
  * value], ...]}`. -0 is written as 0, which equals it.
  */
 
+import { fieldAt } from '../../platform/field.js';
 import { E } from '../../spec/prelude.js';
 import { OrderedMap } from '../maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../maps/persistent-map.js';
@@ -106,7 +107,7 @@ export const isUntagged = (json: unknown, depth = depthMax): boolean => {
   if (depth === 0) return false;
   if (typeof json !== 'object' || json === null) return typeof json !== 'number' || Number.isFinite(json);
   if (Array.isArray(json)) return json.every((item) => isUntagged(item, depth - 1));
-  for (const key in json) if (key[0] === '#' || !isUntagged((json as PlainObject)[key], depth - 1)) return false;
+  for (const key in json) if (key[0] === '#' || !isUntagged(fieldAt(json as PlainObject, key), depth - 1)) return false;
   return true;
 };
 
