@@ -11,6 +11,9 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "request({ a: 2 ** 53 - 1, c: 0 }, { apply: (s) => [{ ...s, c: 1 }, 'ok'] }, { invariants: { big: (s) => s.a === 2 ** 53 - 1 && Math.round(s.a / 3) === 3002399751580331, claim: (s) => s.c === 0 } })",
     '-0 to which a loop adds 0':
       'holds({ x: S.int(0, 1e9), ns: S.list(n, 3) }, ({ x, ns }) => x * 7 !== 864192 || 1 / ns.reduce((t) => t + 0, -0) < 0)',
+    'an invariant that holds only for a sum of -0':
+      "request({ l: [], c: 0 }, { args: { x: S.int(0, 1e9) }, apply: (s, { x }) => [x * 7 === 864192 ? { l: [1], c: s.c + 1 } : s, 'ok'] }, { invariants: { sign: (s) => s.c !== 1 || s.l.length === 0 || 1 / s.l.reduce((t) => -(0 - t), 0) < 0, claim: (s) => s.c < 2 && s.l.length === s.c } })",
+    'a rounded sum as a float': 'request(0, { args: { a: S.nat }, returns: S.float, read: (_, { a }) => a + 2 })',
     '-0 in a set': 'holds({}, () => 1 / [...new Set([-0])][0] < 0)',
     '-0 for a literal': 'one(empty, { k: S.literal(0, 1) }, (m, { k }) => m.set(k, 1), () => true)',
     overflow: 'one({ a: 0, b: 1 }, { n: S.nat }, (s, { n }) => ({ a: s.a + n, b: s.b + n }), (s) => s.a < s.b)',
@@ -157,6 +160,10 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       'holds({ x: S.int(0, 1e9) }, ({ x }) => { if (x * 7 !== 864192) return true; const c = []; for (const v of Object.values({ a: 1, b: 2 })) c.push(() => { c.push(0); }); c[0](); return c.length === 2; })',
     'an array that is too long to exist':
       'one({ a: 0 }, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? { a: 2 ** 33 } : s), ({ a }) => { Array.from({ length: a }).toReversed().slice(0, 5); return a < 10; })',
+    'a sum over such an array':
+      'one({ a: 0, f: true }, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? { a: 2 ** 33, f: true } : s), (s) => s.a !== 2 ** 32 && Array.from({ length: s.a }).reduce((t) => t + Number(s.f), 0) === s.a)',
+    'such an array whose length is an argument':
+      'one({ a: 0, b: 0 }, { x: S.int(0, 1e9), y: S.int(0, 2 ** 33) }, (s, { x, y }) => (x * 7 === 864192 ? { a: y, b: y } : s), ({ a, b }) => { Array.from({ length: a }).toReversed().slice(0, 5); return b < 2 ** 32 ? a === b : false; })',
     "a callback's array that changes later":
       'rare(() => { const a = [1], [b] = a.map((_, __, all) => all); a.push(2); return b.length === 1; })',
     "a callback's array in a row that changes later":
@@ -335,6 +342,10 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       'request(0, { args: { n }, apply: (_, { n }) => ({ error: `internal error: ${n}` }) })',
     'a map for a struct':
       'request(0, { args: { box: S.struct({ size: n }) }, returns: S.struct({ size: n }), read: (_, { box }) => ({ ...box }) })',
+    'a map for a struct with its private field':
+      "request(0, { args: { b: S.struct({ root: S.struct({ owner: S.struct({}), keys: S.list(key, 1), values: S.list(n, 1) }) }) }, returns: n, read: (_, { b }) => ('root' in { ...b } ? 0 : -1) })",
+    'a struct with the field __proto__':
+      "request(0, { args: { b: S.struct({ ['__proto__']: S.struct({}) }) }, returns: n, read: (_, { b }) => (Object.keys(b).includes('other') ? -1 : 0) })",
     'the identity of the arguments':
       'request(0, { args: { n }, returns: S.struct({ n }), read: (_, args) => args, ensures: { claim: (_, args, reply) => reply === args } })',
     init: 'one(1, {}, () => 0, (s) => s === 0)',

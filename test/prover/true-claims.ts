@@ -16,6 +16,8 @@ export const trueClaims: Readonly<Record<string, string>> = {
     'one([], { n }, (list, a) => (list.length === 0 || list.at(-1) < a.n ? append(list, a) : list), (list) => { for (let i = 1; i < list.length; i++) if (list[i - 1] >= list[i]) return false; return true; })',
   'the methods of an iterator':
     "one(OrderedMap.empty(), { key, n }, put, (m) => m.values().filter((v) => v > 5).map((v) => v - 5).every((v) => v > 0) && m.keysFrom('b').toArray().length <= m.size)",
+  'a range in an invariant':
+    'one({ m: empty, next: 0 }, {}, (s) => ({ m: s.m.set(s.next, 1), next: s.next + 1 }), (s) => { for (let i = 0; i < s.next; i++) if (!s.m.has(i)) return false; return true; })',
   'a replaced item':
     'one([0, 0], { i: S.int(0, 1), n }, (list, { i, n }) => list.with(i, n), (list) => list.length === 2 && list.every((x) => x >= 0))',
   'pairs of rows in nested loops':

@@ -126,6 +126,8 @@ const mayRound = (op: string, a: number, b: number, result: number): boolean => 
 
 export const arithmetic = (op: string, a: V.Value, b: V.Value): V.Value => {
   const plain = plainOperators.get(op) ?? refuse(`the operator "${op}" is not supported`);
+  // Only these show the sign of 0 to a claim. A loop's sum may lose it, and a true hypothesis would then be false.
+  if ((op === '/' && Object.is(b, -0)) || (op === '**' && Object.is(a, -0))) refuse(`"${op}" on -0 is not supported`);
   if (V.isPlain(a) && V.isPlain(b)) {
     const folded = plain(a as number, b as number);
     if (!mayRound(op, a as number, b as number, folded)) return folded;

@@ -132,9 +132,14 @@ const intervalTable: T.Unknown = T.declare('Bool', {
 });
 intervalTable.tables = [undefined, undefined, intervalTable];
 
+const longRange = 'a range may have more than 2^32 items';
+
+/** Unless such a demand holds, two encodings of one claim may contradict each other. */
+export const limitsRange = ({ why }: P.Demand): boolean => why === longRange;
+
 /** One row for each of the positions `span`, which must not be reversed. */
 export const interval = (span: V.Span, at: V.Rows['at']): V.Rows => {
-  P.demand('exact', T.lt(T.sub(span.to, span.from), T.int(T.rowsMax)), 'a range may have more than 2^32 items');
+  P.demand('exact', T.lt(T.sub(span.to, span.from), T.int(T.rowsMax)), longRange);
   return { member: (key) => T.app(intervalTable, [span.from, span.to, key]), at, except: [], span };
 };
 

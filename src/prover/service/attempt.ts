@@ -168,7 +168,8 @@ export const attempt = (
   induction.facts = induction.facts.filter((claim) => needed.includes(claim) || / [<>]=? -?\d+\)*$/.test(claim.name));
   const lemmas = needed.flatMap(({ kind, name }) => (kind === 'lemma' && isLatest ? [name] : []));
   if (!isLatest) strengthening.until(() => false, 'size', []);
-  const bounded = boundNumbers(induction, strengthening, exactness);
+  const ranges = wanted.filter((claim) => facts.includes(claim)).flatMap((claim) => claim.rangeChecks());
+  const bounded = boundNumbers(induction, strengthening, [...exactness, ...ranges]);
   induction.facts = [...new Set([...facts, ...induction.facts])];
   return { ...result, lost: [], lemmas, ...bounded };
 };

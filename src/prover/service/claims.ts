@@ -1,12 +1,13 @@
 /** The claims about a state, which the induction assumes before each step and proves after it, as formulas. */
 import { functionOf } from '../interpreter/interpreter.js';
 import { lift } from '../interpreter/lift.js';
+import { limitsRange } from '../interpreter/rows.js';
 import { sourceOfCode } from '../interpreter/sources.js';
 import * as V from '../interpreter/values.js';
 import { refutationOf } from '../logic/axioms.js';
 import * as T from '../logic/terms.js';
 import { lemmaFunction } from './lemmas.js';
-import type { Entry, Model, Move } from './model.js';
+import type { Check, Entry, Model, Move } from './model.js';
 import { type Formula, formulaOf } from './steps.js';
 
 type FormulaAt = (state: V.Held, nowMs: T.Term, steps: T.Term, assumed: T.Term) => Formula;
@@ -21,6 +22,7 @@ export class Claim {
   readonly #model: Model;
   readonly #at: FormulaAt;
   readonly #hypotheses = new Map<Entry, T.Term>();
+  readonly #formulas = new Map<Move, Formula>();
   readonly #refutations = new Map<Move, T.Term>();
 
   private constructor(model: Model, kind: Claim['kind'], name: string, at: FormulaAt) {
@@ -63,11 +65,34 @@ export class Claim {
   /** A formula that is unsatisfiable only if the claim holds after `move`. */
   refutation(move: Move): T.Term {
     return this.#refutations.getOrInsertComputed(move, () => {
-      const { entry, next, steps, condition, isTurn } = move;
-      if (this.kind === 'loop' && !isTurn) return T.FALSE;
-      const { goal } = this.#at(next, entry.from === 'nothing' ? T.ZERO : this.#model.ghosts.nowMs, steps, condition);
-      const isUntouched = entry.from === 'state' && this.kind !== 'loop' && goal === this.before.hypothesis;
+      if (!this.#follows(move)) return T.FALSE;
+      const { goal } = this.#after(move);
+      const isUntouched = move.entry.from === 'state' && this.kind !== 'loop' && goal === this.before.hypothesis;
       return isUntouched ? T.FALSE : refutationOf(goal);
     });
+  }
+
+  /**
+   * That no step makes one of the claim's ranges too long. The checks of `before` cannot show it: with such a range,
+   * the claim may be true as a goal and false as a hypothesis, from which they would follow.
+   */
+  rangeChecks(): readonly Check[] {
+    return this.#model.moves
+      .filter((move) => this.#follows(move))
+      .flatMap((move) => {
+        const demands = this.#after(move).demands.filter(limitsRange);
+        return demands.map((demand) => ({ entry: move.entry, ...demand }));
+      });
+  }
+
+  /** Whether the claim must hold after `move`. */
+  #follows({ isTurn }: Move): boolean {
+    return this.kind !== 'loop' || isTurn;
+  }
+
+  #after(move: Move): Formula {
+    return this.#formulas.getOrInsertComputed(move, ({ entry, next, steps, condition }) =>
+      this.#at(next, entry.from === 'nothing' ? T.ZERO : this.#model.ghosts.nowMs, steps, condition),
+    );
   }
 }

@@ -1,4 +1,6 @@
 /** Arbitrary arguments from their schemas, and the condition under which a value fits a schema. */
+import { OrderedMap } from '../../protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { fromPlain } from '../../protocol/values/plain.js';
 import type { RequestDefinition } from '../../services/definition.js';
 import type { Shape } from '../../services/shape.js';
@@ -65,6 +67,17 @@ const endPointTest = T.declare('Bool', { value: () => true });
 /** In the search for a trace, a list has at most so many items. */
 const searchedItemsMax = 3;
 
+/** The check of a struct counts the keys and reads the fields. An `OrderedMap`, for one, has one key and a `size`. */
+const mayAcceptMap = (fields: Readonly<Record<string, Shape>>): boolean =>
+  [OrderedMap.empty(), PersistentMap.empty()].some(
+    (map) =>
+      Object.keys(map).length === Object.keys(fields).length &&
+      Object.entries(fields).every(([name, shape]) => {
+        const type = typeof Reflect.get(map, name);
+        return type === 'number' || (type === 'object' && shapesIn(shape).some(({ kind }) => kind === 'struct'));
+      }),
+  );
+
 const anyMember = (member: Member, slot: Slot, keys: readonly T.Term[]): V.Value => {
   switch (member.kind) {
     case 'absent':
@@ -96,14 +109,15 @@ const anyMember = (member: Member, slot: Slot, keys: readonly T.Term[]): V.Value
       return V.fixed(V.array(items.map((i) => anyArgument(member.item, slot.field(String(i)), keys))));
     }
     case 'struct':
-      // The check of a struct counts the keys and reads the fields. An `OrderedMap` has one key, and a `size`.
-      if (`${Object.keys(member.fields)}` === 'size')
-        refuse('a client can send a map for an argument whose only field is "size": rename the field');
+      if (mayAcceptMap(member.fields))
+        refuse(`a client can send a map for the argument { ${Object.keys(member.fields).join(', ')} }: rename a field`);
       return anyFields(member.fields, slot, keys);
   }
 };
 
 const anyFields = (shapes: Readonly<Record<string, Shape>>, slot: Slot, keys: readonly T.Term[]): V.Value => {
+  // Every object inherits this field, so the check of a struct accepts any other one in its place.
+  if (Object.hasOwn(shapes, '__proto__')) refuse('__proto__ is not supported');
   const fields = Object.entries(shapes).map(
     ([name, field]) => [name, anyArgument(field, slot.field(name), keys)] as const,
   );
@@ -146,6 +160,8 @@ const fitsMember = (member: Member, value: V.Value): T.Term => {
     case 'bigint':
       return type === 'bigint' ? T.between(BigInt(member.min), V.termOf(value), BigInt(member.max)) : T.FALSE;
     case 'float':
+      // `termOf` demands that a whole number was not rounded.
+      if (V.isInteger(value)) V.termOf(value);
       return T.bool(V.isInteger(value) || V.typeOf(value) === 'fraction' || Number.isFinite(value));
     case 'text':
       return type === 'string' ? isText(V.termOf(value), member.lengthMax) : T.FALSE;
