@@ -110,7 +110,7 @@ export class ResumedHost<T extends HostTypes> {
     return true;
   }
 
-  /** Asks the host code to transfer its leadership. Returns whether it has any. */
+  /** Asks the host code to transfer its leadership. Returns whether it leads. */
   handOver(successors?: readonly EndPoint[]): boolean {
     this.#successors = successors;
     return this.#context.judge.hostActs && this.#handsOver();
