@@ -22,7 +22,7 @@ describe('the command line', () => {
     expect(help.code).toBe(0);
     for (const command of ['demo', 'serve', 'client', 'status', 'bench', 'config'])
       expect(help.stdout).toContain(command);
-    expect(await bench.run('--version')).toMatchObject({ code: 0, stdout: '0.9.0\n' });
+    expect(await bench.run('--version')).toMatchObject({ code: 0, stdout: '0.10.0\n' });
   });
 
   it('refuses unknown arguments with exit code 2', async () => {

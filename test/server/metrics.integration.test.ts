@@ -122,7 +122,7 @@ describe('a node with --metrics', () => {
     const port = metricsPortOf(lock?.stderr ?? '');
     expect(await get(port, '/readyz')).toEqual({ status: 200, text: 'ready\n' });
     const ofLock = await get(port, '/metrics');
-    expect(ofLock.text).toContain('ironkeel_info{version="0.9.0",cluster="test",system="lock",node="a"} 1');
+    expect(ofLock.text).toContain('ironkeel_info{version="0.10.0",cluster="test",system="lock",node="a"} 1');
     expect(figureIn(ofLock.text, 'ironkeel_steps_total')).toBeGreaterThan(0);
   });
 
