@@ -32,7 +32,7 @@ describe('a host with a step that never returns', () => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--step-limit', '1']);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^VIOLATION \(host failure\) in seed 1, without faults, at n\d: .*HOST_ENDLESS/m);
-    const replay = 'ironkeel simulate lock --seed 1 --runs 1 --steps 200 --faults none --simulator-version 7';
+    const replay = 'ironkeel simulate lock --seed 1 --runs 1 --steps 200 --faults none --simulator-version 8';
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS', seed: 1, replay }]);
   });
 
