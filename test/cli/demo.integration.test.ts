@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isBankRight } from '../../src/cli/demo/bank.js';
 import { Ledger } from '../../src/tools/ledger.js';
 import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
@@ -30,6 +31,16 @@ describe('the ledger of acknowledged requests', () => {
   });
 });
 
+it.each([
+  [{ proof: 'proved', deposits: 60, balance: 60 }, true],
+  [{ proof: 'not run', deposits: 60, balance: 60 }, true],
+  [{ proof: 'failed', deposits: 60, balance: 60 }, false],
+  [{ proof: 'proved', deposits: 60, balance: 61 }, false],
+  [{ proof: 'proved', deposits: 59, balance: 59 }, false],
+] as const)('the demo judges the bank run %o as %s', (run, isRight) => {
+  expect(isBankRight(run)).toBe(isRight);
+});
+
 /** Whether a process runs. One that has ended, and whose new parent has not asked how, does not. */
 const isRunning = (pid: number): boolean => {
   try {
@@ -52,7 +63,7 @@ describe('the demo', () => {
   });
   afterEach(() => bench.clean());
 
-  it('kills the leader and moves a shard under load, loses nothing, and ends by itself', async () => {
+  it('proves a service, kills leaders and moves a shard under load, loses nothing, and ends by itself', async () => {
     // As on Windows, every signal to a child kills it at once.
     const abrupt = bench.file(
       'abrupt.cjs',
@@ -66,6 +77,8 @@ describe('the demo', () => {
     expect(result).toMatchObject({ ok: true, command: 'demo', violations: 0, lost: 0, contradictions: 0, nodes: 3 });
     expect(Number(result.requestsAnswered)).toBeGreaterThan(100);
     expect(result.stepsChecked).toBe(result.steps);
+    expect(result.bank).toEqual({ proof: 'proved', deposits: 60, balance: 60 });
+    expect(stderr).toMatch(/PROVED: bank[\s\S]*"status":409[\s\S]*Killing the leader, [abc],/);
     expect(result.bug).toMatchObject({ understudies: 3 });
     expect(stderr).toContain('the protocol takes over from the host code');
     expect(stderr).toContain('Killing the leader');

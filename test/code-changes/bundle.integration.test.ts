@@ -9,7 +9,7 @@ import { serviceCluster } from '../service/releases.js';
 it("the template's bundle keeps its setting across a crash", async () => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
-  const words = ['new', 'bank', '--template', 'replicated', '--from', bench.file('ironkeel.tgz', '')];
+  const words = ['new', 'bank', '--from', bench.file('ironkeel.tgz', '')];
   expect(await bench.startWith({ cwd: bench.folder }, words).ended).toMatchObject({ code: 0 });
   const cwd = join(bench.folder, 'bank');
   const { scripts, devDependencies } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'));

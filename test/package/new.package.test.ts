@@ -20,7 +20,7 @@ const project = (): string => join(outside.folder, 'queue');
 beforeAll(async () => {
   outside = await Outside.make();
   const { packageFile } = outside;
-  created = await outside.run(`npx --package=${packageFile} ironkeel new queue`);
+  created = await outside.run(`npx --package=${packageFile} ironkeel new queue --template layers`);
   blocks = blocksIn(readFileSync(join(project(), 'README.md'), 'utf8'));
   ports = await freePorts(3);
   outside.usePorts(join(project(), 'cluster.yaml'), ports);

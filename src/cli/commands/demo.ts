@@ -1,6 +1,6 @@
 /**
- * `ironkeel demo`: runs IronRSM replicas as local processes under load, triggers a bug in all of them, and kills the
- * leader. Then it moves an IronKV shard under load, and reports the results.
+ * `ironkeel demo`: proves a service and runs it through a failover. Then it runs IronRSM replicas under load, triggers
+ * a bug in all of them, and kills the leader. Last, it moves an IronKV shard under load, and reports the results.
  */
 
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -19,6 +19,7 @@ import type { NodeProcess } from '../../tools/processes/node-process.js';
 import { ProcessCluster, type Totals, totalsOf } from '../../tools/processes/process-cluster.js';
 import { awaitReplies, demoTimeoutMs } from '../../tools/service.js';
 import { violationWords } from '../../tools/status/violation-words.js';
+import { type BankRun, demoBank, isBankRight } from '../demo/bank.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
 import { type WebFlags, withWebFlags } from '../web-port.js';
 
@@ -172,8 +173,16 @@ const isBroken = ({ contradictions, history, keysMoved, violations, failed }: Mo
 
 const historyWords = (answer: HistoryVerdict['answer']): string => (answer === 'not' ? 'NOT linearizable' : answer);
 
-const sayReplicas = (findings: Findings, totals: Totals, refused: number, say: Say): void => {
+const sayBank = ({ proof, deposits, balance }: BankRun, say: Say): void => {
   say('');
+  say('The bank:');
+  say(`proof                        ${proof}`);
+  say(`deposits acknowledged        ${deposits}`);
+  say(`balance after the failover   ${balance}`);
+};
+
+const sayReplicas = (findings: Findings, totals: Totals, refused: number, say: Say): void => {
+  say('IronRSM:');
   say(`requests answered            ${findings.requestsAnswered}`);
   say(`outcomes unknown             ${findings.outcomesUnknown}`);
   say(`steps checked                ${totals.stepsChecked} of ${totals.steps}`);
@@ -204,6 +213,10 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
   const json = flags.json === true;
   const { say, stopWatchdog } = withWatchdog(narrator(json));
   if (flags.keep === true) say('The dashboard starts after the scripted part. Add --skip-script to start it at once.');
+  say('1. A service: prove it, call it over HTTP, and kill its leader.');
+  const bank = await demoBank(say);
+  say('');
+  say('2. IronRSM, the engine beneath it: a key-value store survives a bug in the engine, and two crashes.');
   const cluster = await ProcessCluster.start({
     system: 'ironrsm',
     name: 'demo',
@@ -217,6 +230,7 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
   for (const node of cluster.nodes) say(`Replica ${node.id} runs as process ${node.pid} on ${node.address}.`);
   const findings = await runLoad(cluster, flags, say);
   say('');
+  say('3. IronKV: a sharded store moves keys while it serves them.');
   const shard = await demoMovedShard({
     seconds: Math.max(shardSecondsMin, seconds / 4),
     journal: journal === undefined ? undefined : join(journal, 'ironkv'),
@@ -242,7 +256,9 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
     violations !== 0 ||
     findings.bug.understudies !== replicas ||
     failed.length > 0 ||
-    isBroken(shard);
+    isBroken(shard) ||
+    !isBankRight(bank);
+  sayBank(bank, say);
   sayReplicas(findings, { ...totals, violations }, refused, say);
   sayShard(shard, say);
   if (journal !== undefined) {
@@ -258,7 +274,7 @@ const runScript = async (flags: DemoFlags): Promise<void> => {
     command: 'demo',
     exitCode,
     json,
-    fields: { ...findings, ...totals, violations, clients, nodes: replicas, shard },
+    fields: { ...findings, ...totals, violations, clients, nodes: replicas, shard, bank },
   });
 };
 
@@ -277,10 +293,10 @@ export const registerDemo = (program: Command): void => {
   const command = program
     .command('demo')
     .description(
-      'Run a self-contained demo on local processes. Three IronRSM replicas under load survive a bug in all of them and the loss of their leader. Then three IronKV hosts move a shard under load.',
+      'Run a self-contained demo on local processes. A service is proved, answers HTTP and survives the loss of its leader. Then three IronRSM replicas survive a bug in all of them, and three IronKV hosts move a shard under load.',
     )
     .option('--seconds <n>', 'duration of the load', wholeFlag('--seconds', 2, 30), 12)
-    .option('--keep', 'afterwards, run both systems until Ctrl-C, with a dashboard whose buttons inject faults')
+    .option('--keep', 'afterwards, run IronRSM and IronKV until Ctrl-C, with a dashboard whose buttons inject faults')
     .option('--skip-script', 'with --keep: start the dashboard at once')
     .option('--journal <dir>', 'write the journals and the client history to this new directory, for ironkeel audit')
     .option('--json', 'print one JSON object as the last line');

@@ -16,10 +16,10 @@ interface NewFlags {
 }
 
 const templates = {
+  replicated: { directory: 'replicated', system: './system.ts', summary: 'a service that an engine replicates' },
   layers: { directory: 'project', system: './system.ts', summary: 'a spec, a protocol and host code' },
   handlers: { directory: 'handlers', system: './system.ts', summary: 'a protocol as event handlers' },
   monitored: { directory: 'monitored', system: './system.ts', summary: 'a protocol with a proof that nodes check' },
-  replicated: { directory: 'replicated', system: './system.ts', summary: 'sequential code that an engine replicates' },
   pluscal: { directory: 'pluscal', system: './Counter.tla', summary: 'a Modular PlusCal spec' },
 } as const;
 
@@ -119,8 +119,8 @@ export const registerNew = (program: Command): void => {
   program
     .command('new')
     .argument('<name>', 'name of the project and of its new directory')
-    .description('Create a project with a small, complete system and its tests.')
-    .addOption(new Option('--template <name>', templateHelp).choices(Object.keys(templates)).default('layers'))
+    .description('Create a project with a small service, or another kind of system, and its tests.')
+    .addOption(new Option('--template <name>', templateHelp).choices(Object.keys(templates)).default('replicated'))
     .option(
       '--from <file>',
       'depend on this Ironkeel package file or git URL (default: the Ironkeel that runs this command)',

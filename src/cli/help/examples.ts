@@ -183,7 +183,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel config adopt --config shop/cluster.yaml',
   ],
   'ironkeel config parameters': ['ironkeel config parameters raft'],
-  'ironkeel new': ['ironkeel new tickets', 'ironkeel new bank --template replicated'],
+  'ironkeel new': ['ironkeel new bank', 'ironkeel new tickets --template layers'],
   'ironkeel maelstrom': [
     '# Put this line in the script that you pass to Maelstrom with --bin',
     'ironkeel maelstrom ironrsm',

@@ -239,6 +239,11 @@ export class NodeProcess {
     return this.log().findLast(({ event }) => event === 'ready')?.resp;
   }
 
+  /** The port on which it answers HTTP, if it has one and is ready. */
+  get httpPort(): number | undefined {
+    return this.log().findLast(({ event }) => event === 'ready')?.http;
+  }
+
   #onMessage(message: NodeMessage, ready: () => void): void {
     if (message.tag === 'ready') {
       ready();
