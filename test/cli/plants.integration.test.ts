@@ -71,6 +71,6 @@ describe('ironkeel plants', () => {
     expect((await bench.run('plants', 'ironkeel')).code).toBe(2);
     const { code, stderr } = await bench.run('plants', '--only', 'R999');
     expect(code).toBe(2);
-    expect(stderr).toContain('There is no planted bug "R999"');
+    expect(stderr).toContain('There is no plant (injected bug) "R999"');
   });
 });

@@ -158,7 +158,7 @@ it('serves again after a false alarm, and reports the steps that no monitor has 
       level: 'error',
       code: 'MONITOR_REFUSED',
       step: eventsIn(warning, 'monitorWarning')[0]?.step,
-      message: expect.stringMatching(/of start 2 in the write-ahead log.*SayAnswer/),
+      message: expect.stringMatching(/of process start 2 in the write-ahead log.*SayAnswer/),
     },
   ]);
   expect(await (await fetch(`http://127.0.0.1:${eventsIn(next, 'metrics')[0]?.port}/metrics`)).text()).toContain(
@@ -170,7 +170,9 @@ it('serves again after a false alarm, and reports the steps that no monitor has 
   rmSync(markOf('a'));
   expect(await read(await ready(start('a')))).toContain('value');
   const { stdout } = await bench.run('status', '--config', config, '--timeout', '20000');
-  expect(stdout).toContain('a: monitored since step 1 of start 3; it adopted its state there, because the monitor');
+  expect(stdout).toContain(
+    "since step 1 of process start 3. It took the node's state at that step on trust, because the monitor",
+  );
 });
 
 it.runIf(isCampaign)(

@@ -133,7 +133,9 @@ describe('the simulator', () => {
     const system = { ...(await lock.simulated()), proofs: async () => [proof] };
     const result = await campaign(simulationOf(system), { ...run, runs: drawPeriod, drawChecks: true });
     expect(linked).toBeGreaterThan(0);
-    expect(checksLine(result)).toContain(`linked steps: Counter ${linked} of ${total} (steps skipped in 1 of 1 runs)`);
+    expect(checksLine(result)).toContain(
+      `steps checked against proved modules: Counter ${linked} of ${total} (steps skipped in 1 of 1 runs)`,
+    );
   });
 
   it('shrinks a refused run, and replays it', async () => {

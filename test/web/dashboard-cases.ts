@@ -93,7 +93,7 @@ export const dashboardCases = (fixture: Fixture): void => {
         page.context().waitForEvent('page'),
         page.getByRole('link', { name: 'Open the trace' }).press('Enter'),
       ]);
-      await trace.getByText('The judge refused this step').waitFor();
+      await trace.getByText('The runtime check refused this step').waitFor();
       expect(await trace.getByRole('option', { selected: true }).getAttribute('aria-label')).toMatch(/, fails$/);
       expect(await region(trace, 'Violation').innerText()).toMatch(
         /The host (has|sends)[\s\S]*The protocol (has|sends)/,

@@ -31,8 +31,8 @@ export const outageCases = (fixture: Fixture): void => {
       const suspendedMs = Date.now();
       for (const node of nodes.slice(1)) node.child.kill('SIGKILL');
       // This text appears only while the request is still pending, so the page did not wait for its timeout.
-      await page.getByRole('alert').getByText('No new figures have arrived').waitFor();
-      expect(await region(page, 'Health').innerText()).toMatch(/is unknown\s+The figures below are from [\d:]+\.$/);
+      await page.getByRole('alert').getByText('No new metrics have arrived').waitFor();
+      expect(await region(page, 'Health').innerText()).toMatch(/is unknown\s+The metrics below are from [\d:]+\.$/);
       await screenshot(page, 'stale', ['light', 1440, 900]);
       expect(await axeViolations(page)).toEqual([]);
 

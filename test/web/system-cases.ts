@@ -49,7 +49,7 @@ export const systemCases = (fixture: Fixture): void => {
     expect(rows.some(({ change }) => change !== 'same')).toBe(true);
 
     const page = await fixture.pages.open(pathToFileURL(fixture.bench.file('page.html', html)).href);
-    await page.getByText('The judge refused this step').waitFor();
+    await page.getByText('The runtime check refused this step').waitFor();
     expect(await page.locator('main').innerText()).toMatch(/WITNESS_MISSING[\s\S]*HOST[\s\S]*PROTOCOL[\s\S]*SPEC/);
     await screenshot(page, `system-${name}`, ['light', 1440, 900]);
     if (isCampaign) expect(await axeViolations(page)).toEqual([]);

@@ -47,7 +47,7 @@ const healthOf = (
   isStale: boolean,
 ): readonly [tone: string, headline: string, summary: string] => {
   if (isStale)
-    return ['warn', 'The state of the cluster is unknown', `The figures below are from ${timeOfDay(view.timeMs)}.`];
+    return ['warn', 'The state of the cluster is unknown', `The metrics below are from ${timeOfDay(view.timeMs)}.`];
   const activity = development?.activity;
   return activity === undefined ? [tones[view.health], view.headline, summaryOf(view)] : activities[activity];
 };

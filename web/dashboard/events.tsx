@@ -25,7 +25,7 @@ export const Refusal = ({ panel }: { readonly panel: ClusterPanel }): VNode | nu
     <section class="banner warn" aria-label="Refused step">
       <div class="row">
         <h2>
-          The judge refused step {count(step)} of {event.node}
+          The runtime check refused step {count(step)} of {event.node}
         </h2>
         {address !== undefined && (
           <a class="button push" href={address} target="_blank" rel="noreferrer">
@@ -35,7 +35,7 @@ export const Refusal = ({ panel }: { readonly panel: ClusterPanel }): VNode | nu
       </div>
       <p>
         None of the step's packets left the node. On {understudies.join(', ')}, the protocol has taken over from the
-        host code as its understudy.
+        faulty host code. Such a node is marked as an understudy.
       </p>
       <dl class="pairs">
         <dt>Rule</dt>

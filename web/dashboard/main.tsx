@@ -92,7 +92,7 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
   const isOld = useIsOld(atMs - (panel?.ageMs ?? 0));
   if (panel === undefined) return <main class="card empty">The clusters are starting.</main>;
   const { cluster, system, timeMs } = panel.view;
-  const silence = 'No new figures have arrived. Check that the command is running, and that it is not suspended.';
+  const silence = 'No new metrics have arrived. Check that the command is running, and that it is not suspended.';
   const problem = failure ?? (isOld ? silence : undefined);
   const act = async ({ action, node, label }: Control): Promise<void> => {
     setOutcome({ cluster, result: { ok: true, text: `${label}${node === undefined ? '' : `: ${node}`}…` } });
@@ -134,7 +134,7 @@ const Dashboard = ({ initial }: { readonly initial: DashboardState }): VNode => 
       <main class={classes(problem !== undefined && 'stale')}>
         {problem !== undefined && (
           <section class="banner bad" role="alert">
-            <h2>These figures are out of date</h2>
+            <h2>These metrics are out of date</h2>
             <p>{problem}</p>
           </section>
         )}

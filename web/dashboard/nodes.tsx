@@ -46,7 +46,7 @@ const figuresOf = (node: NodeView): readonly (readonly [string, string])[] => {
     ['Leases', leases !== undefined && count(leases)],
     ['Watchers', watchers !== undefined && count(watchers)],
     ['Storage', node.steps !== undefined && (node.storageBytes === undefined ? 'in memory' : bytes(node.storageBytes))],
-    ['Version', version],
+    ['Release', version],
   ] as const;
   return all.flatMap(([name, text]) => (text ? [[name, text] as const] : []));
 };

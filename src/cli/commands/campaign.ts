@@ -112,7 +112,7 @@ export const registerCampaign = (program: Command): void => {
   const group = program
     .command('campaign')
     .description(
-      'Run simulations, plants, mutants or random walks on many machines. The work goes through a NATS JetStream server.',
+      'Run simulations, injected bugs, mutants or random walks on many machines. The work goes through a NATS JetStream server.',
     );
   registerSubmit(group, withCommonFlags);
   withCommonFlags(

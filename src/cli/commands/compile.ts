@@ -105,7 +105,10 @@ export const registerCompile = (program: Command): void => {
     .argument('<file>', 'a .tla file with an --mpcal block, or a local module with --monitor')
     .option('--out <dir>', "directory for the generated file (required without --monitor; default: the module's)")
     .option('--monitor', 'write the monitor with which each node checks its steps against the module')
-    .option('--skeleton', "with --monitor: also write the monitor's link and a .cfg file, unless they exist")
+    .option(
+      '--skeleton',
+      "with --monitor: also write the monitor's link (the code that maps the protocol to the module) and a .cfg file, unless they exist",
+    )
     .option('--unchanged', "with --monitor: first write each action's UNCHANGED list into the module")
     .option(
       '--library <dir>',

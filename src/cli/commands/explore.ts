@@ -318,7 +318,10 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
   const explorations = needsModels ? await loadExplorations() : {};
   const command = program
     .command('explore')
-    .argument('<system>', `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
+    .argument(
+      '<system>',
+      `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}. The model birth is the bootstrap of a cluster`,
+    )
     .description(
       'Model-check a protocol or a TLA+ spec. Visits every state of a bounded model, and checks its properties.',
     )
@@ -339,7 +342,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
-    .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
+    .option('--plant <bug>', 'inject a known protocol bug (a plant), and use bounds large enough to find it')
     .option('--workers <n>', 'threads, or auto for one per core (default: all cores in a long search)', workersFlag)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')
     .option(

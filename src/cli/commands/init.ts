@@ -58,17 +58,18 @@ const init = async (flags: InitFlags): Promise<void> => {
   const node = founderOf(config).id;
   if (flags.node !== undefined && nodeIn(config, flags.config, flags.node).id !== node)
     throw new UsageError(
-      `Only the first node, "${node}", founds cluster "${cluster}". Run this command on its data directory; node "${flags.node}" needs none.`,
+      `Only the first node, "${node}", bootstraps cluster "${cluster}". Run this command on its data directory; node "${flags.node}" needs none.`,
     );
   if (flags.node === undefined) assertFoundersMachine(config, flags.config, node);
   if (config.bootstrap === false)
-    throw new UsageError(`${flags.config} says "bootstrap: false". Remove that setting to found a new cluster.`);
+    throw new UsageError(`${flags.config} says "bootstrap: false". Remove that setting to bootstrap a new cluster.`);
   const dataDir = dataDirOf({ ...flags, node }, cluster);
   const json = flags.json === true;
   try {
     const changed = giveConsent(dataDir, cluster, node);
     const done = `${changed ? 'Initialized' : 'Already initialized'} ${dataDir}`;
-    if (!json) process.stdout.write(`${done}. Node ${node} founds cluster "${cluster}" once all nodes are running.\n`);
+    if (!json)
+      process.stdout.write(`${done}. Node ${node} bootstraps cluster "${cluster}" once all nodes are running.\n`);
     const fields = { cluster, node, dataDir: resolve(dataDir), changed };
     conclude({ command: 'init', exitCode: exitCodes.ok, json, fields });
   } catch (error) {
@@ -85,7 +86,7 @@ export const registerInit = (program: Command): void => {
   program
     .command('init')
     .description(
-      "Allow a new, empty cluster to be founded. Run it once, on the first node's data directory. A directory with data stays unchanged.",
+      "Allow a new, empty cluster to bootstrap. Run it once, on the first node's data directory. A directory with data stays unchanged.",
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option('--data-dir <dir>', "the first node's data directory (default: ironkeel-data/CLUSTER-NODE)")

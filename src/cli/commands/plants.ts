@@ -43,7 +43,7 @@ const plantsOfSystem = async (system: string): Promise<readonly LocatedPlant[]> 
   const located = await locatedPlants(system);
   if (located !== undefined) return located;
   throw new UsageError(
-    `There are no planted bugs for "${system}": choose from ${Object.keys(plants).join(', ')}, or write a plants file beside your system's module.`,
+    `There are no plants (injected bugs) for "${system}": choose from ${Object.keys(plants).join(', ')}, or write a plants file beside your system's module.`,
   );
 };
 
@@ -59,7 +59,7 @@ export const chosen = async (
   const ids = flags.only !== undefined && exists(flags.only) ? [flags.only] : flags.only?.split(',');
   const unknown = ids?.find((id) => !exists(id));
   if (unknown !== undefined)
-    throw new UsageError(`There is no planted bug "${unknown}"; \`ironkeel plants --list\` lists all.`);
+    throw new UsageError(`There is no plant (injected bug) "${unknown}"; \`ironkeel plants --list\` lists all.`);
   const named = all.filter(
     ({ plant }) => (ids?.includes(plant.id) ?? true) && (flags.defaults !== true || kindOf(plant) === 'bug'),
   );
@@ -217,7 +217,7 @@ export const registerPlants = (program: Command): void => {
     .addOption(
       new Option(
         '--defaults',
-        'search for each bug as plain simulate would, without its hunt, and report the CPU time',
+        'search for each bug as plain simulate would, without the search settings that its plant declares, and report the CPU time',
       ).conflicts(['record', 'replayOnly', 'thorough', 'everywhere']),
     )
     .option(
@@ -226,7 +226,7 @@ export const registerPlants = (program: Command): void => {
       wholeFlag('--cpu-limit', 1),
     )
     .option('--jobs <n>', 'plants to run at the same time', wholeFlag('--jobs', 1, 256), 2)
-    .option('--everywhere', 'plant each host bug in every node of a real cluster, which must keep serving')
+    .option('--everywhere', 'inject each host bug into every node of a real cluster, which must keep serving')
     .option(
       '--seconds <n>',
       'with --everywhere: the duration of the load on each cluster',

@@ -22,7 +22,7 @@ import { PlantNeeded } from '../../tools/processes/planted-process.js';
 import { violationWords } from '../../tools/status/violation-words.js';
 import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
-import { goalLabel } from '../output/labels.js';
+import { faultLabel, goalLabel } from '../output/labels.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
 import {
   makeCounterexample,
@@ -166,7 +166,7 @@ export const tell = (
   );
   if (result.lightRuns !== undefined)
     say(`tiers: ${result.lightRuns} light runs, ${runs - result.lightRuns} full runs`);
-  say(`faults: ${counts(result.faultsFired)}`);
+  say(`faults: ${counts(result.faultsFired, faultLabel)}`);
   for (const line of checksLine(result)) say(line);
   if (result.linkCosts !== undefined) say(linkLine(result.linkCosts));
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);

@@ -1,6 +1,6 @@
 /**
- * Plain labels for built-in goals and models. Their names cannot change, because JSON output, triggers and checkpoints
- * contain them.
+ * Plain labels for built-in goals, faults and models. Their names cannot change, because JSON output, flags, triggers and
+ * checkpoints contain them.
  */
 
 /** The label of each goal whose name is hard to read. */
@@ -50,6 +50,18 @@ const goalLabels: ReadonlyMap<string, string> = new Map([
 
 /** The text to print for a goal. It keeps the prefix that a stack or a group adds, as in `inner.redirect`. */
 export const goalLabel = (name: string): string => name.replace(/[^.]+$/, (goal) => goalLabels.get(goal) ?? goal);
+
+/** The meaning of each fault whose name does not say what it does. */
+const faultMeanings: ReadonlyMap<string, string> = new Map([
+  ['stranger', 'unauthorized sender'],
+  ['forget', 'state loss'],
+]);
+
+/** The text to print for a fault. It starts with the name that `--faults` takes. */
+export const faultLabel = (name: string): string => {
+  const meaning = faultMeanings.get(name);
+  return meaning === undefined ? name : `${name} (${meaning})`;
+};
 
 /** The text to print for a model's name. */
 export const modelLabel = (name: string): string =>

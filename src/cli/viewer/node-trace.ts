@@ -67,7 +67,7 @@ export const openNodeTrace = async (path: string, parsed: unknown, module: strin
   const node = trace.cluster.nodes.find(({ address }) => address === trace.node)?.id ?? trace.node;
   const violation = violationView(trace.violation, [`check ${checkOf(trace.violation.code)}`, `at ${node}`]);
   const last = records.length - 1;
-  const checker = trace.violation.code === monitorRefused ? 'monitor' : 'judge';
+  const checker = trace.violation.code === monitorRefused ? 'monitor' : 'runtime check';
   const verdict = `The ${checker} refused this step. None of its packets left the node.`;
   return {
     heading: {

@@ -331,13 +331,13 @@ export class NodeServer {
       monitor: mode,
       onMonitored: (status) => {
         const { since, adopted } = status;
-        const message = `The node is ${monitorWords(status)}.`;
+        const message = `The monitor ${monitorWords(status)}.`;
         if (adopted !== undefined) this.#log('info', 'monitorAdopted', { message, mode, since, adopted });
       },
       onMonitorWarning: ({ violation, step, trace }, earlierStart) => {
         if (earlierStart !== undefined) {
           const message = (words: string): string =>
-            `The monitor refused step ${step} of start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
+            `The monitor refused step ${step} of process start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
           const none = noFile('the step was taken before this start');
           this.#logRefusal('monitorWarning', message, violation, step, none);
           return;

@@ -144,7 +144,7 @@ export class Recovering<T extends HostTypes> {
     const { cluster, me } = this.#context;
     const joins = start.joins || start.autoJoins === true;
     if (birth !== null || joins || !isNewAmong(cluster.nodes, me)) return storage.writeProblem?.();
-    return 'it is not a founding node, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member';
+    return 'it is not one of the initial nodes, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member';
   }
 
   /** The host has resumed the old state and may have clients, so the new incarnation needs a new process. */

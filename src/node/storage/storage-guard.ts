@@ -59,7 +59,7 @@ export interface GuardParts extends Pick<MarkFileParts, 'overwrite' | 'time' | '
   readonly onSetAside: (setAside: SetAside) => void;
 }
 
-const positionText = ({ start, step }: WalPosition): string => `step ${step} of start ${start}`;
+const positionText = ({ start, step }: WalPosition): string => `step ${step} of process start ${start}`;
 
 /** Guards the storage of one node process. */
 export class StorageGuard<T extends HostTypes> {

@@ -23,6 +23,6 @@ export const noteWalExtent = (
       return `a file before ${journalAt(parts, stray)} is missing`;
     const mark = marks.find((one) => one.life === life && isAhead(one, position));
     if (mark === undefined) return undefined;
-    return `the WAL in ${directory} ends at step ${position.step} of start ${position.start}, but was durable up to step ${mark.step} of start ${mark.start}`;
+    return `the WAL in ${directory} ends at step ${position.step} of process start ${position.start}, but was durable up to step ${mark.step} of process start ${mark.start}`;
   };
 };

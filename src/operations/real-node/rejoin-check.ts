@@ -82,5 +82,5 @@ export const rejoinProblem = async (
   }
   const other = joins ? undefined : await joinedThatRuns(config);
   if (other === undefined) return undefined;
-  return `it is a founding member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${advice}`;
+  return `it is an initial member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${advice}`;
 };

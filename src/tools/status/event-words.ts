@@ -22,7 +22,7 @@ const sentence = (text: string): string =>
 const refusalWords = (fields: EventFields['violation'], withUserData: boolean): EventWords => {
   const { step, code, evidence, trace } = fields;
   const rule = clipped(fields.rule);
-  const text = `The ${code === monitorRefused ? 'monitor' : 'judge'} refused step ${step}: the rule "${rule}" is broken (${code}).`;
+  const text = `The ${code === monitorRefused ? 'monitor' : 'runtime check'} refused step ${step}: the rule "${rule}" is broken (${code}).`;
   if (!withUserData) return { text, refusal: { step, code, rule } };
   const words = evidenceWords(evidence);
   const difference = clipped(words);

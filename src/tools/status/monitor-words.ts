@@ -8,11 +8,12 @@ export type ReportedMonitor = NonNullable<ReportedState['monitor']>;
 
 const causes: Readonly<Record<string, string>> = adoptionCauses;
 
-/** Completes the sentence "The node is ...". */
+/** Completes the sentence "The monitor ...". */
 export const monitorWords = ({ mode, since, adopted }: ReportedMonitor): string => {
-  if (mode === 'off') return 'not monitored';
-  if (since === undefined) return 'not monitored at present, because the monitor refused a step';
-  const only = mode === 'warn' ? ', with warnings only' : '';
-  const from = `monitored since step ${since.step} of start ${since.start}${only}`;
-  return adopted === undefined ? from : `${from}; it adopted its state there, because ${causes[adopted] ?? adopted}`;
+  if (mode === 'off') return "is off, so no step is checked against the protocol's TLA+ module";
+  if (since === undefined) return 'has refused a step, and checks none at present';
+  const checked = `has checked every step against the protocol's TLA+ module${mode === 'warn' ? ' (warnings only)' : ''}`;
+  if (adopted === undefined) return checked;
+  const from = `since step ${since.step} of process start ${since.start}`;
+  return `${checked} ${from}. It took the node's state at that step on trust, because ${causes[adopted] ?? adopted}`;
 };

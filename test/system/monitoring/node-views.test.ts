@@ -74,7 +74,7 @@ it('believes the leader that a quorum follows, and measures lag against the most
   expect(health).toBe('healthy');
   const rows = nodes.map((view) => ({ view, fields: { opsComplete: 9 }, waitsFor: undefined }));
   expect(nodeTable(rows, false)).toBe(
-    `id  address      state         role                   version  protocol  lag        size
+    `id  address      state         role                   release  protocol  lag        size
 a   127.0.0.1:1  up            leader without quorum  0.2.0    2         4 entries
 b   127.0.0.1:2  up            leader                 0.2.0    2         0 entries  1 key
 c   127.0.0.1:3  up            follower               0.2.0    2         1 entry

@@ -35,7 +35,7 @@ const verdictOf = ({ check, stoppedBeforeRelease }: FoundInSchedule): string => 
   if (check === 'LIN') return 'This reply makes the client history non-linearizable.';
   if (check === 'LIVE') return 'The liveness bound expires here.';
   return stoppedBeforeRelease === true
-    ? 'The judge refused this step. None of its packets left the node.'
+    ? 'The runtime check refused this step. None of its packets left the node.'
     : 'The violation shows after this step.';
 };
 

@@ -1,10 +1,12 @@
 /** The simulation of `ironkeel check`: light and full runs with the default faults, for a limited time. */
+
 import { CampaignFailure, type CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
 import { earlierFailure, type TimeLimits, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
 import { monitorWarnings } from '../../../checks/simulator/checkers/monitor-coverage.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { E } from '../../../spec/prelude.js';
 import { evidenceLines, violationHeadline } from '../../../tools/status/violation-words.js';
+import { faultLabel } from '../../output/labels.js';
 import { ProgressLine } from '../../output/progress.js';
 import { makeCounterexample } from '../counterexamples/save-counterexample.js';
 import { abortLines, monitorLines } from '../simulate/coverage-lines.js';
@@ -63,8 +65,8 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
       ...(runs === lightRuns ? ['transport and disk: the time ended before the first run with them'] : []),
       ...listed('runs that the time limit cut off', givenUpIn),
       ...namesWhere(checked, false).map((check) => `${check}: ${reasons[check] ?? 'it applied to no run'}`),
-      ...listed('faults that the system does not claim to tolerate', unclaimed),
-      ...listed('faults that never struck', unfired),
+      ...listed('faults that the system does not claim to tolerate', unclaimed.map(faultLabel)),
+      ...listed('faults never injected', unfired.map(faultLabel)),
     ],
     unreachedGoals: goals,
     unreachedActions,

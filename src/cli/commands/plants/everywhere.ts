@@ -23,7 +23,7 @@ const verdict = (row: EverywhereRow): string =>
 
 const shown = (rows: readonly EverywhereRow[]): string =>
   table(
-    ['id', 'bug', 'understudies active', 'first after', 'last after', 'answered', 'history', 'lost', 's', ''],
+    ['id', 'bug', 'protocol took over on', 'first after', 'last after', 'answered', 'history', 'lost', 's', ''],
     rows.map((r) => [
       ...[r.id, r.title, `${r.understudies} of ${r.nodes}`, String(r.firstAfter ?? ''), String(r.lastAfter ?? '')],
       ...[String(r.answered), r.history, String(r.lost), r.seconds.toFixed(1), verdict(r)],

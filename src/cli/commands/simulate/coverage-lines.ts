@@ -24,7 +24,7 @@ export const checksLine = ({ checkedRuns = {}, linkedSteps = {}, runs }: Campaig
   });
   return [
     ...(counts.length === 0 ? [] : [`expensive checks: ${counts.join(', ')} of ${runs} runs`]),
-    ...(links.length === 0 ? [] : [`linked steps: ${links.join(', ')}`]),
+    ...(links.length === 0 ? [] : [`steps checked against proved modules: ${links.join(', ')}`]),
   ];
 };
 
@@ -49,7 +49,9 @@ export const monitorLines = ({ monitor }: CampaignResult): readonly string[] => 
   if (monitor === undefined || monitor.modules.length === 0) return [];
   const counts = Object.values(monitor.sent);
   const actions = `${counts.filter((count) => count > 0).length} of ${counts.length} sending actions taken`;
-  return [`monitor of ${monitor.modules.join(' and ')}: ${actions}, ${monitor.adoptions} adoptions tested`];
+  return [
+    `monitor of ${monitor.modules.join(' and ')}: ${actions}, ${monitor.adoptions} starts from existing data tested`,
+  ];
 };
 
 /** The lines that list the checks and the completed requests of a campaign without a violation. */

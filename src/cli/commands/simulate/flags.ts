@@ -13,6 +13,7 @@ import { currentSimulatorVersion, versionFlagsOf } from '../../../checks/simulat
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { UsageError, wholeFlag } from '../../../platform/outcome.js';
 import { networkNames, networks } from '../../../protocol/network.js';
+import { faultLabel } from '../../output/labels.js';
 import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
 import { linkFlag, linkHelp, linkText } from './link-flag.js';
 import { mutationFlagOf, mutationsIn } from './mutation-flag.js';
@@ -150,18 +151,18 @@ export const withCampaignFlags = (command: Command): Command =>
     )
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${allFaultNames.join(', ')}; or all, or none (default: those that the system claims to tolerate)`,
+      `comma-separated faults to inject: ${allFaultNames.map(faultLabel).join(', ')}; or all, or none (default: those that the system claims to tolerate)`,
       faultList,
     )
     .option('--network <name>', `inject the faults of a network model: ${networkNames.join(', ')}`, networkFaults)
     .option(
       '--strength <[fault=]n>',
-      'inject a fault, or all selected faults, in every run at strength n (seeds draw 0.1 to 1; 0 is off); may be repeated',
+      'inject a fault, or all selected faults, in every run at strength n (by default, each seed picks 0.1 to 1; 0 is off); may be repeated',
       repeated,
     )
     .option(
       '--trigger <fault:event[@chance]>',
-      'strike a node just after an action, a goal or a sync, as in isolate:commit@0.2. The faults are isolate, restart, power and crash; may be repeated',
+      'inject a fault into a node just after an action, a goal or a sync, as in isolate:commit@0.2. The faults are isolate, restart, power and crash; may be repeated',
       repeated,
     )
     .option('--link <settings>', linkHelp, linkFlag)

@@ -12,7 +12,7 @@ const settings: ReadonlyMap<string, readonly [field: keyof Link, min: number, ma
 ]);
 
 export const linkHelp =
-  'run on links with a delay and a rate, without faults by default, and report the costs. The settings and their defaults are rtt=30 (ms), mbit=1000, queue=20 (ms), loss=0 (%), reorder=0 (%) and, for the values of a built-in store, bytes=300000';
+  'run on network links with a delay and a rate, without faults by default, and report the costs. The settings and their defaults are rtt=30 (ms), mbit=1000, queue=20 (ms), loss=0 (%), reorder=0 (%) and, for the values of a built-in store, bytes=300000';
 
 /** Parses `--link`. */
 export const linkFlag = (text: string): Link => {
@@ -50,5 +50,5 @@ const labels: Readonly<Record<keyof LinkCosts, string>> = {
 /** The report's line. */
 export const linkLine = (costs: LinkCosts): string => {
   const names = (Object.keys(labels) as (keyof LinkCosts)[]).filter((name) => costs[name] !== undefined);
-  return `links, at worst: ${names.map((name) => `${labels[name]} ${costs[name]}`).join(', ')}`;
+  return `network, at worst: ${names.map((name) => `${labels[name]} ${costs[name]}`).join(', ')}`;
 };

@@ -11,5 +11,5 @@ export const monitorLines = (nodes: readonly NodeView[]): string => {
     const words = monitorWords(monitor) + warnings;
     idsByWords.set(words, [...(idsByWords.get(words) ?? []), id]);
   }
-  return [...idsByWords].map(([words, ids]) => `${ids.join(', ')}: ${words}.\n`).join('');
+  return [...idsByWords].map(([words, ids]) => `${ids.join(', ')}: the monitor ${words}.\n`).join('');
 };

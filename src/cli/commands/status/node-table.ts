@@ -49,7 +49,7 @@ const commonColumns: readonly Column[] = [
   ['address', ({ view }) => view.address],
   ['state', stateOf],
   ['role', roleOf],
-  ['version', ({ view }) => view.release],
+  ['release', ({ view }) => view.release],
   ['protocol', ({ view }) => shownValue(view.protocolVersion)],
   ['lag', ({ view }) => shownAmount(view.lag)],
   ['transfer', ({ view: { transfer } }) => transfer && `from ${transfer.from}: ${transferWords(transfer)}`],
@@ -76,7 +76,7 @@ const systemColumns = (rows: readonly NodeRow[], verbose: boolean): readonly Col
   const names = [...new Set(rows.flatMap(({ fields }) => Object.keys(fields ?? {})))];
   return names
     .filter((name) => name !== 'role' && name !== 'takesPart')
-    .map((name) => [name, ({ fields }) => shownValue(fields?.[name])]);
+    .map((name) => [name === 'belongs' ? 'voting' : name, ({ fields }) => shownValue(fields?.[name])]);
 };
 
 /** The table, without the columns that are empty for every node. */
