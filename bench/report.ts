@@ -1,6 +1,6 @@
 /**
  * Measures Ironkeel beside its peers, and writes the tables of docs/performance.md: `npm run bench -- report`.
- * It needs Linux, Redis, etcd and PostgreSQL, and about 45 minutes (docs/guides/benchmark.md).
+ * It needs Linux, Redis, etcd and PostgreSQL, and about 45 minutes (bench/README.md).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -8,6 +8,9 @@ import { render } from './markdown.ts';
 import { notFoundPage } from './not-found.ts';
 import { type Group, sidebarOf } from './sidebar.ts';
 
+const isDesignNote = (path: string): boolean =>
+  /^(docs\/adr|src|systems|bench|test|api)\/|^(ARCHITECTURE|CONTRIBUTING)\.md$/.test(path);
+
 /** What theme/page.njk shows. */
 const viewOf = (page: Page, sidebar: readonly Group[]): object => ({
   url: page.url,
@@ -15,8 +18,9 @@ const viewOf = (page: Page, sidebar: readonly Group[]): object => ({
   kind: page.kind,
   html: page.kind === 'document' ? render(page.document) : page.html,
   outline: page.kind === 'document' ? page.document.headings.filter(({ level }) => level === 2 || level === 3) : [],
-  // The search ranks the guides and the reference above the systems, and those above the other pages.
-  searchWeight: /^docs\/(?!adr\/)/.test(page.path) ? undefined : page.path.startsWith('systems/') ? 0.6 : 0.4,
+  isSearched: !isDesignNote(page.path),
+  // The search ranks the manual above the examples and the changelog.
+  searchWeight: page.path.startsWith('docs/') ? undefined : 0.4,
   openGroup: sidebar.findIndex(({ columns }) =>
     columns.some(({ entries }) => entries.some((entry) => entry.page === page && entry.anchor === '')),
   ),

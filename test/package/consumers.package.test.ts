@@ -97,12 +97,7 @@ it.skipIf(chromiumPath === undefined)('the viewer and the dashboard run (needs c
 });
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {
-  const documents = [
-    'docs/guides/client-library.md',
-    'CONTRIBUTING.md',
-    'docs/exploration.md',
-    'docs/linearizability.md',
-  ];
+  const documents = ['docs/guides/client-library.md', 'docs/exploration.md', 'docs/linearizability.md'];
   const programs = documents.flatMap(programsIn);
   expect(programs.length).toBeGreaterThan(4);
   for (const [i, program] of programs.entries()) file(`program-${i}.ts`, `${program}\nexport {};\n`);

@@ -111,7 +111,9 @@ describe('the documents of the package', () => {
         .filter((target) => !files.some((file) => file === target || file.startsWith(`${target}/`)))
         .map((target) => `${path}: ${target}`),
     );
-    expect(gone).toEqual([]);
-    expect(documents).toContain('CONTRIBUTING.md');
+    // The README is also the repository's front page, and these two are of use only in a checkout.
+    expect(gone).toEqual(['README.md: ARCHITECTURE.md', 'README.md: CONTRIBUTING.md']);
+    expect(documents).toContain('docs/tutorial.md');
+    expect(documents.filter((path) => /^(docs\/adr|src|systems)\//.test(path))).toEqual([]);
   });
 });
