@@ -1,18 +1,14 @@
-/** The Paxos register of the proving guide, under its monitor. A campaign also follows the whole guide. */
+/** The Paxos register of examples/register, under its monitor. An extended test also follows its README. */
 import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { packageRoot } from '../../src/platform/package-root.js';
 import { compileMonitor } from '../../src/tla/monitor/compile.js';
 import { Bench } from '../cli/command-line.js';
-import { blocksIn } from '../package/read-document.js';
 
-/** `npm run docs` type-checks the guide's link against this file. */
-const generated = join(packageRoot, 'test/guides/register/compiled.ts');
-
-const guide = readFileSync(join(packageRoot, 'docs/guides/prove-a-protocol.md'), 'utf8');
-const saved = (name: string): string =>
-  `${blocksIn(guide).find(({ before }) => before.endsWith(`\`${name}\`:`))?.text}\n`;
+const example = join(packageRoot, 'examples/register');
+const generated = join(example, 'compiled.ts');
+const source = (name: string): string => readFileSync(join(example, name), 'utf8');
 
 let bench: Bench;
 const at = (name: string): string => join(bench.folder, name);
@@ -21,7 +17,7 @@ const simulate = () => bench.start('simulate', at('system.ts'), ...flags).ended;
 
 beforeEach(() => {
   bench = new Bench();
-  for (const name of ['Register.tla', 'api.ts', 'protocol.ts', 'monitor.ts']) bench.file(name, saved(name));
+  for (const name of ['Register.tla', 'api.ts', 'protocol.ts', 'monitor.ts']) bench.file(name, source(name));
   const system = readFileSync(join(packageRoot, 'templates/monitored/system.ts'), 'utf8');
   bench.file('system.ts', system.replace('Booking', 'Register'));
   bench.file('package.json', '{ "type": "module" }');
@@ -39,7 +35,7 @@ it('the monitor of the register accepts its protocol', async () => {
 });
 
 it('the monitor refuses a proposal after too few promises', async () => {
-  bench.file('protocol.ts', saved('protocol.ts').replace('2 * promises.length <= s.nodes.length', 'false'));
+  bench.file('protocol.ts', source('protocol.ts').replace('2 * promises.length <= s.nodes.length', 'false'));
   const { code, stdout } = await simulate();
   expect(code).toBe(1);
   expect(stdout).toMatch(/MONITOR_REFUSED.*Propose, Register\.tla/s);

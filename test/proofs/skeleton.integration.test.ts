@@ -29,7 +29,7 @@ afterEach(() => bench.clean());
 it('the template is proved, and the guide shows its files', async () => {
   const { stdout } = await bench.run('prove', join(template, 'system.ts'), '--json');
   expect(lastJson(stdout)).toMatchObject({ result: 'proved' });
-  const guide = readFileSync(join(packageRoot, 'docs/guides/monitor-a-protocol.md'), 'utf8');
+  const guide = readFileSync(join(packageRoot, 'docs/monitor.md'), 'utf8');
   const own = (name: string): string => readFileSync(join(template, name), 'utf8');
   for (const name of ['monitor.ts', 'system.ts']) expect(guide).toContain(own(name).replace(/.*\n/, ''));
 });

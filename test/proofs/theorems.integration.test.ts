@@ -101,7 +101,7 @@ it.each([['LivePaxos', 'ironrsm']])('%s passes the model checker at a small size
 });
 
 it("the guide's first liveness proof fails as it shows, and the second is the module's", async () => {
-  const guide = readFileSync(new URL('../../docs/guides/prove-a-protocol.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../docs/prove-a-protocol.md', import.meta.url), 'utf8');
   const [first, second] = Array.from(guide.matchAll(/--liveness '(.*?)'/g), ([, claim]) => claim);
   const { path, spec, invariant } = await declared('lock', 'LiveLock');
   const { reason } = await proveTla(path, { spec, invariant, liveness: first });

@@ -1,4 +1,4 @@
-/** The examples of docs/pluscal-resources.md: checked, weakened, planted with bugs, and run on real nodes. */
+/** The examples of docs/pluscal.md: checked, weakened, planted with bugs, and run on real nodes. */
 import { copyFileSync, cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
