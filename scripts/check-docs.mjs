@@ -2,7 +2,7 @@
  * Checks the Markdown files under a directory (by default the checkout):
  * - TypeScript blocks type-check as modules next to their page, or in the directory that it names in a comment.
  * - Relative links, and pages named in source files, exist.
- * - Only the compatibility page contains commit hashes.
+ * - Only the page that lists the releases contains commit hashes.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -68,7 +68,7 @@ const checkLinks = (file, lines, blocks) => {
   }
 };
 
-const compatibilityPage = 'docs/compatibility.md';
+const releasesPage = 'docs/upgrade.md';
 
 /**
  * An abbreviated or full hash has both digits and letters. A plain number counts only after the word "commit". Fenced
@@ -77,11 +77,11 @@ const compatibilityPage = 'docs/compatibility.md';
 const commitHash = /(?<![\w/.-])(?=[a-f]*\d)(?=\d*[a-f])([\da-f]{7,12}|[\da-f]{40})\b|(?<=\b[Cc]ommit `?)\d{7,}\b/g;
 
 const checkCommitHashes = (file, lines, blocks) => {
-  if (file === join(root, compatibilityPage)) return;
+  if (file === join(root, releasesPage)) return;
   for (const [i, line] of lines.entries()) {
     if (isInBlock(i + 1, blocks)) continue;
     for (const [hash] of line.matchAll(commitHash)) {
-      report(file, i + 1, `${hash} looks like a commit hash: name the release, or move it to ${compatibilityPage}`);
+      report(file, i + 1, `${hash} looks like a commit hash: name the release, or move it to ${releasesPage}`);
     }
   }
 };

@@ -15,7 +15,7 @@ const userFilesOf = (checkout) => {
     ...readdirSync(checkout).filter((name) => name === 'README.md'),
     ...readmes,
     ...['docs', 'examples', 'templates'].flatMap(under),
-  ].filter((path) => (path.endsWith('.md') || isSource(path)) && !/node_modules|first-release/.test(path));
+  ].filter((path) => (path.endsWith('.md') || isSource(path)) && !path.includes('node_modules'));
 };
 
 /** The text of a source file without its comments, or the code blocks and inline code of a page. */

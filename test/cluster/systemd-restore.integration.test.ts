@@ -17,7 +17,7 @@ const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, 
 const find = (file: string, pattern: RegExp): string => pattern.exec(readFileSync(pathOf(file), 'utf8'))?.[1] ?? '';
 const setting = (name: string): string =>
   find('examples/deploy/ironkeel@.service', new RegExp(`^${name}=(.*)$`, 'm')).replaceAll('%i', 'a');
-const steps = find('docs/guides/backup-and-restore.md', /### Restore under systemd.*?```sh\n(.*?)```/s);
+const steps = find('docs/backup.md', /### Restore under systemd.*?```sh\n(.*?)```/s);
 
 const uid = 61_234;
 const asUser = `setpriv --reuid ${uid} --regid ${uid} --clear-groups --no-new-privs`;

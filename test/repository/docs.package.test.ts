@@ -36,7 +36,7 @@ describe('the documentation check', () => {
     const files = {
       'README.md': `[guide](docs/guide.md#how-to-run) and [above](#title)\n\n${block("import { n } from './src/n.js';\nconst twice: number = 2 * n;")}`,
       'docs/guide.md': '# Guide\n\n## How to run\n\nSee [the code](../src/n.ts) and [a site](https://example.org/).\n',
-      'docs/compatibility.md': 'Release 1 is commit 1a2b3c4d.\n',
+      'docs/upgrade.md': 'Release 1 is commit 1a2b3c4d.\n',
       'docs/output.md': `It defaced 16777216 bytes.\n\n${fence}text\ntrace 1a2b3c4d\n${fence}\n`,
       'src/n.ts': '/** See docs/guide.md. */\nexport const n = 1;\n',
     };
