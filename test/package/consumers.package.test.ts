@@ -97,14 +97,14 @@ it.skipIf(chromiumPath === undefined)('the viewer and the dashboard run (needs c
 });
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {
-  const documents = ['docs/guides/client-library.md', 'docs/exploration.md', 'docs/linearizability.md'];
+  const documents = ['docs/guides/client-library.md', 'docs/explore.md', 'docs/lincheck.md'];
   const programs = documents.flatMap(programsIn);
   expect(programs.length).toBeGreaterThan(4);
   for (const [i, program] of programs.entries()) file(`program-${i}.ts`, `${program}\nexport {};\n`);
   file('third-parameter.ts', readFileSync(join(import.meta.dirname, 'third-parameter.ts'), 'utf8'));
   file('session-client.ts', installed('examples/session-client.ts'));
   file('petersons-lock.ts', installed('examples/petersons-lock.ts'));
-  const [crossing = ''] = programsIn('docs/exploration.md');
+  const [crossing = ''] = programsIn('docs/explore.md');
   file('crossing.ts', `${crossing}\nconsole.log(complete, found.length);\n`);
   const strict = '--strict --exactOptionalPropertyTypes --module nodenext --target es2025 --types node';
   // TypeScript 7 checks all of the package's declarations several times faster than the installed version 6.
@@ -141,7 +141,7 @@ it.runIf(isCampaign)('an application of 30 lines: on three replicas, and simulat
 it.runIf(isCampaign)(
   "a test replays a model's trace against an implementation, and fails if the implementation diverges",
   async () => {
-    const replay = programsIn('docs/exploration.md').find((program) => program.includes('witnesses')) ?? '';
+    const replay = programsIn('docs/explore.md').find((program) => program.includes('witnesses')) ?? '';
     file('replay.test.ts', replay);
     expect(await outside.run('npx vitest run replay', 'mine')).toMatchObject({ code: 0 });
     file('replay.test.ts', replay.replace("things.push('book')", "things[0] = 'book'"));

@@ -1,5 +1,5 @@
-/** A system outside the repository extends the command line, as docs/guides/extend-the-cli.md describes. */
-import { spawnSync } from 'node:child_process';
+/** A system outside the repository extends the command line, as docs/extend.md describes. */
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -8,7 +8,9 @@ import { isCampaign } from '../campaign-size.js';
 import { Bench, type Ended, lastJson, Running } from '../cli/command-line.js';
 import { applyDiff, blocksIn } from './read-document.js';
 
-const blocks = blocksIn(readFileSync(join(packageRoot, 'docs/guides/extend-the-cli.md'), 'utf8'));
+const blocks = blocksIn(readFileSync(join(packageRoot, 'docs/extend.md'), 'utf8')).filter(
+  ({ heading }) => heading === 'Extend the command line',
+);
 const textsIn = (language: string): readonly string[] =>
   blocks.filter((block) => block.language === language).map(({ text }) => text);
 
@@ -47,7 +49,7 @@ beforeAll(async () => {
     symlinkSync(join(packageRoot, 'node_modules', name), inProject(`node_modules/${name}`));
   writeFileSync(inProject('package.json'), '{ "name": "mine", "type": "module" }');
   applyDiff(project, textsIn('diff')[0] ?? '');
-  writeFileSync(inProject('tools.ts'), textsIn('typescript').join('\n\n'));
+  execFileSync('sh', ['-c', textsIn('sh').join('\n')], { cwd: project });
   writeFileSync(inProject('cli.mjs'), textsIn('js').join('\n'));
   ports = await bench.ports(3);
   const config = inProject('cluster.yaml');
@@ -78,6 +80,8 @@ describe('a system that a cluster configuration names by its module', () => {
       expect(words(stdout + stderr), line).toBe(words(withPorts(shown.join('\n'))));
       expect(code, line).toBe(shown[0]?.startsWith('ironkeel:') ? 2 : 0);
     }
+    const { stdout } = await ironkeel('verify', '--config', inProject('cluster.yaml'), '--json');
+    expect(lastJson(stdout)).toEqual({ ok: true, command: 'verify', last: 17 });
   });
 
   it('has its own benchmark load, and is refused the flags that the load ignores', async () => {

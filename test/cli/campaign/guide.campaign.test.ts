@@ -1,4 +1,4 @@
-/** The commands of docs/guides/run-a-campaign.md work as printed, with a free port in place of 4222. */
+/** The commands for campaigns in docs/test.md work as printed, with a free port in place of 4222. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../../src/tools/processes/free-ports.js';
@@ -10,7 +10,7 @@ describeWithNats('the guide to campaigns', () => {
   it('has working commands', async () => {
     const ports = await freePorts(1);
     releasePorts(ports);
-    const page = 'docs/guides/run-a-campaign.md';
+    const page = 'docs/test.md';
     const text = readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8')
       .replaceAll('4222', String(ports[0]))
       .replace(/^nats-server /m, `${natsServerProgram} `)
@@ -18,6 +18,8 @@ describeWithNats('the guide to campaigns', () => {
         /^export NATS_URL.*/m,
         '$&\nuntil grep -qs "Server is ready" nats.log; do sleep 0.1; done\nexport IRONKEEL_PROGRESS=0',
       );
-    expect(await follow(stepsIn(page, text))).toEqual([]);
+    const steps = stepsIn(page, text).filter(({ heading }) => heading === 'Run a campaign on many machines');
+    expect(steps.some(({ output }) => output !== undefined)).toBe(true);
+    expect(await follow(steps)).toEqual([]);
   });
 });
