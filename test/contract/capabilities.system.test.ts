@@ -8,7 +8,7 @@ import { systemOf } from '../../src/define/define-system.js';
 import { lock } from '../../systems/lock/system.js';
 import { exampleFile } from '../mpcal/examples/models.js';
 
-const page = fileURLToPath(new URL('../../docs/replication.md', import.meta.url));
+const page = fileURLToPath(new URL('../../docs/nodes.md', import.meta.url));
 
 it('lists the capabilities of every system in the manual', async () => {
   const examples = (['pbkvs', 'raftkvs'] as const).map((name) => exampleFile(name, 'cluster.yaml'));

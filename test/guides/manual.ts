@@ -15,7 +15,7 @@ export const page = (path: string, ...headings: readonly string[]): readonly Ste
 };
 
 /** Starts the three nodes of examples/three-replicas.yaml, which many pages assume. */
-export const localCluster = (): readonly Step[] => page('docs/guides/local-cluster.md', 'Start the cluster');
+export const localCluster = (): readonly Step[] => page('docs/deploy.md', 'Start a local cluster');
 
 interface Walk {
   /** Programs that the commands need. The test is skipped without them. */

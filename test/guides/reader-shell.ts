@@ -10,8 +10,8 @@ import { matches, type Step } from './page-steps.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Pages use 7xxx for UDP, and the usual ports of etcd, Redis and Prometheus exporters for TCP. */
-const documentedPort = /\b(7\d{3}|2379|2380|2479|6379|6380|9464)\b/g;
+/** Pages use 7xxx for UDP, and the usual ports of etcd, Redis, HTTPS and Prometheus exporters for TCP. */
+const documentedPort = /\b(7\d{3}|2379|2380|2479|6379|6380|8443|9464)\b/g;
 const marker = '@@ end of step';
 
 const examples = (): readonly (readonly [string, string])[] =>

@@ -6,7 +6,7 @@ import { PipelinedClient } from '../redis/pipelined-client.js';
 import { expectHealthy, startStore } from './processes.js';
 import { peakMebibytes } from './resident.js';
 
-const guide = readFileSync(new URL('../../docs/guides/deploy.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../docs/deploy.md', import.meta.url), 'utf8');
 const [keys, keyBytes, valueBytes, counted, container] = /^For example, .* need a container .*/m
   .exec(guide)[0]
   .replaceAll(',', '')

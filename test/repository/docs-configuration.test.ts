@@ -48,9 +48,9 @@ describe('docs/configuration.md', () => {
     }
   });
 
-  it('has the current parameter tables (regenerate them with -u)', async () => {
+  it('has the current parameter table (regenerate it with -u)', async () => {
     const tables = /(?<=^## Parameters of ([\w-]+)\n\n)(?:\|.*\n)+/gm;
-    expect([...document.matchAll(tables)].map(([, name]) => name)).toEqual(['ironrsm', 'ironkv']);
+    expect([...document.matchAll(tables)].map(([, name]) => name)).toEqual(['ironrsm']);
     const generated = document.replace(tables, (_, name: string) => parameterTableOf(name));
     await expect(generated).toMatchFileSnapshot(`${root}docs/configuration.md`);
   });
