@@ -30,7 +30,7 @@ groups:
         expr: ironkeel_monitor_refusals_total > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} took a step that its proved module forbids"
+          summary: "{{ $labels.instance }} took a step that its proved TLA+ module forbids"
           description: Keep its log and any trace file that the log names, and follow docs/guides/handle-a-violation.md.
       - alert: IronkeelResultsDiffer
         expr: ironkeel_results_differ_batch > 0

@@ -79,7 +79,11 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
         () => '{"#meta": {}, "vars": [], "states": []}',
         /is neither a counterexample nor a node trace/,
       ],
-      ['has another version', () => text.replace(/"version": \d/, '"version": 7'), /is a version 7 counterexample/],
+      [
+        'has another version',
+        () => text.replace(/"version": \d/, '"version": 7'),
+        /counterexample of format version 7/,
+      ],
       ['is damaged', () => text.replace('"faults":', '"fault":'), /is a damaged counterexample: .*run/],
       ['was changed', () => text.replace(/"seed":\d+/, '"seed":4711'), /was changed after it was written/],
     ])('is refused in one sentence if its file %s', async (_, damaged, sentence) => {

@@ -110,7 +110,7 @@ describe('a node trace that cannot be read', () => {
   it.each([
     [
       { version: 9 },
-      'it is a version 9 node trace, but this build reads versions 1 and 3: open it with the release that wrote it',
+      'it is a node trace of format version 9, but this build reads versions 1 and 3: open it with the release that wrote it',
     ],
     [
       { cluster: { nodes: [], application: null } },

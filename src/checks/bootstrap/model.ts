@@ -183,17 +183,19 @@ class BootstrapModel {
 }
 
 const shownMember = ({ life, birth, begun, refused, found }: Member): string => {
-  const condition = begun ? 'has begun in' : 'takes part in';
-  if (birth !== null) return `life ${life} ${condition} ${birth.lives.join('.')}`;
-  if (refused !== null) return `life ${life} is refused: ${refused.reason}`;
-  return found === null ? `life ${life} asks` : `life ${life} asks again, having found ${found.join('.')}`;
+  const condition = begun ? 'has started in cluster' : 'is a member of cluster';
+  if (birth !== null) return `incarnation ${life} ${condition} ${birth.lives.join('.')}`;
+  if (refused !== null) return `incarnation ${life} is refused: ${refused.reason}`;
+  return found === null
+    ? `incarnation ${life} asks`
+    : `incarnation ${life} asks again, having found cluster ${found.join('.')}`;
 };
 
 const shownStep = (step: ClusterStep): string => {
   if (step.tag === 'forget') return `${step.member} loses its state`;
   if (step.tag === 'ask') return `${step.other} answers ${step.member}`;
-  if (step.tag === 'hear') return `${step.member} learns of ${step.birth} from ${step.other}`;
-  return `${founder} ends its round, having heard nothing from lives ${step.lives.slice(1).join(', ')}`;
+  if (step.tag === 'hear') return `${step.member} learns of cluster ${step.birth} from ${step.other}`;
+  return `${founder} ends its round: no cluster is known to incarnations ${step.lives.slice(1).join(', ')}`;
 };
 
 /** A cluster of `size` members, with up to `lossesMax` state losses in total. */

@@ -151,7 +151,7 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   const { version } = rest;
   if (!wholeNumber(oldestVersion).is(version) || version > counterexampleVersion)
     return E.left(
-      `is a version ${JSON.stringify(version)} counterexample, but this release reads versions ${oldestVersion} to ${counterexampleVersion}`,
+      `is a counterexample of format version ${JSON.stringify(version)}, but this release reads versions ${oldestVersion} to ${counterexampleVersion}`,
     );
   const decoded = body.decode(rest);
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);

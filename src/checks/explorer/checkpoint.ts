@@ -134,7 +134,7 @@ export const readCheckpointFile = (path: string): CheckpointFile => {
   if (header.format !== format || ![1, 2, 3, checkpointVersion].includes(header.version))
     return refuse(
       path,
-      `is a version ${header.version} checkpoint, but this release reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
+      `is a model checker checkpoint of format version ${header.version}, but this release reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
     );
   if (header.endianness !== endianness()) return refuse(path, 'was written on a machine with a different byte order');
   const { size } = header;

@@ -31,7 +31,7 @@ const checkVersion = (found: unknown, line: number): void => {
   if (found !== version)
     throw new TextError(
       line,
-      `the file has version ${JSON.stringify(found)}, but this release reads version ${version}`,
+      `the file has format version ${JSON.stringify(found)}, but this release reads version ${version}`,
     );
 };
 

@@ -66,7 +66,9 @@ const readFile = (path: string): File => {
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;
-  throw new Error(`${path} is not a version 1 to 5 regressions file: each run needs seed, steps, faults and nodes`);
+  throw new Error(
+    `${path} is not a regressions file of format version 1 to 5: each run needs seed, steps, faults and nodes`,
+  );
 };
 
 const regressionIn = (path: string, run: File['runs'][number]): Regression => {

@@ -310,6 +310,9 @@ const addWeakeningOptions = (command: Command): Command =>
       wholeFlag('--in-flight', 1),
     );
 
+const subjectHelp = (explorations: Explorations): string =>
+  `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}. The model birth is the bootstrap of a cluster`;
+
 /** Adds `explore` to the command line. */
 export const registerExplore = async (program: Command, argv: readonly string[] = []): Promise<void> => {
   // Loading every system's models takes longer than checking a small spec or module.
@@ -318,10 +321,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
   const explorations = needsModels ? await loadExplorations() : {};
   const command = program
     .command('explore')
-    .argument(
-      '<system>',
-      `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}. The model birth is the bootstrap of a cluster`,
-    )
+    .argument('<system>', subjectHelp(explorations))
     .description(
       'Model-check a protocol or a TLA+ spec. Visits every state of a bounded model, and checks its properties.',
     )

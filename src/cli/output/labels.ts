@@ -8,6 +8,7 @@ const goalLabels: ReadonlyMap<string, string> = new Map([
   ['session gave room to another', 'idle session evicted'],
   ['session of a key that had its share ended', 'session evicted by sessionShare'],
   ['no room for a session', 'session table full'],
+  ['client told that its session ended', 'client notified of an ended session'],
   ['reply gone', 'cached reply evicted'],
   ['retry answered from what is kept', 'retry answered from the reply cache'],
   ['read that waited for operations', 'read waited for execution'],
@@ -65,7 +66,6 @@ export const faultLabel = (name: string): string => {
 
 /** The text to print for a model's name. */
 export const modelLabel = (name: string): string =>
-  name.replace(
-    /^the birth of (\d+) members that lose their memory/,
-    'the bootstrap of $1 members that lose their state',
-  );
+  name
+    .replace(/ orders to refuse$/, ' admin commands to refuse')
+    .replace(/^the birth of (\d+) members that lose their memory/, 'the bootstrap of $1 members that lose their state');

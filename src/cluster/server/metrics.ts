@@ -89,7 +89,8 @@ const addProcess = (figures: Figures, stats: NodeStats | undefined): void => {
   figures.add('steps_total', 'Steps that the node has taken', stats.steps);
   figures.add('steps_checked_total', 'Steps that were checked against the protocol', stats.stepsChecked);
   figures.add('violations_total', 'Steps that were refused because of a violation', stats.violations);
-  const dropped = 'Datagrams, chunks and messages that were dropped, by reason';
+  const dropped =
+    'Datagrams, chunks and messages that were dropped, by reason. Birth: another cluster ID; Life: another incarnation ID; Configuration: another protocol version; Unsealed: not encrypted';
   for (const [name, value] of Object.entries(stats.network)) {
     const reason = /^dropped(?<reason>.*)$/.exec(name)?.groups?.reason;
     if (reason === undefined) figures.add('network_total', 'Transport counters, by name', value, { what: name });
@@ -147,14 +148,14 @@ const addObserved = (figures: Figures, { observer, me }: Measured, observed: Obs
 const addMonitor = (figures: Figures, monitor: ObservedNode['monitor']): void => {
   if (monitor === undefined) return;
   const { mode, since, adopted, refusals } = monitor;
-  const help = 'Whether the monitor checks each step against the proved module';
+  const help = 'Whether the monitor checks each step against the proved TLA+ module';
   figures.add('monitor_active', help, Number(since !== undefined), { mode });
   figures.add('monitor_refusals_total', 'Steps that the monitor refused', refusals);
   if (since === undefined) return;
   const labels = { start: String(since.start), adopted: adopted ?? 'no' };
   figures.add(
     'monitor_since_step',
-    'First step that the monitor checked, and why it adopted a state',
+    'First step that the monitor checked, in which process start, and why it took the state at that step on trust',
     since.step,
     labels,
   );
@@ -254,7 +255,7 @@ export const metricsOf = async (measured: Measured, signals: SignalCounts) => {
   const observed = node?.observed();
   const isReady = (observer.unreadyForClients() ?? expiredCertificate()) === undefined;
   const figures = new Figures();
-  figures.add('info', 'Version, cluster, system, ID and group of this node', 1, about);
+  figures.add('info', 'Release, cluster, system, ID and group of this node', 1, about);
   figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));
   addProcess(figures, node?.stats());
   addObserved(figures, measured, observed);

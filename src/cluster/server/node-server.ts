@@ -299,7 +299,7 @@ export class NodeServer {
       ...this.#monitorOptions(),
       ...logAborts(this.#log),
       onHostThrew: (message) => this.#log('error', 'hostThrew', exceptionWithoutData(message), { message }),
-      onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
+      onStateNotWritten: (why) => this.#log('warn', 'stateNotWritten', { message: `A checkpoint failed: ${why}` }),
       onNoRestore: () => {
         const message =
           'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';

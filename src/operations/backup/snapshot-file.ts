@@ -117,7 +117,7 @@ export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> =
   if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
   if (!readableVersions.includes(found.version))
     return E.left(
-      `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
+      `${path} is a snapshot of format version ${String(found.version)}, and this build reads versions 1 to ${version}`,
     );
   const decoded = facts.decode(head);
   if (E.isLeft(decoded)) return E.left(`${path} is not a valid snapshot: its header is incomplete`);

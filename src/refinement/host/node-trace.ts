@@ -108,7 +108,7 @@ export const readNodeTrace = (parsed: unknown): E.Either<string, NodeTrace> => {
   const { version } = parsed;
   if (version !== 1 && version !== nodeTraceVersion)
     return E.left(
-      `it is a version ${JSON.stringify(version)} node trace, but this build reads versions 1 and ${nodeTraceVersion}: open it with the release that wrote it`,
+      `it is a node trace of format version ${JSON.stringify(version)}, but this build reads versions 1 and ${nodeTraceVersion}: open it with the release that wrote it`,
     );
   const file = traceFile.decode(version === 1 ? upgradeTraceV1(parsed) : parsed);
   return E.isRight(file) ? file : E.left(`it is a damaged node trace: ${fieldError(file.left)}`);

@@ -92,8 +92,10 @@ const textOf = (
     case 'requestFailed':
     case 'serviceBlocked':
     case 'runtimeWarning':
-    case 'stateNotWritten':
       return withUserData ? `${summaries[event]}: ${fields.message}` : `${summaries[event]}; see the node's log`;
+    case 'stateNotWritten':
+      // Its message starts with the summary.
+      return withUserData ? fields.message : `${summaries[event]}; see the node's log`;
     default:
       return fields.message;
   }

@@ -143,7 +143,9 @@ export class NodeWatch {
       // The election after a lost quorum gets the full time.
       if (!this.hasLostLeader) this.#looksWithoutLeader = 0;
     } else if (++this.#looksWithoutLeader === looksUntilLeaderLost)
-      this.#log('warn', 'leaderLost', { message: "a quorum is reachable, but no leader: check this node's links" });
+      this.#log('warn', 'leaderLost', {
+        message: "a quorum is reachable, but no leader: check this node's network connections",
+      });
   }
 
   #comparePeers(peers: readonly Peer[]): void {

@@ -119,7 +119,7 @@ describe('a counterexample', () => {
     [
       'another version',
       (t: string) => t.replace(/"version": \d/, '"version": 1'),
-      /version 1 counterexample, but this release reads versions 2/,
+      /counterexample of format version 1, but this release reads versions 2/,
     ],
     ['a field that is missing', (t: string) => t.replace('"schedule"', '"steps"'), /damaged/],
     [

@@ -45,7 +45,7 @@ describe('bootstraps of a simulated cluster', () => {
   test('wait for the nodes that can still join', () => {
     const births = watched({ 2: { begun: false } });
     const settled = births.settled();
-    expect([settled.reached(), settled.waitingFor()]).toEqual([false, [`${c} to take part`]]);
+    expect([settled.reached(), settled.waitingFor()]).toEqual([false, [`${c} to finish bootstrap`]]);
     births.excludes(c);
     expect(settled.reached()).toBe(true);
   });

@@ -234,7 +234,9 @@ describe('the regressions file', () => {
   it('must be valid', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 to 5 regressions file/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(
+      /not a regressions file of format version 1 to 5/,
+    );
     writeFileSync(path, '{"format');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
   });

@@ -108,7 +108,7 @@ export class BootstrapChecker {
       withinSteps: Infinity,
       withinMs: bootstrapMsMax,
       reached: () => waiting().length === 0 || this.isHopeless,
-      waitingFor: () => waiting().map((host) => `${host} to take part`),
+      waitingFor: () => waiting().map((host) => `${host} to finish bootstrap`),
     };
   }
 

@@ -56,7 +56,7 @@ export const selfTestsOf = <T extends SystemTypes>(
       ...system,
       draw: (random, drawOptions) => ({
         ...system.draw(random, drawOptions),
-        progress: () => ({ withinSteps: 10, withinMs: 1_000, reached: () => false, waitingFor: () => ['a canary'] }),
+        progress: () => ({ withinSteps: 10, withinMs: 1_000, reached: () => false, waitingFor: () => ['a self-test'] }),
       }),
     },
   },
@@ -131,11 +131,11 @@ const modelSelfTests = <T extends SystemTypes>(
     ...system,
     model: (constants) => {
       const model = system.model(constants);
-      const invariant = { name: 'a canary', source: 'this file', check: () => holds, checkChange: () => holds };
+      const invariant = { name: 'a self-test', source: 'this file', check: () => holds, checkChange: () => holds };
       return { ...model, invariants: [...model.invariants, { ...invariant, ...change(model) }] };
     },
   });
-  const broken = () => violated('INVARIANT', 'a canary');
+  const broken = () => violated('INVARIANT', 'a self-test');
   return [
     {
       planted: 'an invariant that a step breaks',
@@ -181,7 +181,7 @@ const serviceSelfTests = <T extends SystemTypes>(
       planted: 'a service that justifies no packet',
       codes: ['REPLY_UNJUSTIFIED'],
       occasion: sends,
-      changed: withService({ justifies: () => violated('REPLY_UNJUSTIFIED', 'a canary') }),
+      changed: withService({ justifies: () => violated('REPLY_UNJUSTIFIED', 'a self-test') }),
     },
   ];
 };

@@ -92,7 +92,8 @@ const how = ({ replay, searched, neededThorough, cpuSeconds, tier }: Row): strin
 };
 
 /** JSON keeps the codes of the checks. */
-const inWords = (text: string): string => text.replace(/\b[A-Z]+\b/g, checkName);
+const inWords = (text: string): string =>
+  text === 'canary' ? "the checkers' self-test" : text.replace(/\b[A-Z]+\b/g, checkName);
 
 const status = (row: Row): string => (row.asExpected ? 'ok' : 'FAILED');
 
@@ -103,7 +104,7 @@ export const progressLine = (row: Row): string =>
 /** The table of all hunts. */
 export const rowsTable = (rows: readonly Row[]): string =>
   table(
-    ['id', 'bug', 'expected', 'caught by', 'rule', 'how', 'seed', 'runs', 'steps', 'nothing left', 's', ''],
+    ['id', 'bug', 'expected', 'caught by', 'rule', 'how', 'seed', 'runs', 'steps', 'stopped before sending', 's', ''],
     rows.map((row) => [
       row.id,
       row.title,
