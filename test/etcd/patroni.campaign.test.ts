@@ -1,17 +1,18 @@
-/** Patroni and two PostgreSQL servers on three nodes, configured as in docs/guides/run-patroni.md. */
+/** Patroni and two PostgreSQL servers on three nodes, configured as in docs/etcd.md. */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { chownSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { blocksIn } from '../package/read-document.js';
 import { expectHealthy } from '../quota/processes.js';
 import { patiently } from './client.js';
 import { connect, gatewaysForTest, isInstalled, leaderOf, portOf, scratch, tcpPorts } from './processes.js';
 
 const releases = '/usr/lib/postgresql';
-const guide = readFileSync(new URL('../../docs/guides/run-patroni.md', import.meta.url), 'utf8');
-const example = parse(/```yaml\n([^`]*)/.exec(guide)?.[1] ?? '');
+const guide = readFileSync(new URL('../../docs/etcd.md', import.meta.url), 'utf8');
+const example = parse(blocksIn(guide).find(({ heading }) => heading === 'Run PostgreSQL with Patroni')?.text ?? '');
 const slowly = { ...patiently, interval: 500 };
 
 const idOfPostgres = (flag: string): number => Number(execFileSync('id', [flag, 'postgres']));

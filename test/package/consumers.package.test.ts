@@ -44,7 +44,7 @@ afterAll(() => {
 });
 
 it('plain JavaScript: the program in the client guide stores a value in three replicas', async () => {
-  const [program = ''] = programsIn('docs/guides/client-library.md');
+  const [program = ''] = programsIn('docs/client-library.md');
   file('client.js', program.replace('cluster.yaml', 'replicas.yaml'));
   file('replicas.yaml', onOurPorts(installed('examples/three-replicas.yaml')));
   await outside.follow(serving('replicas.yaml'), 'mine', async () => {
@@ -97,7 +97,7 @@ it.skipIf(chromiumPath === undefined)('the viewer and the dashboard run (needs c
 });
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {
-  const documents = ['docs/guides/client-library.md', 'docs/explore.md', 'docs/lincheck.md'];
+  const documents = ['docs/client-library.md', 'docs/explore.md', 'docs/lincheck.md'];
   const programs = documents.flatMap(programsIn);
   expect(programs.length).toBeGreaterThan(4);
   for (const [i, program] of programs.entries()) file(`program-${i}.ts`, `${program}\nexport {};\n`);
