@@ -1,7 +1,7 @@
 /**
  * The operations drill: fills a store behind emulated links, and upgrades, kills, unplugs, replaces, backs up and
  * restores its nodes while a client writes. It fails if an acknowledged write is lost, or if a healthy leader is
- * replaced (docs/performance.md, "The drill"): `npm run bench -- drill --store raft --values 5000`.
+ * replaced (bench/README.md, "Run the drill"): `npm run bench -- drill --store raft --values 5000`.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';

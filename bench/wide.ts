@@ -1,6 +1,6 @@
 /**
  * Measures the CPU time of each feature through each interface at two sizes: `npm run bench -- wide`. It names each row
- * whose cost grows faster than its input, and then exits with 1. It needs Linux (docs/guides/benchmark.md).
+ * whose cost grows faster than its input, and then exits with 1. It needs Linux (docs/performance.md).
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** A service that emits an event for each order (docs/guides/events.md). */
+/** A service that emits an event for each order (docs/http.md). */
 import { S, service } from 'ironkeel';
 
 export default service({

@@ -1,7 +1,7 @@
 /**
  * A machine changes protocol, host and spec of a system, one place at a time, and the simulator judges each change:
  * `npm run campaign:mutants -- SYSTEM [--count 100] [--seed 1] [--runs 40] [--steps 500] [--jobs 1]`. Whoever survives
- * changes nothing that can be seen, or shows what the checks do not see (docs/plants.md).
+ * changes nothing that can be seen, or shows what the checks do not see (src/checks/plants/README.md).
  *
  * A mutant meets only those runs that come to its place, the quickest first, and ends with the first violation. What
  * was judged is kept under .ironkeel/mutants, so that the same command goes on where it was interrupted. `--again FILE`

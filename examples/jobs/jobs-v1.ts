@@ -1,4 +1,4 @@
-/** A job queue with priorities and visibility timeouts (docs/guides/evolve-a-service.md). */
+/** A job queue with priorities and visibility timeouts (docs/change-a-service.md). */
 import { OrderedMap, PersistentMap, S, type ServiceContext, service } from 'ironkeel';
 
 export interface Job {

@@ -1,4 +1,4 @@
-/** Claims: the first name that claims a slot owns it for good. docs/guides/build-on-registers.md explains this file. */
+/** Claims: the first name that claims a slot owns it for good. docs/extend.md explains this file. */
 import {
   actionsOf,
   bootSchema,

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Ironkeel nodes. docs/guides/observe.md explains how to load them.
+# Prometheus alert rules for Ironkeel nodes. docs/observe.md explains how to load them.
 groups:
   - name: ironkeel
     rules:
@@ -25,19 +25,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} found a bug in its host code"
-          description: The node refused a step. Keep the trace file that its log names, and follow docs/guides/handle-a-violation.md.
+          description: The node refused a step. Keep the trace file that its log names, and follow docs/repair.md#a-node-logs-a-violation.
       - alert: IronkeelMonitorWarning
         expr: ironkeel_monitor_refusals_total > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} took a step that its proved TLA+ module forbids"
-          description: Keep its log and any trace file that the log names, and follow docs/guides/handle-a-violation.md.
+          description: Keep its log and any trace file that the log names, and follow docs/repair.md#exit-codes-and-restarts.
       - alert: IronkeelResultsDiffer
         expr: ironkeel_results_differ_batch > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} differs from node {{ $labels.peer }} since batch {{ $value }} ({{ $labels.request }})"
-          description: No majority agrees, so clients get no results. Start the members that are down, or follow docs/guides/handle-a-violation.md.
+          description: No majority agrees, so clients get no results. Start the members that are down, or follow docs/repair.md#no-majority-agrees.
       - alert: IronkeelRequestsStalled
         expr: min_over_time(ironkeel_requests_owed[2m]) > 0 and rate(ironkeel_requests_total[2m]) == 0
         for: 1m
@@ -77,13 +77,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} lost data"
-          description: The node copies the data from its peers. Check the disk and delete the old files, as in docs/guides/recover-from-disk-damage.md.
+          description: The node copies the data from its peers. Check the disk and delete the old files, as in docs/repair.md#a-nodes-files-are-damaged.
       - alert: IronkeelReplicaDiverged
         expr: ironkeel_storage_diverged > 0
         labels: { severity: warning }
         annotations:
           summary: "The state of {{ $labels.instance }} differed from the other replicas' {{ $value }} times"
-          description: The node copies their state, and waits longer each time. Remove the cause and delete the old files, as in docs/guides/handle-a-violation.md.
+          description: The node copies their state, and waits longer each time. Remove the cause and delete the old files, as in docs/repair.md#replicas-differ.
       - alert: IronkeelOverloaded
         expr: rate(ironkeel_dropped_total{reason="InboxFull"}[5m]) > 0
         for: 5m
@@ -104,7 +104,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is close to its memory quota, at which it refuses writes"
-          description: Delete keys, or raise the quota with more memory or disk space, as in docs/memory.md.
+          description: Delete keys, or raise the quota with more memory or disk space, as in docs/nodes.md#set-the-quota.
       - alert: IronkeelConsumerLag
         expr: >-
           ironkeel_consumer_lag_seconds > 600
@@ -113,14 +113,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The consumer {{ $labels.consumer }} is behind, and its events will fill the memory quota"
-          description: Start its worker or read that worker's log, as in docs/guides/events.md.
+          description: Start its worker or read that worker's log, as in docs/http.md#consumer-lag-and-retention.
       - alert: IronkeelIdempotencyKeys
         expr: ironkeel_idempotency_keys_bytes / ironkeel_idempotency_keys_quota_bytes > 0.8
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is close to its limit of idempotency keys, at which it refuses writes with new keys"
-          description: Shorten the service's retention.keysMs or raise the quota, as in docs/guides/events.md.
+          description: Shorten the service's retention.keysMs or raise the quota, as in docs/http.md#retry-a-write-with-an-idempotency-key.
       - alert: IronkeelConnectionLimit
         expr: ironkeel_gateway_connections / ironkeel_gateway_connections_max > 0.9
         for: 5m
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.role }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: Renew it, as in docs/guides/change-credentials.md. Clients cannot connect after it has expired.
+          description: Renew it, as in docs/secure.md#certificate-expiry. Clients cannot connect after it has expired.
       - alert: IronkeelBackupOverdue
         # A restart sets the metric to 0, so the rule looks back. It leaves a new cluster 26 hours for its first backup.
         expr: >-
@@ -143,7 +143,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Cluster {{ $labels.cluster }} has had no complete backup for 26 hours"
-          description: Read the log of the scheduled backup, or set one up as in docs/guides/backup-and-restore.md.
+          description: Read the log of the scheduled backup, or set one up as in docs/backup.md#schedule-backups.
       - alert: IronkeelLoginsRefused
         expr: rate(ironkeel_logins_refused_total[5m]) > 0
         for: 10m

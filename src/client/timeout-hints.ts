@@ -9,7 +9,7 @@ export const otherWireWords = ({ source, version }: OtherWire): string => {
     version < wireVersion
       ? "use the client of the cluster's release, or move the data to a new cluster"
       : "upgrade this program to the cluster's release";
-  return `the node at ${source} uses wire version ${version} and this program uses ${wireVersion}, so they cannot communicate: ${advice} (docs/compatibility.md)`;
+  return `the node at ${source} uses wire version ${version} and this program uses ${wireVersion}, so they cannot communicate: ${advice} (docs/upgrade.md)`;
 };
 
 const isTimeout = (value: unknown): value is Timeout =>

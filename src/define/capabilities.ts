@@ -5,7 +5,7 @@ import { ModuleFault } from '../services/modules/modules.js';
 /** Every capability, in the order of the manual's table. */
 export const capabilityNames = ['rejoin', 'membership', 'snapshots', 'deadlines', 'ttls', 'quota', 'gateway'] as const;
 
-/** The name of a capability; docs/replication.md defines each. */
+/** The name of a capability; docs/nodes.md defines each. */
 export type Capability = (typeof capabilityNames)[number];
 
 /** `true` for a capability that the system has. `except` states why it lacks one that its parts suggest. */

@@ -22,7 +22,7 @@ const stillWorks = '`ironkeel inspect FILE` lists it, and `--export` writes it a
 /** Why today's protocol cannot judge a journal or node trace of this format version; `undefined` if it can. */
 export const whyNotJudged = (system: StoredMessages, version: number): string | undefined =>
   version === 1 && system.wire2 !== undefined
-    ? `it has format version 1, and the protocol of ${system.name} has changed since, so its steps cannot be checked again. ${stillWorks}. To check it, use the release that wrote it (docs/compatibility.md)`
+    ? `it has format version 1, and the protocol of ${system.name} has changed since, so its steps cannot be checked again. ${stillWorks}. To check it, use the release that wrote it (docs/upgrade.md)`
     : undefined;
 
 /** For a version 1 file that fails today's checks, of a system that does not say whether its protocol has changed. */

@@ -1,4 +1,4 @@
-/** The part `recovery`, by which a user's system readmits a node that lost its disk (docs/guides/recover-state.md). */
+/** The part `recovery`, by which a user's system readmits a node that lost its disk (docs/write-a-protocol.md). */
 import type { Hosted, KnownMembers, Returning } from '../refinement/definition.js';
 import type { MonitorLink } from '../refinement/monitor/monitor.js';
 import type { HostTypes } from '../refinement/system-types.js';

@@ -1,5 +1,5 @@
 /**
- * The budget of a request: the bytes that it creates, copies and reads in the store (docs/memory.md). The charges
+ * The budget of a request: the bytes that it creates, copies and reads in the store (docs/nodes.md). The charges
  * decide what a log executes to, so changing one needs a protocol version.
  */
 import { equalBytes } from '../spec/bytes.js';

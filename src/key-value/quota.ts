@@ -1,4 +1,4 @@
-/** The memory quota of the key-value stores: what a key costs, and how a refusal is encoded (docs/memory.md). */
+/** The memory quota of the key-value stores: what a key costs, and how a refusal is encoded (docs/nodes.md). */
 import type { CommandError, WriteOutcome } from './commands.js';
 
 /** The first protocol version that has a quota. */

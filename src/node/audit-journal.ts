@@ -1,4 +1,4 @@
-/** The journal that a node of `serve` writes for audits, if it was asked to (docs/audit.md). */
+/** The journal that a node of `serve` writes for audits, if it was asked to (docs/lincheck.md). */
 
 import { JournalWriteError, JournalWriter, type Recovery } from '../host/journal/index.js';
 import type { ReleaseGate } from '../host/main-loop.js';

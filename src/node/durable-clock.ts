@@ -1,4 +1,4 @@
-/** The clock of a node that has a data directory (docs/clocks.md). */
+/** The clock of a node that has a data directory (docs/nodes.md). */
 
 import { refusalWords } from '../host/directories.js';
 import { type Disk, isSystemError } from '../host/disk.js';

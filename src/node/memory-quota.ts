@@ -1,6 +1,6 @@
 /**
  * Keeps a store's quota at the lowest memory limit of its replicas. The quota reaches the protocol as a logged input,
- * so no step depends on the heap of the process that executes or replays it (docs/memory.md).
+ * so no step depends on the heap of the process that executes or replays it (docs/nodes.md).
  */
 
 import { codecOf } from '../network/codec/message-codec.js';

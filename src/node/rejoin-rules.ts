@@ -53,11 +53,11 @@ export const objectionToJoin = <T extends HostTypes>(
   options: JoinOptions,
 ): string | undefined =>
   options.join === true && !canReturn(definition, config, options)
-    ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/replication.md). If the cluster has grown, list all its members in the configuration'
+    ? '--join applies only to nodes marked "joined", and to a cluster or group of three or more replicas whose system can rejoin (docs/nodes.md). If the cluster has grown, list all its members in the configuration'
     : undefined;
 
 /** The error for `--auto-join` in a system that cannot readmit a node. */
 export const objectionToAutoJoin = <T extends HostTypes>(definition: SystemDefinition<T>): string | undefined =>
   letsForgottenIn(definition)
     ? undefined
-    : `--auto-join needs a system that can rejoin, and this cluster of ${definition.name} cannot replace a node's lost state (docs/replication.md). Start it without --auto-join`;
+    : `--auto-join needs a system that can rejoin, and this cluster of ${definition.name} cannot replace a node's lost state (docs/nodes.md). Start it without --auto-join`;

@@ -384,7 +384,7 @@ const advice = {
  * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
  *
  * A step throws if its action is not deterministic, or if its state cannot be stored. `ironkeel serve --in-memory`
- * skips these checks. docs/pure-steps.md also covers actions that modify their arguments.
+ * skips these checks. docs/write-a-protocol.md also covers actions that modify their arguments.
  */
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,

@@ -1,4 +1,4 @@
-/** Proves the claims of a service from its code (docs/prove-services.md, docs/adr/0072-proving-services.md). */
+/** Proves the claims of a service from its code (docs/prove-a-service.md, docs/adr/0072-proving-services.md). */
 import { isDeepStrictEqual } from 'node:util';
 import { Random } from '../platform/random.js';
 import { endsWithin } from '../refinement/ends-within.js';

@@ -1,4 +1,4 @@
-/** Where a system runs a user's code, so that its nodes can notice an edit of that code (docs/code-changes.md). */
+/** Where a system runs a user's code, so that its nodes can notice an edit of that code (docs/change-a-service.md). */
 import type { Schema } from '../network/codec/schema.js';
 
 /** A user's replicated state machine. `api` is set if the machine executes a service. */
@@ -32,7 +32,7 @@ export interface UserCode<C, S, H> {
 }
 
 /** The advice at the end of an error about changed behavior. */
-export const declareVersionAdvice = 'See docs/code-changes.md for how to deploy a change safely';
+export const declareVersionAdvice = 'See docs/change-a-service.md for how to deploy a change safely';
 
 let executed: Set<string> | undefined;
 

@@ -1,4 +1,4 @@
-/** Whether new code of a service fits the data that the active code has stored (docs/code-changes.md). */
+/** Whether new code of a service fits the data that the active code has stored (docs/change-a-service.md). */
 
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
@@ -72,7 +72,7 @@ export const shapeMistake = (
   const change = changeAt([], active.init, next.init, state);
   return (
     change &&
-    `${misfitWords}${change}. A change of the state's shape needs a new version: add "upgrade: { from, migrate }" (docs/guides/evolve-a-service.md), or undo the edit`
+    `${misfitWords}${change}. A change of the state's shape needs a new version: add "upgrade: { from, migrate }" (docs/change-a-service.md), or undo the edit`
   );
 };
 

@@ -1,4 +1,4 @@
-/** Whether a user's bundler has joined this package into a program (docs/guides/client-library.md). */
+/** Whether a user's bundler has joined this package into a program (docs/client-library.md). */
 
 /** The URL of this module, or of the bundle. A CommonJS bundle of esbuild has no `import.meta.url`. */
 export const codeUrl: string = import.meta.url ?? `file://${encodeURI(__filename)}`;

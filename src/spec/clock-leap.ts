@@ -1,7 +1,7 @@
 /**
  * After a reboot, a node cannot measure how long it was down, and the machine's date may be wrong. If its protocol
  * tolerates it, the node's clock then *leaps* further ahead than any plausible outage, so that every deadline from
- * before the reboot has passed (docs/clocks.md).
+ * before the reboot has passed (docs/nodes.md).
  */
 
 /**

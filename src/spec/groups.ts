@@ -1,4 +1,4 @@
-/** Groups: the nodes that replicate one host of a system (docs/guides/replicate-ironkv.md). */
+/** Groups: the nodes that replicate one host of a system (docs/ironkv.md). */
 import { type EndPoint, endPoint } from './endpoint.js';
 
 /** Names under `.invalid` never resolve (RFC 6761), so no node can have a group's address. */

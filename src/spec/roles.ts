@@ -1,4 +1,4 @@
-/** Roles: the jobs that a system's nodes can have, such as server or sequencer (docs/stacks.md). */
+/** Roles: the jobs that a system's nodes can have, such as server or sequencer (docs/extend.md). */
 import type { Members, ParameterTable } from './constants.js';
 import type { EndPoint } from './endpoint.js';
 

@@ -33,7 +33,7 @@ import { type MachineConstants, type MachineMessage, machineParameterTable, mach
 
 /** Each replica runs the service itself, so replicas with different code would outvote each other. */
 const movingAdvice =
-  'Under raft(api), an edit can split the replicas. Move the service to an engine, where it cannot: start the earlier code, run "ironkeel snapshot save", name the service as the application of a new cluster with "system: raft", and run "ironkeel snapshot restore --system" (docs/code-changes.md#move-to-an-engine)';
+  'Under raft(api), an edit can split the replicas. Move the service to an engine, where it cannot: start the earlier code, run "ironkeel snapshot save", name the service as the application of a new cluster with "system: raft", and run "ironkeel snapshot restore --system" (docs/handlers.md#move-to-an-engine)';
 
 /** The types of `raft(machine)`. `A` is the machine's state. */
 export type RaftTypes<A> = MachineTypes<A>;

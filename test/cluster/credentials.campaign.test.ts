@@ -1,4 +1,4 @@
-/** Every credential of three secured machines changes as in docs/guides/change-credentials.md, while clients write. */
+/** Every credential of three secured machines changes as in docs/secure.md, while clients write. */
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Clients that make a key-value node hold memory, one kind for each row of "What clients hold" in docs/memory.md. */
+/** Clients that make a key-value node hold memory, one kind for each row of "What clients hold" in docs/nodes.md. */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';

@@ -5,7 +5,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const longest = [
   'counts/counts.integration',
   'web/pages.integration',
-  'guides/guides.integration',
+  'guides/deploy.integration',
   'contract/processes.integration',
   'upgrade/comparison/last-release.integration',
   'plants/share.integration',

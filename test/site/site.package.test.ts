@@ -130,9 +130,9 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
 
     await page.getByRole('button', { name: 'Search' }).click();
     for (const [query, path] of [
-      ['rotate a password', 'guides/change-credentials'],
-      ['how to back up a cluster', 'guides/backup-and-restore'],
-      ['timer guarantees', 'services'],
+      ['rotate a password', 'secure'],
+      ['how to back up a cluster', 'backup'],
+      ['schedule a timer', 'services'],
     ] as const) {
       await page.locator('dialog input').fill(query);
       await expect

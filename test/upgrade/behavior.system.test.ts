@@ -20,7 +20,7 @@ const recordingOf = (name: string, version: number): Recording =>
   JSON.parse(brotliDecompressSync(readFileSync(fileOf(name, version))).toString()) as Recording;
 
 const advice =
-  'The protocol has changed. Raise versions.current, and declare how the earlier version is replayed (docs/guides/evolve-a-system.md)';
+  'The protocol has changed. Raise versions.current, and declare how the earlier version is replayed (docs/write-a-protocol.md)';
 
 /** Engines share the versions of the replication library. No build had these engines at an earlier one. */
 const firstVersions: Readonly<Record<string, number>> = { raft: 2, wormpaxos: 2 };

@@ -1,6 +1,6 @@
 /**
  * An audit: the journals of a cluster's nodes, merged into one behavior of atomic steps without trusting any clock, and
- * judged step by step (docs/audit.md; docs/reduction.md, "Merging journals").
+ * judged step by step (docs/lincheck.md; src/REDUCTION.md, "Merging journals").
  */
 
 import type { JournalHeader } from '../../host/journal/index.js';

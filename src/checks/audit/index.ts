@@ -1,4 +1,4 @@
-/** Audit: the journals of real nodes, reduced to one behavior of atomic steps and judged (docs/audit.md). */
+/** Audit: the journals of real nodes, reduced to one behavior of atomic steps and judged (docs/lincheck.md). */
 export {
   type AuditedNode,
   type AuditFound,

@@ -48,7 +48,7 @@ export interface NodeStepsParts<M extends Tagged> {
 /**
  * Supplies one node's steps to the merge. The audit calls each such source a lane.
  *
- * A step takes effect when the node releases its packets to the network (docs/reduction.md, "Merging journals"), and
+ * A step takes effect when the node releases its packets to the network (src/REDUCTION.md, "Merging journals"), and
  * stays queued here until then. If the node restarts first, the step counts only if the node recovered it from its WAL.
  */
 export class NodeSteps<M extends Tagged, W> {

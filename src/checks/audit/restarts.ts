@@ -1,5 +1,5 @@
 /**
- * Decides which state a node is in after a restart, from the headers of its journals (docs/audit.md, "Restarts"). A
+ * Decides which state a node is in after a restart, from the headers of its journals (docs/lincheck.md). A
  * journal of a durable node names the WAL position that it recovered, and steps have the same numbers in WAL and
  * journal.
  */

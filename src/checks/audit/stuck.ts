@@ -1,6 +1,6 @@
 /**
  * Explains a stuck merge, in which a step needs a packet that no released step has sent. Either the sends form a causal
- * cycle, or the sender's complete journal lacks the packet, or that journal is incomplete (docs/audit.md).
+ * cycle, or the sender's complete journal lacks the packet, or that journal is incomplete (docs/lincheck.md).
  */
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';

@@ -1,6 +1,6 @@
 /**
  * The counterexample file format: a cluster, a schedule, the resulting violation and the hash of the trace
- * (docs/counterexamples.md).
+ * (src/checks/simulator/README.md).
  */
 import { createHash } from 'node:crypto';
 import * as t from 'io-ts';
@@ -11,7 +11,7 @@ import { E } from '../../spec/prelude.js';
 import { triggeredFaults } from '../simulator/faults/triggers.js';
 
 export const counterexampleFormat = 'ironkeel-counterexample';
-/** The version of new files. Each of the versions from 2 on only added optional fields (docs/formats.md). */
+/** The version of new files. Each of the versions from 2 on only added optional fields (src/FORMATS.md). */
 export const counterexampleVersion = 6;
 const oldestVersion = 2;
 

@@ -1,5 +1,5 @@
 /**
- * Searches a protocol in episodes (docs/check.md). A mistake in a view change needs several elections with writes
+ * Searches a protocol in episodes (docs/test.md). A mistake in a view change needs several elections with writes
  * between them, which a search that chooses one packet at a time hardly ever reaches.
  */
 

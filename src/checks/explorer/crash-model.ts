@@ -1,5 +1,5 @@
 /**
- * A model of durable nodes (docs/reduction.md, "Durability"). A node keeps taking steps while earlier steps wait for
+ * A model of durable nodes (src/REDUCTION.md, "Durability"). A node keeps taking steps while earlier steps wait for
  * the disk. Steps become durable in order, and only then release their packets. Any node may crash at any moment, which
  * erases its unsynced steps.
  */

@@ -2,7 +2,7 @@
  * Model-checks real host code in small clusters, under all delivery orders, with the node's judge on each step. Host
  * code is imperative and cannot be rolled back, so each host is re-executed from the start on the same packets
  * (stateless search, after Godefroid's VeriSoft, 1997). States are deduplicated by their abstraction
- * (docs/exploration.md, "Host code").
+ * (docs/explore.md, "Check a protocol").
  */
 import { PhasedStepIo } from '../../host/step/phased-step-io.js';
 import { Inbox } from '../../network/inbox.js';

@@ -1,6 +1,6 @@
 /**
  * The model checker. It visits every reachable state within a model's bounds breadth first, so a safety violation has a
- * shortest trace (docs/exploration.md).
+ * shortest trace (docs/explore.md).
  */
 export {
   type ActionCoverage,

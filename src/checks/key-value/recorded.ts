@@ -1,4 +1,4 @@
-/** Translates commands and outcomes for the `table` linearizability model (docs/linearizability.md). */
+/** Translates commands and outcomes for the `table` linearizability model (docs/lincheck.md). */
 
 import type { Command, Outcome } from '../../key-value/commands.js';
 import { unreachable } from '../../spec/prelude.js';

@@ -149,7 +149,7 @@ class Assembly {
   }
 }
 
-/** Whether `event` shows that values are [key value] pairs, or that they are not (docs/linearizability.md, "Keys"). */
+/** Whether `event` shows that values are [key value] pairs, or that they are not (docs/lincheck.md, "Keys"). */
 const keyedBy = (event: Event, stated: boolean | undefined): boolean | undefined => {
   if (event.key !== undefined) return false;
   if (stated !== undefined || event.type !== 'invoke') return stated;

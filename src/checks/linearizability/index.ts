@@ -1,6 +1,6 @@
 /**
  * Linearizability (Herlihy and Wing, 1990): whether every operation of a history seems to take effect at one moment
- * between its call and its return. How to use it: docs/linearizability.md.
+ * between its call and its return. How to use it: docs/lincheck.md.
  */
 export { type CheckLimits, type Limit, memoryBytesMaxDefault } from './budget.js';
 export {

@@ -1,5 +1,5 @@
 /**
- * Reads histories in JSON (docs/linearizability.md): Ironkeel's own format, or bare operations or Jepsen events, one
+ * Reads histories in JSON (docs/lincheck.md): Ironkeel's own format, or bare operations or Jepsen events, one
  * after the other or in one list.
  */
 import { exactNumber } from '../../platform/text/decimal.js';

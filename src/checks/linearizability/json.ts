@@ -1,4 +1,4 @@
-/** Ironkeel's own history format (docs/linearizability.md). `json-reader.ts` reads it. */
+/** Ironkeel's own history format (docs/lincheck.md). `json-reader.ts` reads it. */
 import type { RecordedHistory, RecordedOperation } from './history.js';
 import { isError } from './value.js';
 

@@ -19,7 +19,7 @@ export interface UnreadableHistory {
 /** Options that resolve ambiguities in a history file. */
 export interface ReadOptions {
   /**
-   * Whether the values of a Jepsen history are [key value] pairs. Detected by default (docs/linearizability.md,
+   * Whether the values of a Jepsen history are [key value] pairs. Detected by default (docs/lincheck.md,
    * "Keys").
    */
   readonly keyed?: boolean | undefined;

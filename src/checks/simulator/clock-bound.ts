@@ -1,4 +1,4 @@
-/** A system's declared bound on clock drift (docs/clocks.md). */
+/** A system's declared bound on clock drift (docs/nodes.md). */
 
 /** A system's assumption about its nodes' clocks. */
 export interface ClockBound {

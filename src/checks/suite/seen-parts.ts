@@ -1,5 +1,5 @@
 /**
- * Tests that the judge compares all of the protocol's state (docs/reduction.md, "Judging by the change"). Each part of
+ * Tests that the judge compares all of the protocol's state (src/REDUCTION.md, "Judging by the change"). Each part of
  * a reached state is mutated, and the comparison with the host must fail.
  */
 import { ComponentComparison } from '../../refinement/host/component-comparison.js';

@@ -1,4 +1,4 @@
-/** `ironkeel credential`: changes passwords, keys and certificates (docs/guides/change-credentials.md). */
+/** `ironkeel credential`: changes passwords, keys and certificates (docs/secure.md). */
 import { Argument, type Command, Option } from 'commander';
 import type { CredentialFlags, KindName, Verb } from './credential/run.js';
 

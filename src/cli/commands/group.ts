@@ -54,7 +54,7 @@ const deadGroupWords = async (cluster: GroupedCluster, name: string): Promise<st
   const why = isEmpty
     ? 'The other groups own every key, but even an empty group must confirm its own removal: the others cannot tell whether it is gone or only cut off, and their maps may still lead to keys through it'
     : 'It may own keys, which no other group has';
-  return `group ${name} has no quorum. ${why}. Start a majority of its nodes, and repeat the command. If they are gone for good, stop the writers, run ironkeel snapshot save --lose ${name}, and restore that backup with --lose ${name} as a new cluster, which loses ${isEmpty ? 'no key' : 'those keys'} (docs/guides/backup-and-restore.md)`;
+  return `group ${name} has no quorum. ${why}. Start a majority of its nodes, and repeat the command. If they are gone for good, stop the writers, run ironkeel snapshot save --lose ${name}, and restore that backup with --lose ${name} as a new cluster, which loses ${isEmpty ? 'no key' : 'those keys'} (docs/backup.md)`;
 };
 
 /** The replicated system's own membership, whose members are groups. `leaver` is the group that is to be removed. */

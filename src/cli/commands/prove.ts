@@ -77,8 +77,7 @@ const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
     throw new UsageError(
       `${subject} has a monitor of ${unproved.name}.tla, but no proof of its Spec. Add one to "proofs".`,
     );
-  if (modules.length === 0)
-    throw new UsageError(`${subject} declares no proved module. See docs/guides/prove-a-protocol.md.`);
+  if (modules.length === 0) throw new UsageError(`${subject} declares no proved module. See docs/prove-a-protocol.md.`);
   return modules.map((module) => ({
     ...module,
     monitor: monitors.find((one) => isOf(module.path, one)),

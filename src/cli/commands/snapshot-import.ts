@@ -1,4 +1,4 @@
-/** The part of `ironkeel snapshot` that takes the file of `etcdctl snapshot save` (docs/guides/move-data.md). */
+/** The part of `ironkeel snapshot` that takes the file of `etcdctl snapshot save` (docs/backup.md). */
 import type { ImportReport } from '../../etcd/import/report.js';
 import type { EtcdImport } from '../../etcd/import/snapshot.js';
 import { restoreLimit } from '../../operations/backup/restore-memory.js';

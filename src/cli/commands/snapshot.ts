@@ -1,4 +1,4 @@
-/** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/guides/backup-and-restore.md). */
+/** `ironkeel snapshot`: backs up a node or a cluster, and restores a new one (docs/backup.md). */
 
 import { constants } from 'node:os';
 import { basename, join } from 'node:path';

@@ -58,7 +58,7 @@ export const projectIn = (given: string | undefined): Project => {
   if (config !== undefined) return configured(realpathSync(config));
   if (isSpecPath(entry))
     throw new UsageError(
-      `There is no ${configName} beside ${file} that names it. Pass the cluster configuration that has its deployment section instead (docs/pluscal-deployment.md).`,
+      `There is no ${configName} beside ${file} that names it. Pass the cluster configuration that has its deployment section instead (docs/pluscal.md).`,
     );
   return { entry, exported, name: nameFrom(basename(entry, extname(entry))) };
 };

@@ -8,10 +8,10 @@ const newCluster = 'a new cluster';
 
 /** Completes "A real deployment would need". */
 const needs: Readonly<Record<Kind, string>> = {
-  'built in': `${newCluster}, or "ironkeel member" to change its nodes (docs/guides/change-members.md)`,
-  service: 'a new version of the service, with "upgrade: { from, migrate }" (docs/guides/evolve-a-service.md)',
-  spec: `${newCluster} (docs/pluscal-deployment.md)`,
-  system: 'a new protocol version that migrates the state (docs/guides/evolve-a-system.md)',
+  'built in': `${newCluster}, or "ironkeel member" to change its nodes (docs/repair.md)`,
+  service: 'a new version of the service, with "upgrade: { from, migrate }" (docs/change-a-service.md)',
+  spec: `${newCluster} (docs/pluscal.md)`,
+  system: 'a new protocol version that migrates the state (docs/write-a-protocol.md)',
 };
 
 const override = /\.? To override this check, use --accept-changed-code\.?/;
@@ -42,6 +42,6 @@ export const misfitText = (kind: Kind, refusal: string, code: ProblemCode | unde
 
 /** Said once, after the first edit that only `ironkeel dev` applies to existing data. */
 export const editNotes: Readonly<Partial<Record<Kind, string>>> = {
-  spec: 'A real deployment would need a new cluster for an edit of the algorithm (docs/pluscal-deployment.md).',
-  system: 'All nodes changed their code at once. A real deployment needs more care (docs/code-changes.md#other-forms).',
+  spec: 'A real deployment would need a new cluster for an edit of the algorithm (docs/pluscal.md).',
+  system: 'All nodes changed their code at once. A real deployment needs more care (docs/handlers.md#deploy-an-edit).',
 };

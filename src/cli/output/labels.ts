@@ -1,6 +1,6 @@
 /**
- * Plain labels for built-in goals, faults and models. Their names cannot change, because JSON output, flags, triggers and
- * checkpoints contain them.
+ * Plain labels for built-in goals, faults and models. Their names cannot change, because JSON output, flags, triggers
+ * and checkpoints contain them.
  */
 
 /** The label of each goal whose name is hard to read. */

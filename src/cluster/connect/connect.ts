@@ -1,4 +1,4 @@
-/** `connect`: one client for every system (docs/guides/client-library.md). */
+/** `connect`: one client for every system (docs/client-library.md). */
 import { fileURLToPath } from 'node:url';
 import type { AnyService, ServiceCalls } from '../../services/api.js';
 import type { Connection, ConnectOptions, Opener, ServiceMethods } from './connection.js';

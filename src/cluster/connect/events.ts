@@ -1,4 +1,4 @@
-/** A service's events, through a connection (docs/guides/events.md). */
+/** A service's events, through a connection (docs/http.md). */
 import { badArgument } from '../../client/failure.js';
 import type { ConsumeOptions, Handler } from '../../replication/client/consumer-worker.js';
 import type { EventFeed } from '../../replication/client/event-feed.js';

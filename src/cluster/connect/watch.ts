@@ -1,4 +1,4 @@
-/** `watch`: the changing result of a service's read (docs/guides/client-library.md). */
+/** `watch`: the changing result of a service's read (docs/client-library.md). */
 import type { Connection } from './connection.js';
 
 /** The options of `watch`. */

@@ -51,7 +51,7 @@ export const deployedSystemIn = (module: string): Promise<System> => {
   const path = isSpecPath(module) ? configBeside(module) : module;
   if (path === undefined)
     throw new UsageError(
-      `There is no cluster.yaml beside ${module} that names it. Pass the cluster configuration that has its deployment section instead (docs/pluscal-deployment.md).`,
+      `There is no cluster.yaml beside ${module} that names it. Pass the cluster configuration that has its deployment section instead (docs/pluscal.md).`,
     );
   const { text, spec } = readDeployment(path);
   if (spec === undefined)

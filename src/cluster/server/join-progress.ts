@@ -38,10 +38,10 @@ const otherBuildLogMs = 60_000;
 /** What to do about a node, or the client at `client`, that speaks `version` of the wire. */
 const otherBuildAdvice = (client: EndPoint | undefined, version: number): string => {
   if (version >= wireVersion)
-    return 'run the same build everywhere, or one that supports both versions (docs/guides/upgrade.md)';
+    return 'run the same build everywhere, or one that supports both versions (docs/upgrade.md)';
   return client === undefined
-    ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/first-release.md)'
-    : `its requests will time out: upgrade the program at ${client} to this release (docs/compatibility.md)`;
+    ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/upgrade.md)'
+    : `its requests will time out: upgrade the program at ${client} to this release (docs/upgrade.md)`;
 };
 
 /** Identifies the node in messages. */
@@ -78,9 +78,9 @@ const newClusterAdvice =
 const repairWords = (delay: RepairDelay): string => {
   const differed = "this node's state differed from the other replicas' (STATE_DIFFERS)";
   if (delay.tag === 'majority')
-    return `${differed}: it copies theirs once a majority runs without it. If a majority has stopped for the same reason, restore a new cluster (docs/guides/handle-a-violation.md)`;
+    return `${differed}: it copies theirs once a majority runs without it. If a majority has stopped for the same reason, restore a new cluster (docs/repair.md)`;
   const until = new Date(Date.now() + delay.leftMs).toISOString();
-  return `${differed} again after a repair, so the next one waits until ${until}. Remove the cause, and restart the node with --repair to skip the wait (docs/guides/handle-a-violation.md)`;
+  return `${differed} again after a repair, so the next one waits until ${until}. Remove the cause, and restart the node with --repair to skip the wait (docs/repair.md)`;
 };
 
 /** The error message for a node that the cluster rejects. */
@@ -337,7 +337,7 @@ export class JoinProgress {
 
   /** Warns of a node that is ignored under any protocol version. */
   oldRelease(peer: EndPoint, release: string): void {
-    const message = `node ${this.#idOf(peer)} is ignored: it runs release ${release}, and this node runs ${packageVersion()}, which needs peers of ${peerReleaseMin} or later; upgrade that node (docs/guides/upgrade.md)`;
+    const message = `node ${this.#idOf(peer)} is ignored: it runs release ${release}, and this node runs ${packageVersion()}, which needs peers of ${peerReleaseMin} or later; upgrade that node (docs/upgrade.md)`;
     this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), message });
   }
 

@@ -337,7 +337,7 @@ export class NodeServer {
       onMonitorWarning: ({ violation, step, trace }, earlierStart) => {
         if (earlierStart !== undefined) {
           const message = (words: string): string =>
-            `The monitor refused step ${step} of process start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/guides/handle-a-violation.md.`;
+            `The monitor refused step ${step} of process start ${earlierStart} in the write-ahead log: ${words}. The node had already taken that step, and continues with its state. See docs/repair.md.`;
           const none = noFile('the step was taken before this start');
           this.#logRefusal('monitorWarning', message, violation, step, none);
           return;

@@ -17,7 +17,7 @@ export const assertSafeOnUdp = async ({ system }: LoadedCluster, text: string): 
   if (networks === undefined || covers(networks, busy)) return;
   const claimed = networks.map(({ name }) => name).join(', ') || 'no network';
   throw new UsageError(
-    `UDP can lose, duplicate and reorder packets, but the safeUnder of ${system.name} lists only: ${claimed}. Wrap the system in seqNum or reliable (docs/transformers.md), or pass --accept-unsafe-network.`,
+    `UDP can lose, duplicate and reorder packets, but the safeUnder of ${system.name} lists only: ${claimed}. Wrap the system in seqNum or reliable (docs/write-a-protocol.md), or pass --accept-unsafe-network.`,
   );
 };
 

@@ -1,4 +1,4 @@
-/** A system's extensions to the command line (docs/guides/extend-the-cli.md). Every part is optional. */
+/** A system's extensions to the command line (docs/extend.md). Every part is optional. */
 import type { BenchTool } from './bench.js';
 import type { StatusTool } from './cluster-status.js';
 import type { SystemCommand } from './commands.js';

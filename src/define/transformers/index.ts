@@ -1,4 +1,4 @@
-/** `ironkeel/transformers`: functions that make systems, or make them tolerate more (docs/transformers.md). */
+/** `ironkeel/transformers`: functions that make systems, or make them tolerate more (docs/write-a-protocol.md). */
 
 export { projectedComponent } from '../compose/refinement.js';
 export { type PartTable, wrapSystem } from '../compose/wrap.js';

@@ -1,6 +1,6 @@
 /**
  * The limits on a service under `raft`, `primaryBackup` and `handlers`, which start with their protocol version 2: a
- * memory quota, and a margin on the call stack (docs/memory.md). From version 3 on, every execution of a request fails
+ * memory quota, and a margin on the call stack (docs/nodes.md). From version 3 on, every execution of a request fails
  * on an ignored write, and not only its trial on arrival. Version 4 brings the rules of the engines'
  * `recordingVersion`. From version 5 on, replicas confirm results, and no write in place goes unnoticed. From
  * version 6 on, a user's code sees only what a reload would give it.

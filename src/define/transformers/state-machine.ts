@@ -12,7 +12,7 @@ export interface StateMachine<A> {
    * node. `timeMs` is the same on every replica, and never decreases.
    */
   apply(state: A, request: Uint8Array, timeMs: number): { readonly state: A; readonly reply: Uint8Array };
-  /** Skips the checks that `apply` is pure and that states can be stored (docs/pure-steps.md). */
+  /** Skips the checks that `apply` is pure and that states can be stored (docs/write-a-protocol.md). */
   readonly unchecked?: boolean;
   /** The requests of simulated clients. A string stands for its UTF-8 bytes. */
   readonly requests?: readonly (string | Uint8Array)[];

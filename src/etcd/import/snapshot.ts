@@ -1,4 +1,4 @@
-/** Presents etcd to `snapshot restore` as one more engine of the replicated service (docs/guides/move-data.md). */
+/** Presents etcd to `snapshot restore` as one more engine of the replicated service (docs/backup.md). */
 
 import type { NewNode } from '../../operations/backup/new-node.js';
 import type { SnapshotFacts } from '../../operations/backup/snapshot-file.js';

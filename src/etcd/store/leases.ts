@@ -1,4 +1,4 @@
-/** Leases on the application's clock, which counts only time that a leader has measured (docs/clocks.md). */
+/** Leases on the application's clock, which counts only time that a leader has measured (docs/nodes.md). */
 
 import { errors } from '../api/errors.js';
 import { noLease } from '../api/messages.js';

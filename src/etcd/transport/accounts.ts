@@ -1,4 +1,4 @@
-/** Charges each connection of the etcd port for the memory of its calls (docs/memory.md). */
+/** Charges each connection of the etcd port for the memory of its calls (docs/nodes.md). */
 import type { ClientMemory, Holder } from '../../network/ports/memory/client-memory.js';
 import { Gate } from '../../network/ports/memory/gate.js';
 import { Upload, uploadBytesMin } from '../../network/ports/memory/upload.js';

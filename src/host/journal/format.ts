@@ -1,5 +1,5 @@
 /**
- * The on-disk journal format, version 8 (docs/formats.md has the tables). The WAL and the audit journal both use it. A
+ * The on-disk journal format, version 8 (src/FORMATS.md has the tables). The WAL and the audit journal both use it. A
  * journal is a sequence of files, each with a header followed by blocks. All numbers are big-endian.
  *
  * A node starts a new journal whenever it restarts. In this directory, "incarnation" means the number of that journal.

@@ -1,4 +1,4 @@
-/** The journal of a node on disk, written while it runs and read by an audit (docs/audit.md). */
+/** The journal of a node on disk, written while it runs and read by an audit (docs/lincheck.md). */
 export { durableBlocks } from './durable-marks.js';
 export {
   commonDigest,

@@ -1,6 +1,6 @@
 /**
  * Reads the journal of a node's incarnation as a stream of steps. Verifies its sequence numbers, its checksums, and the
- * digest chain across its files (docs/formats.md).
+ * digest chain across its files (src/FORMATS.md).
  */
 import { basename, dirname, join } from 'node:path';
 import type { Violation } from '../../spec/check.js';

@@ -1,4 +1,4 @@
-/** The body of a step's block: its records, each with its number and checksum (docs/formats.md). */
+/** The body of a step's block: its records, each with its number and checksum (src/FORMATS.md). */
 
 import { endPointInText, unpackEndPoint } from '../../network/codec/packed-endpoint.js';
 import type { EndPoint } from '../../spec/endpoint.js';

@@ -1,5 +1,5 @@
 /**
- * Writes a running node's journal to disk (docs/audit.md). Each step reaches the operating system before its packets
+ * Writes a running node's journal to disk (docs/lincheck.md). Each step reaches the operating system before its packets
  * are sent, so the journal of a killed node has everything that it sent. The exception is a WAL, which may lack the
  * step of a `settled` reply. A power failure may still lose the tail.
  */

@@ -1,4 +1,4 @@
-/** The wire form of the calls and returns of an object (docs/stacks.md). */
+/** The wire form of the calls and returns of an object (docs/extend.md). */
 import type { Schema } from './schema.js';
 
 /** A call of the object named `N`. `id` is unique among the calls of one sender. */

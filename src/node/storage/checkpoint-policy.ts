@@ -33,7 +33,7 @@ export interface SinceState {
 /** The share of the quota that the log for lagging replicas may take by default. */
 export const retainedShare = 1 / 4;
 
-/** The size of a data directory in quotas (docs/guides/deploy.md, "Size the disk"). */
+/** The size of a data directory in quotas (docs/deploy.md, "Size the disk"). */
 export const directoryQuotas = { usually: 5, inTransfer: 10 } as const;
 
 /**

@@ -22,5 +22,5 @@ export const divergenceIn = (disk: Disk, directory: string, repairs: boolean): S
   const finding = `the state in ${directory} differed from the other replicas' (STATE_DIFFERS)`;
   return repairs
     ? damaged(finding)
-    : `${finding}. Remove the cause. This node cannot rejoin its cluster, so restore a new cluster from one node's data (docs/guides/handle-a-violation.md)`;
+    : `${finding}. Remove the cause. This node cannot rejoin its cluster, so restore a new cluster from one node's data (docs/repair.md)`;
 };

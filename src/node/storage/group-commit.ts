@@ -1,5 +1,5 @@
 /**
- * Group commit: holds back each step's packets until its WAL record is durable (docs/reduction.md, "Durability").
+ * Group commit: holds back each step's packets until its WAL record is durable (src/REDUCTION.md, "Durability").
  *
  * On a slow disk, steps continue during a sync and share the next sync. On a fast disk, the next step waits and then
  * handles all new packets at once. That means fewer steps, each of which costs a write and a refinement check. The node

@@ -1,4 +1,4 @@
-/** Decides where a durable node's clock resumes after a restart (docs/clocks.md), on real and simulated nodes. */
+/** Decides where a durable node's clock resumes after a restart (docs/nodes.md), on real and simulated nodes. */
 import type { MachineTime } from '../../host/real-time.js';
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
 

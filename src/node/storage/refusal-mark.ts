@@ -45,5 +45,5 @@ export const refusalIn = (disk: Disk, directory: string, choice: RefusalChoice):
   const repair = choice.mayRejoin
     ? 'If a majority is running, start this node with --repair to copy their state. '
     : '';
-  return `${finding}. ${repair}If you have installed a fix, delete that file. If the alarm is false, start the node with --monitor warn (docs/guides/handle-a-violation.md)`;
+  return `${finding}. ${repair}If you have installed a fix, delete that file. If the alarm is false, start the node with --monitor warn (docs/repair.md)`;
 };

@@ -1,5 +1,5 @@
 /**
- * Encoding 2 of a state file: a line that names the encoding, and then blocks of MessagePack (docs/formats.md). The
+ * Encoding 2 of a state file: a line that names the encoding, and then blocks of MessagePack (src/FORMATS.md). The
  * blocks hold the tokens of the `Front`, and then those of each map.
  */
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';

@@ -1,5 +1,5 @@
 /**
- * Writes and reads the files of checkpoints and snapshots (docs/formats.md). A new file is in MessagePack, and an old
+ * Writes and reads the files of checkpoints and snapshots (src/FORMATS.md). A new file is in MessagePack, and an old
  * one may be in JSON lines. In both encodings, its last line is a digest of everything before it.
  */
 

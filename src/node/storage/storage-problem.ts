@@ -26,7 +26,7 @@ export const damaged = (finding: string): Damage => ({ cause: 'damaged', finding
 export const problemOf = (problem: StorageProblem): Problem =>
   !isDamage(problem)
     ? problem
-    : `${problem.finding}; put the node's current files back, or treat the data directory as lost (docs/guides/recover-from-disk-damage.md)`;
+    : `${problem.finding}; put the node's current files back, or treat the data directory as lost (docs/repair.md)`;
 
 /** `problemOf`, without a code. */
 export const messageOf = (problem: StorageProblem): string => problemText(problemOf(problem));

@@ -1,6 +1,6 @@
 /**
  * Backs up a running cluster over the network. This process replays the nodes' files into
- * snapshots, and tries a restore before it calls the backup complete (docs/guides/backup-and-restore.md).
+ * snapshots, and tries a restore before it calls the backup complete (docs/backup.md).
  */
 
 import { existsSync, renameSync, statSync } from 'node:fs';

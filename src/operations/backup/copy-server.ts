@@ -1,5 +1,5 @@
 /**
- * A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md).
+ * A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/backup.md).
  * It also gives a joining node the origin of a restored cluster (origin-copy.ts).
  */
 

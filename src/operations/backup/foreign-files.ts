@@ -11,11 +11,7 @@ const formats: readonly (readonly [number, string, string])[] = [
   [257, 'ustar', packed('tar')],
   ...['REDIS0', 'VALKEY0'].map(
     (magic) =>
-      [
-        0,
-        magic,
-        'is an RDB file. Load it into a server, and copy its keys with MIGRATE (docs/guides/move-data.md)',
-      ] as const,
+      [0, magic, 'is an RDB file. Load it into a server, and copy its keys with MIGRATE (docs/backup.md)'] as const,
   ),
 ];
 

@@ -1,4 +1,4 @@
-/** The snapshot file: one node's state, and the metadata needed to restore it (docs/guides/backup-and-restore.md). */
+/** The snapshot file: one node's state, and the metadata needed to restore it (docs/backup.md). */
 
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';

@@ -1,4 +1,4 @@
-/** Snapshots of a system's nodes, and new clusters that begin from them (docs/guides/backup-and-restore.md). */
+/** Snapshots of a system's nodes, and new clusters that begin from them (docs/backup.md). */
 
 import { systemDisk } from '../../host/disk.js';
 import { readIdentity } from '../../node/storage/identity.js';

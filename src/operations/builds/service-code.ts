@@ -117,7 +117,7 @@ export class ServiceCode {
     const { build = unstoredBuild } = active;
     if (deployment.isLenient || this.#isRepairing || [unstoredBuild, configured.id].includes(build)) return configured;
     throw new StopNode(
-      `the data needs build ${buildName(build)} of version ${active.version} of ${configured.latest.name}, but ${stored?.left ?? `the configured code is build ${buildName(configured.id)}`}. Use the code of that build first, and deploy other code afterwards (docs/code-changes.md)`,
+      `the data needs build ${buildName(build)} of version ${active.version} of ${configured.latest.name}, but ${stored?.left ?? `the configured code is build ${buildName(configured.id)}`}. Use the code of that build first, and deploy other code afterwards (docs/change-a-service.md)`,
     );
   }
 

@@ -1,4 +1,4 @@
-/** A node's memory budget, and its parts (docs/memory.md). */
+/** A node's memory budget, and its parts (docs/nodes.md). */
 
 import { getHeapStatistics } from 'node:v8';
 import { oldSpaceBytes, processOptions } from '../../platform/heap.js';

@@ -83,7 +83,7 @@ export interface ServeOptions extends NodeEvents, GuardOptions, LimiterEvents {
   readonly onRepairDelayed?: (delay: RepairDelay) => void;
   /** A version that every member is known to support, so that it needs no agreement. */
   readonly versionMin?: number | undefined;
-  /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */
+  /** How much a key-value store may hold on this node (docs/nodes.md). By default it follows the heap limit. */
   readonly memoryBytesMax?: number | undefined;
   /** Produces the node's report for monitoring tools. Without it, their requests are dropped. */
   readonly report?: ReportSource;

@@ -1,4 +1,4 @@
-/** The limits on users' text files. docs/input-files.md lists them. */
+/** The limits on users' text files. docs/configuration.md lists them. */
 import { TextError } from './text-error.js';
 
 /** A kind of text file. */

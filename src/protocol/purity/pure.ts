@@ -1,6 +1,6 @@
 /**
  * A node recovers by running its steps again from a checkpoint. These checks refuse a user's step that could not be
- * recovered in that way, before any of its packets is sent (docs/pure-steps.md).
+ * recovered in that way, before any of its packets is sent (docs/write-a-protocol.md).
  */
 import { ownMessage } from '../../spec/error-stack.js';
 import { StopNode } from '../../spec/stop-node.js';

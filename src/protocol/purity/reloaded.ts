@@ -1,5 +1,5 @@
 /**
- * A user's code sees only what a reload would give it (docs/pure-steps.md). Otherwise a replica that has loaded a
+ * A user's code sees only what a reload would give it (docs/write-a-protocol.md). Otherwise a replica that has loaded a
  * checkpoint would compute other results than one that has kept its state in memory.
  */
 

@@ -38,7 +38,7 @@ export const extraRunNotice = (): string | undefined => {
   const cause = known.commonJs ?? known.catches ?? known.nonStrict ?? known.indirect;
   return (
     cause &&
-    `${cause}, which can hide a write to the state. Each checked step runs once more to find such writes (docs/pure-steps.md)`
+    `${cause}, which can hide a write to the state. Each checked step runs once more to find such writes (docs/write-a-protocol.md)`
   );
 };
 

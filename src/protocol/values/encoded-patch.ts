@@ -1,5 +1,5 @@
 /**
- * The difference between two states as bytes, for the log (docs/formats.md, "Patches"). Unlike the patches of patch.ts,
+ * The difference between two states as bytes, for the log (src/FORMATS.md, "Patches"). Unlike the patches of patch.ts,
  * these depend on which parts the states share, so equal pairs of states can give different bytes.
  */
 import { crc32 } from 'node:zlib';

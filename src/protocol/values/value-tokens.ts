@@ -1,5 +1,5 @@
 /**
- * Protocol values as a flat sequence of MessagePack tokens (docs/formats.md), which can be cut into blocks anywhere.
+ * Protocol values as a flat sequence of MessagePack tokens (src/FORMATS.md), which can be cut into blocks anywhere.
  * msgpackr sees only scalars and short lists of numbers. It would change a field named `__proto__` or a lone surrogate,
  * and it recurses.
  */

@@ -1,4 +1,4 @@
-/** The stored form of a state (docs/pure-steps.md): it is frozen, it has no -0, and no object is in two places. */
+/** The stored form of a state (docs/services.md): it is frozen, it has no -0, and no object is in two places. */
 import * as V from '../interpreter/values.js';
 import * as T from '../logic/terms.js';
 

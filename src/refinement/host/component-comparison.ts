@@ -1,6 +1,6 @@
 /**
  * Compares a host's state with the protocol's, component by component, at a cost proportional to the change
- * (docs/reduction.md, "Judging by the change").
+ * (src/REDUCTION.md, "Judging by the change").
  */
 
 import type { Touch } from '../../host/step/step-io.js';

@@ -1,7 +1,7 @@
 /**
  * The mapping from host code to its protocol. Witnesses turn the host's action records into protocol steps. The
  * abstraction function is split into components, so that its cost is proportional to the change (IronFleet, SOSP 2015,
- * section 3.5; docs/reduction.md).
+ * section 3.5; src/REDUCTION.md).
  */
 import type { Codec } from '../../network/codec/codec.js';
 import type { MapValue } from '../../protocol/maps/map-value.js';

@@ -1,5 +1,5 @@
 /**
- * Replays a host step as a sequence of protocol steps on the protocol's own state (docs/reduction.md, "Macro step").
+ * Replays a host step as a sequence of protocol steps on the protocol's own state (src/REDUCTION.md, "Macro step").
  * The host's action records are hints: a wrong one can cause a false alarm, but cannot hide a bug.
  */
 

@@ -1,4 +1,4 @@
-/** The reduction obligation, judged on the journal of a step (IronFleet, SOSP 2015, section 3.6; docs/reduction.md). */
+/** The reduction obligation, judged on the journal of a step (IronFleet, SOSP 2015, section 3.6; src/REDUCTION.md). */
 import type { StepEvent } from '../../host/step/step-io.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 

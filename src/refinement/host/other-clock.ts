@@ -1,7 +1,7 @@
 /**
  * Gives the protocol a fake clock and random source while the judge runs it. An application runs in both host and
  * protocol. If its result depends on either source, the two then differ immediately, rather than only when replicas
- * happen to disagree (docs/reduction.md, "Macro step").
+ * happen to disagree (src/REDUCTION.md, "Macro step").
  */
 
 const realDate = globalThis.Date;

@@ -6,7 +6,7 @@ const name = 'the active protocol version never decreases, and never exceeds the
 /** The step invariant of every system that declares a switchover. `current` is the version of this build. */
 export const versionInvariant = <S>(active: (state: S) => number, current: number): StepInvariant<S> => ({
   name,
-  source: 'docs/guides/evolve-a-system.md',
+  source: 'docs/write-a-protocol.md',
   check: (before, after) => {
     const [from, to] = [active(before), active(after)];
     return from <= to && to <= current ? holds : violated('STEP_INVARIANT', name, { from, to, current });

@@ -1,4 +1,4 @@
-/** Lets a deployed host keep its stored values in its judge's memory (docs/reduction.md). */
+/** Lets a deployed host keep its stored values in its judge's memory (src/REDUCTION.md). */
 import { fieldAt } from '../../platform/field.js';
 import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';

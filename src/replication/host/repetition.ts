@@ -1,4 +1,4 @@
-/** Lets an idle replica repeat a heartbeat without a sync (docs/reduction.md, "Repeated heartbeats"). */
+/** Lets an idle replica repeat a heartbeat without a sync (src/REDUCTION.md, "Repeated heartbeats"). */
 
 /** A replica whose disk hangs must fall silent, or its peers would never replace it. Leases tick more often. */
 const repeatMsMax = 1200;

@@ -1,4 +1,4 @@
-/** Restores a new cluster, of any engine, from snapshots of an old one (docs/guides/backup-and-restore.md). */
+/** Restores a new cluster, of any engine, from snapshots of an old one (docs/backup.md). */
 import { packedChargesVersion } from '../../key-value/quota.js';
 import type {
   Beginning,

@@ -24,7 +24,7 @@ export interface Application<A> {
    * For a read, return the same `state` object, so that the leader can answer without the log. If `apply` takes
    * `timeMs`, also mark that reply `timeless`.
    *
-   * `timeMs` is the application's time (docs/clocks.md). It is the same on every replica, never decreases, and has an
+   * `timeMs` is the application's time (docs/nodes.md). It is the same on every replica, never decreases, and has an
    * arbitrary origin.
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;

@@ -1,6 +1,6 @@
 /**
  * The log's time jumps when it passes from one node's clock to another's, so the gap between two stamps says nothing
- * about real time. TTLs count only the time that a proposer has measured on its own clock (docs/clocks.md).
+ * about real time. TTLs count only the time that a proposer has measured on its own clock (docs/nodes.md).
  */
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
 

@@ -1,5 +1,5 @@
 /**
- * What a client can send to a service besides a plain request (docs/formats.md, "Operations of a service"): `@`, a JSON
+ * What a client can send to a service besides a plain request (src/FORMATS.md, "Operations of a service"): `@`, a JSON
  * object, and for a call a line feed and the request. No request's name starts with `@`.
  */
 import { messagesOf, S } from '../../network/codec/fields.js';

@@ -1,5 +1,5 @@
 /**
- * Compiles one node's actions of a local TLA+ module to JavaScript. docs/local-modules.md has the rules.
+ * Compiles one node's actions of a local TLA+ module to JavaScript. docs/monitor.md has the rules.
  * This directory is trusted: test/tla/monitor compares its output with the model checker's evaluator.
  */
 import { createHash } from 'node:crypto';

@@ -45,7 +45,7 @@ const nameOf = (term: Term): string => {
 
 /** The compiler has no translation for this. */
 export const unsupported = (term: Term, what: string = nameOf(term)): never =>
-  misshapen(term, `a monitor does not support ${what}; docs/local-modules.md lists what it supports`);
+  misshapen(term, `a monitor does not support ${what}; docs/monitor.md lists what it supports`);
 
 /** A name that generated code uses as a property. An inherited property would make a missing field look present. */
 export const propertyName = (term: Term, name: string): string =>

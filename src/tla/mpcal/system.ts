@@ -1,4 +1,4 @@
-/** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal-deployment.md). */
+/** A Modular PlusCal spec with its deployment section, as a system (docs/pluscal.md). */
 
 import { type SystemParts, systemOf, type TypedSystem } from '../../define/define-system.js';
 import { networks } from '../../protocol/network.js';

@@ -1,4 +1,4 @@
-/** Proves safety and liveness properties of a TLA+ module for all constants. docs/prove.md describes the method. */
+/** Proves safety and liveness properties of a TLA+ module for all constants (docs/prove-a-protocol.md). */
 import { join } from 'node:path';
 import { withinStack } from '../model/spec.js';
 import { readSource } from '../modules/files.js';

@@ -1,4 +1,4 @@
-/** The events of a node (docs/metrics.md) as one typed stream. The log, the metrics and the reports all read it. */
+/** The events of a node (docs/observe.md) as one typed stream. The log, the metrics and the reports all read it. */
 
 import type { ReportedState } from '../../operations/admin/reports/report.js';
 import type { NodeStats } from '../../operations/real-node/serve.js';

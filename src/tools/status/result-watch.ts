@@ -35,7 +35,7 @@ export const differenceWords = ({ differences }: Pick<Results, 'differences'>): 
 
 /** What to do while no majority agrees. */
 export const disputeAdvice =
-  'Start the members that are down, with the intended code and inputs. If that gives no majority, follow "No majority agrees" in docs/guides/handle-a-violation.md';
+  'Start the members that are down, with the intended code and inputs. If that gives no majority, follow "No majority agrees" in docs/repair.md';
 
 /** What to do once only an absent member or an operator can end the dispute. */
 export const deadlockAdvice = ({ batch, absent }: NonNullable<Results['deadlock']>): string => {

@@ -1,4 +1,4 @@
-/** How clients reach a cluster whose hosts are replicated groups (docs/guides/replicate-ironkv.md). */
+/** How clients reach a cluster whose hosts are replicated groups (docs/ironkv.md). */
 import type { GroupMembers } from '../../../src/client/group-router.js';
 import { openGroupSocket } from '../../../src/client/group-transport.js';
 import type { ClientSocketOptions } from '../../../src/client/session-port.js';

@@ -1,4 +1,4 @@
-/** Records a client's calls and results for the `table` linearizability model (docs/linearizability.md). */
+/** Records a client's calls and results for the `table` linearizability model (docs/lincheck.md). */
 
 import { callOf, textIn } from '../../../src/checks/key-value/recorded.js';
 import type { Call, HistoryRecorder, Result } from '../../../src/checks/linearizability/index.js';

@@ -1,5 +1,5 @@
 /**
- * Restores a new cluster from snapshots of an old cluster's hosts (docs/guides/backup-and-restore.md). Ranges may have
+ * Restores a new cluster from snapshots of an old cluster's hosts (docs/backup.md). Ranges may have
  * moved between the snapshots, so each range is taken from its newest copy.
  */
 

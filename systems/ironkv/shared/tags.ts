@@ -1,4 +1,4 @@
-/** Tags, which keep related keys on one host (docs/rebalance.md, "Keep keys together"). Keys are key texts. */
+/** Tags, which keep related keys on one host (docs/ironkv.md, "Keep keys together"). Keys are key texts. */
 
 /** The key up to the end of its `{tag}`, if it has one. As in Redis Cluster, only the first `{` can start a tag. */
 export const tagPrefixOf = (key: string): string | undefined => /^[^{]*\{[^}]+\}/.exec(key)?.[0];

@@ -1,5 +1,5 @@
 /**
- * Restores a new cluster from snapshots of an old cluster's replicas (docs/guides/backup-and-restore.md). One replica's
+ * Restores a new cluster from snapshots of an old cluster's replicas (docs/backup.md). One replica's
  * snapshot gives a state that the service once had. A majority's snapshots also hold every chosen batch (Lamport, Paxos
  * Made Simple, phase 1b), and therefore every acknowledged write.
  */

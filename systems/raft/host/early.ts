@@ -1,4 +1,4 @@
-/** Lets appends and confirmations of read rounds leave during a sync (docs/reduction.md, "Early requests"). */
+/** Lets appends and confirmations of read rounds leave during a sync (src/REDUCTION.md, "Early requests"). */
 import type { ActionRecord, StepIo } from '../../../src/host/index.js';
 import type { CoreParameters } from '../shared/core.js';
 import type { PeerMessage } from '../shared/messages.js';

@@ -1,4 +1,4 @@
-/** How a new cluster begins from saved snapshots of Raft replicas (docs/guides/backup-and-restore.md). */
+/** How a new cluster begins from saved snapshots of Raft replicas (docs/backup.md). */
 import { E, type SnapshotNode, type SnapshotParts } from '../../../src/index.js';
 import { batchIn, type Machine, ran } from '../../../src/replication/protocol/index.js';
 import { serviceSnapshots } from '../../../src/replication/refinement/index.js';

@@ -343,7 +343,7 @@ const results = (scriptsByTopic.results ?? [])
   .map(exchangeOf)
   .join('');
 
-/** What Redis allows and the gateway does not. docs/redis-scripts.md lists these. */
+/** What Redis allows and the gateway does not. docs/redis.md lists these. */
 const differences: Readonly<Record<string, string>> = {
   "redis.call('set', 'a', 1) error('x')": 'a script that fails writes nothing',
   "return redis.call('keys', 'none')": 'a commit validates only named keys',

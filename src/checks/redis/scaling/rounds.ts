@@ -1,4 +1,4 @@
-/** Bounds the rounds of commands on a sharded store (docs/redis.md, "Order and round trips on IronKV"). */
+/** Bounds the rounds of commands on a sharded store (systems/ironkv/README.md). */
 import type { RespOrder } from '../../../redis/sharded/shards.js';
 import { type ScriptParts, scriptedGateway } from './scripted-gateway.js';
 

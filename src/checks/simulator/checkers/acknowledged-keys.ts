@@ -1,6 +1,6 @@
 /**
  * Checks the TTL probe's replies against simulated real time: no key may expire before its TTL has passed, and a
- * restore must keep it (docs/clocks.md).
+ * restore must keep it (docs/nodes.md).
  */
 import { type Check, holds, violated } from '../../../spec/check.js';
 

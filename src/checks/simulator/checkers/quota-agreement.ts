@@ -1,5 +1,5 @@
 /**
- * Gives each process a memory limit, and checks how the nodes agree on a quota from those (docs/memory.md). The limits
+ * Gives each process a memory limit, and checks how the nodes agree on a quota from those (docs/nodes.md). The limits
  * are far above what a run stores. The runs with `QuotaOffers` cover a full store.
  */
 import type { MemoryLimit } from '../../../node/memory-quota.js';

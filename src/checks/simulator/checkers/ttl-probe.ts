@@ -1,6 +1,6 @@
 /**
  * Checks TTLs against simulated time, which the spec and the linearizability checker do not model. One user sets keys
- * that no other client writes, and keeps reading their remaining TTL (docs/clocks.md).
+ * that no other client writes, and keeps reading their remaining TTL (docs/nodes.md).
  */
 
 import type { Random } from '../../../platform/random.js';

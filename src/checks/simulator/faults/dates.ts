@@ -1,4 +1,4 @@
-/** Machines whose date is wrong (docs/clocks.md). */
+/** Machines whose date is wrong (docs/nodes.md). */
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { type Fault, type FaultWorld, onSchedule } from './fault.js';
 

@@ -1,4 +1,4 @@
-/** Machines that reboot, so that their nodes cannot measure the downtime (docs/clocks.md). */
+/** Machines that reboot, so that their nodes cannot measure the downtime (docs/nodes.md). */
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { type Fault, onSchedule } from './fault.js';
 

@@ -1,4 +1,4 @@
-/** The description of a simulated link, and the costs that a run measures on it (docs/simulation.md, "Links"). */
+/** The description of a simulated link, and the costs that a run measures on it (src/checks/simulator/README.md). */
 
 /** The link between any two machines, in each direction. */
 export interface Link {

@@ -1,4 +1,4 @@
-/** Checks a reply to another node that leaves before its step is durable (docs/reduction.md, "Reads"). */
+/** Checks a reply to another node that leaves before its step is durable (src/REDUCTION.md, "Reads"). */
 import type { ProtocolHost } from '../../../protocol/protocol.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';

@@ -153,7 +153,7 @@ export const adoptFiles = async (flags: AdoptFlags): Promise<void> => {
     return;
   }
   if (config.keys === undefined)
-    throw new UsageError(`${flags.config} has no node keys. Add them first, as in docs/guides/secure.md.`);
+    throw new UsageError(`${flags.config} has no node keys. Add them first, as in docs/secure.md.`);
   const deployment = await adopted(site, flags);
   const isListed = (address: string): boolean => config.administrators?.some((other) => other === address) ?? true;
   const administrators = deployment.platform === 'machines' ? [] : administratorsOf(deployment, config.nodes);

@@ -1,4 +1,4 @@
-/** The record of what `config new` decided, and the places of a deployment's files (docs/deployment-file.md). */
+/** The record of what `config new` decided, and the places of a deployment's files (docs/deploy.md). */
 import { randomBytes } from 'node:crypto';
 import * as t from 'io-ts';
 import { Document, isMap, isSeq } from 'yaml';

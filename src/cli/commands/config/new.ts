@@ -72,7 +72,7 @@ const keyedConfiguration = async (
   const directory = dirname(join(flags.dir, deployment.config));
   if (isSpecPath(flags.system))
     throw new UsageError(
-      'A spec needs a "deployment" section, so write its configuration by hand: see docs/guides/secure.md.',
+      'A spec needs a "deployment" section, so write its configuration by hand: see docs/secure.md.',
     );
   const hasReplicated = systemNames().includes(replicatedName(flags.system));
   const shape = await loadSystem(hasReplicated ? replicatedName(flags.system) : flags.system, process.cwd());

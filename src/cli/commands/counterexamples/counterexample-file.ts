@@ -34,7 +34,7 @@ export class NotExecutable extends UsageError {
 
   constructor(path: string, why: string) {
     super(
-      `${path} cannot be executed again: ${why}. The system has probably changed since the file was written. \`ironkeel inspect\` and \`ironkeel trace export\` still show the recorded steps and violation. To replay it, use the release that wrote it (docs/compatibility.md).`,
+      `${path} cannot be executed again: ${why}. The system has probably changed since the file was written. \`ironkeel inspect\` and \`ironkeel trace export\` still show the recorded steps and violation. To replay it, use the release that wrote it (docs/upgrade.md).`,
     );
     this.why = why;
   }

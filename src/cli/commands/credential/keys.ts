@@ -73,7 +73,7 @@ const assertEnforceable = async ({ loaded }: Site, requests: Rights['requests'])
 
 const add: Kind['add'] = async (site, name, { only, requests, administrator }) => {
   const { keys } = site.loaded.config;
-  if (keys === undefined) throw refused('the configuration has no node keys. Add them as in docs/guides/secure.md');
+  if (keys === undefined) throw refused('the configuration has no node keys. Add them as in docs/secure.md');
   if (holdersNamed(site, name).length > 0)
     throw refused(`the key ${name} exists. Use "ironkeel credential renew" for a new one`);
   const group = administrator === true || only === 'backup' ? 'administrators' : 'clients';

@@ -39,7 +39,7 @@ export const passwords: Kind = {
     if (only === 'backup' || requests !== undefined || administrator === true)
       throw refused('a password takes only the limit --only read');
     if (users === undefined)
-      throw refused('the configuration has no "users", so no port asks for passwords. See docs/guides/secure.md');
+      throw refused('the configuration has no "users", so no port asks for passwords. See docs/secure.md');
     if (users.has(name)) throw refused(`the user ${name} exists. Use "ironkeel credential renew" for a new password`);
     return addSecret(site, secretOf(name), only);
   },

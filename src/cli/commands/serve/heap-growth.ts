@@ -1,7 +1,7 @@
 /**
  * Sets how far the heap grows between full collections. By itself, V8 lets a large heap grow fourfold, and collects a
  * small one after every few large values. At rest, a large heap shrinks. All collections are incremental
- * (docs/memory.md, "Resident memory").
+ * (docs/nodes.md, "Resident memory").
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { beginShrinking } from '../../../platform/heap.js';

@@ -22,7 +22,7 @@ const adviceFor = (nodes: readonly NodeView[], lacksQuorum: boolean): readonly s
   const otherwise = down.length === 0 ? 'If that is gone' : 'If neither is possible';
   return [
     ...findings,
-    `${waiting.join(' and ')} cannot rejoin without a quorum. ${first} ${waiting.join(' or ')} on the data directory with which it last voted. ${otherwise}, restore a new cluster from ${source} (docs/guides/recover-from-disk-damage.md)`,
+    `${waiting.join(' and ')} cannot rejoin without a quorum. ${first} ${waiting.join(' or ')} on the data directory with which it last voted. ${otherwise}, restore a new cluster from ${source} (docs/repair.md)`,
   ];
 };
 

@@ -76,5 +76,5 @@ export const serviceWords = (nodes: readonly NodeView[]): string => {
 /** A replica that differs has stopped, so it cannot report that itself. */
 export const divergenceWords = ({ config, system }: LoadedCluster, exitCode: number): string =>
   exitCode === exitCodes.inconclusive && (system.api !== undefined || isModulePath(config.application ?? ''))
-    ? "If a majority has stopped with STATE_DIFFERS, do not use --repair: restore a new cluster from one node's data (docs/guides/handle-a-violation.md).\n"
+    ? "If a majority has stopped with STATE_DIFFERS, do not use --repair: restore a new cluster from one node's data (docs/repair.md).\n"
     : '';

@@ -1,6 +1,6 @@
 /**
  * Runs a real cluster under load with the same host bug in every node. The protocol must take over from the host code
- * without any wrong reply to a client (docs/plants.md, "In every node at once").
+ * without any wrong reply to a client (src/checks/plants/README.md, "In every node at once").
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /** The options and the result of `serve`. */
 
-/** One event of a node's log (docs/metrics.md). */
+/** One event of a node's log (docs/observe.md). */
 interface LoggedEvent {
   /** Since 1970. */
   readonly timeMs: number;

@@ -1,4 +1,4 @@
-/** `serve`: runs a node inside the caller's process (docs/guides/client-library.md). */
+/** `serve`: runs a node inside the caller's process (docs/client-library.md). */
 
 import { fileURLToPath } from 'node:url';
 import { isBundled } from '../../../spec/bundled.js';

@@ -1,4 +1,4 @@
-/** `stack`: one system from a layer that uses an object and a layer that provides it (docs/stacks.md). */
+/** `stack`: one system from a layer that uses an object and a layer that provides it (docs/extend.md). */
 
 import { joinSchemas } from '../../../network/codec/join.js';
 import type { Schema } from '../../../network/codec/schema.js';

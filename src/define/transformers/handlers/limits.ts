@@ -1,4 +1,4 @@
-/** Keeps a request to a service from stopping the node whose handlers implement it (docs/pure-steps.md). */
+/** Keeps a request to a service from stopping the node whose handlers implement it (docs/write-a-protocol.md). */
 
 import type { Successor } from '../../../protocol/protocol.js';
 import { isStackOverflow, warmedUp } from '../../../protocol/purity/call-stack.js';

@@ -1,4 +1,4 @@
-/** The part of a node's memory budget that the clients of its Redis or etcd gateway share (docs/memory.md). */
+/** The part of a node's memory budget that the clients of its Redis or etcd gateway share (docs/nodes.md). */
 
 import { eventLoop } from '../../event-loop.js';
 import { Gate } from './gate.js';

@@ -1,6 +1,6 @@
 /**
  * The memory that a node's container has left. The budget's parts assume that all of them are full at once. Until they
- * are, a gateway can serve larger requests and more connections than its part allows (docs/memory.md).
+ * are, a gateway can serve larger requests and more connections than its part allows (docs/nodes.md).
  */
 import type { Socket } from 'node:net';
 

@@ -1,6 +1,6 @@
 /**
  * Checks at a node's start whether its code fits the cluster, where every replica runs that code itself
- * (docs/code-changes.md). A service on an engine needs no such check, because only its leader runs it.
+ * (docs/change-a-service.md). A service on an engine needs no such check, because only its leader runs it.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,7 +1,7 @@
 /** `**`, `Intl` and the texts of built-in errors differ between versions of Node.js, which then looks like an edit. */
 import type { CodeRecord } from './code-file.js';
 
-const procedure = 'follow "Change Node.js" in docs/guides/upgrade.md';
+const procedure = 'follow "Change Node.js" in docs/upgrade.md';
 
 /** The parts of Node.js on which results depend. */
 export const runtimeParts: Readonly<Record<string, string | undefined>> = {

@@ -1,4 +1,4 @@
-/** The vocabulary of a patch (docs/formats.md, "Patches"). A patch is one instruction, and the instructions in it. */
+/** The vocabulary of a patch (src/FORMATS.md, "Patches"). A patch is one instruction, and the instructions in it. */
 import { hasHoles, itemsWithHoles } from '../exact-forms.js';
 import { searchable } from '../shared-run.js';
 

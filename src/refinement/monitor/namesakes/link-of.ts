@@ -30,7 +30,7 @@ type Translations<T extends HostTypes, M extends Tagged> = {
 
 const hooks = ['observe', 'tidy', 'needs', 'waitsForDisk', 'restart', 'crash', 'earlierDigests'] as const;
 
-/** What a link says beyond its defaults (docs/local-modules.md, "The link"). */
+/** What a link says beyond its defaults (docs/monitor.md, "The link"). */
 export interface LinkParts<T extends HostTypes, M extends Tagged> extends Pick<MonitorLink<T>, (typeof hooks)[number]> {
   /** The protocol's messages. */
   readonly schema: Schema<M>;

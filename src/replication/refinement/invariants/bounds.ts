@@ -53,6 +53,6 @@ export const excessIn = (bounds: readonly Bound[]): Evidence => {
 
 export const executionIsBounded: Invariant = everyHost(
   'the executor, the sessions and the transfers hold no more than the parameters allow',
-  'docs/replication.md',
+  'docs/nodes.md',
   (s, _host, cluster: ServiceCluster) => excessIn(ofExecution(s, cluster)),
 );

@@ -1,4 +1,4 @@
-/** A spec with its deployment (docs/pluscal-deployment.md), checked as far as is possible without a cluster. */
+/** A spec with its deployment (docs/pluscal.md), checked as far as is possible without a cluster. */
 import { dirname, resolve } from 'node:path';
 import { parseYaml } from '../../../platform/text/yaml.js';
 import { withinStack } from '../../model/spec.js';
@@ -87,9 +87,7 @@ const deploymentIn = async (file: Entry): Promise<Deployment> => {
   if (!section.isGiven)
     file
       .at('system')
-      .refuse(
-        'a .tla file needs a "deployment" section with its processes and resources; see docs/pluscal-deployment.md',
-      );
+      .refuse('a .tla file needs a "deployment" section with its processes and resources; see docs/pluscal.md');
   section.entries(sectionKeys);
   section.at('simulation').entries(simulationKeys);
   const { value: semantics = 1 } = section.at('semantics');

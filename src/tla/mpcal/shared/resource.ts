@@ -1,5 +1,5 @@
 /**
- * Resources: what backs a `ref` parameter on a node (docs/pluscal-resources.md). Each has an imperative host side, and
+ * Resources: what backs a `ref` parameter on a node (docs/pluscal.md). Each has an imperative host side, and
  * a pure model that the judge runs. The judge also checks the model's values against the parameter's mapping macro.
  */
 import type { Mapping } from '../../pluscal/program/program.js';

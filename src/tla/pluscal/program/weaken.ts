@@ -1,4 +1,4 @@
-/** Replaces mapping macros by the weaker ones that resources on nodes really offer (docs/pluscal-resources.md). */
+/** Replaces mapping macros by the weaker ones that resources on nodes really offer (docs/pluscal.md). */
 import { Cursor } from '../../syntax/cursor.js';
 import { ExpressionParser } from '../../syntax/expressions.js';
 import { tokenize } from '../../syntax/lexer.js';

@@ -1,4 +1,4 @@
-/** Finds the lemmas that make a module's safety property inductive. docs/infer.md describes the method. */
+/** Finds the lemmas that make a module's safety property inductive. docs/prove-a-protocol.md describes the method. */
 import { plainViolation, type TlaViolation } from '../../check-file.js';
 import { headlineOf, traceLines, violationItf } from '../../model/report.js';
 import { placeOf } from '../../syntax/source.js';

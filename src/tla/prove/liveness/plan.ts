@@ -1,7 +1,7 @@
 /**
  * All temporal reasoning of the prover. It turns `By(claim, steps)` into tasks about one state or one step. A proof
  * supposes a behavior that violates the claim, and collects facts about its tail until they contradict each other.
- * docs/prove-liveness.md states the rules.
+ * docs/prove-a-protocol.md states the rules.
  */
 import { Analysis, levelNames, levels } from '../../modules/facts.js';
 import { substituted } from '../../modules/substitute.js';

@@ -1,5 +1,5 @@
 /**
- * Bugs that incremental checking must detect (docs/reduction.md, "Judging by the change"), and faults in the checks
+ * Bugs that incremental checking must detect (src/REDUCTION.md, "Judging by the change"), and faults in the checks
  * themselves.
  */
 import type { Plant } from '../../../../src/checks/plants/plant.js';

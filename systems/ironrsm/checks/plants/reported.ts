@@ -1,4 +1,4 @@
-/** Bugs from other projects' public reports, in storage, clients and gateways (docs/plants.md, "Default settings"). */
+/** Bugs from other projects' public reports, in storage, clients and gateways (src/checks/plants/README.md). */
 import { defaults, library, type RsmHunt, type RsmPlant } from './places.js';
 
 const etcdDefaults: RsmHunt = { ...defaults, application: 'etcd' };

@@ -181,7 +181,7 @@ const proposalsArePermitted: Invariant = everyPacket(
 // Checked per step, because the sender may lose its state later. For an early request, `after` is the durable state.
 const proposalsFitTheLog: Invariant = {
   name: "a 2a lies within its sender's log, so its receivers truncate only what a quorum has executed",
-  source: 'docs/reduction.md, "Early requests"',
+  source: 'src/REDUCTION.md, "Early requests"',
   check: () => holds,
   checkChange: (_, { after, sends }) => {
     if (after === undefined) return holds;

@@ -1,5 +1,5 @@
 /**
- * How a new cluster begins from snapshots of the members of groups (docs/guides/replicate-ironkv.md). Each group's
+ * How a new cluster begins from snapshots of the members of groups (docs/ironkv.md). Each group's
  * snapshots yield one state of its host, and the inner system takes over from there.
  */
 import {

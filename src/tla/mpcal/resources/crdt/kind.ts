@@ -1,4 +1,4 @@
-/** The resources `counter` and `set` (docs/pluscal-resources.md). */
+/** The resources `counter` and `set` (docs/pluscal.md). */
 import type { ResourceInvariant, ResourceKind } from '../../shared/resource.js';
 import { type Data, entriesOf, functionOf, lengthOf, same, subSeq } from '../../values/index.js';
 import { CrdtHost } from './host.js';

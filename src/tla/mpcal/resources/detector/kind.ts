@@ -1,4 +1,4 @@
-/** The resources `detector` and `leader` (docs/pluscal-resources.md). They share one instance, so they agree. */
+/** The resources `detector` and `leader` (docs/pluscal.md). They share one instance, so they agree. */
 import type { ResourceKind } from '../../shared/resource.js';
 import { DetectorHost } from './host.js';
 import { detectorModel } from './protocol.js';

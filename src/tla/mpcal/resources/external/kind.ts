@@ -1,4 +1,4 @@
-/** Resources that stand for something outside the cluster, such as files or a sensor (docs/pluscal-resources.md). */
+/** Resources that stand for something outside the cluster, such as files or a sensor (docs/pluscal.md). */
 import type { Access, ResourceKind, ResourceSetup } from '../../shared/resource.js';
 import { type Data, DataError } from '../../values/index.js';
 

@@ -1,4 +1,4 @@
-/** The resource `ticker` (docs/pluscal-resources.md). */
+/** The resource `ticker` (docs/pluscal.md). */
 import type { ResourceKind } from '../../shared/resource.js';
 import { TickerHost } from './host.js';
 import { tickerModel } from './protocol.js';

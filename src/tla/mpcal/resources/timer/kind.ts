@@ -1,4 +1,4 @@
-/** The resource `timer` (docs/pluscal-resources.md). */
+/** The resource `timer` (docs/pluscal.md). */
 import type { ResourceKind } from '../../shared/resource.js';
 import { TimerHost } from './host.js';
 import { timerModel } from './protocol.js';

@@ -1,4 +1,4 @@
-/** The resource `shared` (docs/pluscal-resources.md). One instance per node lets a label write several variables. */
+/** The resource `shared` (docs/pluscal.md). One instance per node lets a label write several variables. */
 import type { ResourceKind } from '../../shared/resource.js';
 import { same } from '../../values/index.js';
 import { SharedHost } from './host.js';
