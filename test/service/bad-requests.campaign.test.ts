@@ -62,32 +62,30 @@ it(
   timeoutMs,
 );
 
-// A stored build repeats the timer during a deployment, and would stop its node at the private function of `crash`.
-const deployedKinds = ['loop', 'heap', 'exit', 'abort'] as const;
-
-it.each(['ironrsm', 'raft'].flatMap((engine) => deployedKinds.map((bug) => [engine, bug] as const)))(
+it.each(['ironrsm', 'raft'].flatMap((engine) => [...kinds, 'abort' as const].map((bug) => [engine, bug] as const)))(
   'three replicas of %s survive a %s in a write, a read, a timer and a migration',
   async (engine, bug) => {
     const cluster = await supervised(`application on ${engine}`, 3, bug, settings);
     const { client, pauseDuring, status } = cluster;
-    const shows = (text: string) => eventually(async () => expect(await status()).toContain(text));
+    const shows = (text: RegExp) => eventually(async () => expect(await status()).toMatch(text));
     const write = await pauseDuring(() => expectFailure(() => client.add({ n: trigger })));
     const read = await pauseDuring(() => expectFailure(() => client.plus({ n: trigger })));
     const timer = await pauseDuring(async () => {
-      await client.later({ n: trigger, ms: 1000 });
-      await shows('A timer for add');
+      await client.alarm({ n: trigger });
+      await shows(/A timer for ring /);
     });
     await client.mark({ n: trigger });
     const restarts = cluster.restarts();
     const migration = await pauseDuring(async () => {
       await cluster.deploy(bug, bug);
-      await shows('cannot migrate to version 2 on a, b, c');
+      // Only a node that has led has tried the migration.
+      await shows(/is at version 1\. It cannot migrate to version 2 on [abc].*: .*migrate /);
     });
     console.log(engine, bug, 'longest pauses in ms:', { write, read, timer, migration }, 'restarts:', restarts);
     for (const [request, kind] of [
       ['add', 'request'],
       ['plus', 'request'],
-      ['add', 'timer'],
+      ['ring', 'timer'],
       ['migrate', 'migration'],
     ])
       expect(cluster.aborts()).toContainEqual(expect.objectContaining({ request, kind, cause: causes[bug] }));

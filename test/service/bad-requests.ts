@@ -40,6 +40,12 @@ export const campaignSettings = cpuMs === undefined ? '' : `parameters: { reques
 /** No generated request has this argument, so the service passes its self-test. The log must not show it. */
 export const trigger = 730_173;
 
+/** Aborts count against a request's name. `ring` lets a timer fail without an effect on the clients of `add`. */
+const timerRequests = `
+  later: { args: { ...args, ms: S.int(0, 5000) }, timed: true, apply: (s, { n, ms }, { schedule }) => (schedule('k' + n + ms, ms, { tag: 'add', n }), [s, 'ok']) },
+  alarm: { args, timed: true, apply: (s, { n }, { schedule }) => (schedule('alarm', 1000, { tag: 'ring', n }), [s, 'ok']) },
+  ring: { args, apply: (s, { n }) => [{ ...s, sum: s.sum + checked(n) }, 'ok'] },`;
+
 const sourceOf = (bug: Bug, hasTimers: boolean, migrate?: Bug): string => `
 const checked = (n) => { if (n === ${trigger}) { ${bugs[bug]} } return n; };
 const args = { n: S.int(0, 1e6) };
@@ -49,7 +55,7 @@ const requests = {
   plus: { args, returns: S.nat, read: ({ sum }, { n }) => sum + checked(n) },
   fire: { args, apply: (s) => [{ ...s, sum: s.sum + 0 * checked(s.mark) }, 'ok'] },
   marked: { returns: S.nat, read: ({ mark }) => checked(mark) },
-  ${hasTimers ? "later: { args: { ...args, ms: S.int(0, 5000) }, timed: true, apply: (s, { n, ms }, { schedule }) => (schedule('k' + n + ms, ms, { tag: 'add', n }), [s, 'ok']) }," : ''}
+  ${hasTimers ? timerRequests : ''}
 };
 const init = { sum: 0, mark: 0 };
 const first = service({ name: 'sums', init, requests });

@@ -20,7 +20,7 @@ const install = async (bench: Bench) => {
 
 const unlessTimedOut = (call) =>
   call.catch((error) => {
-    if (error.tag === 'Failed' || error.tag === 'Refused') throw error;
+    if (['Failed', 'Refused', 'QuotaFull'].includes(error.tag)) throw error;
   });
 
 class Load {
