@@ -22,14 +22,13 @@ type Engine = (typeof engines)[number];
 const timeoutMs = 600_000;
 const attemptsMax = 10;
 
-/** Repeats the two writes until the log, and no rehearsal, has failed the second. Returns that attempt's figures. */
-const failedInLog = async (cluster: Supervised) => {
+/** Repeats the two writes until the second fails with the `words` of the log, and not those of a rehearsal. */
+const failedInLog = async (cluster: Supervised, words = 'took too much') => {
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
     const restartsBefore = cluster.restarts();
     const { outcome } = await cluster.fireInLog(attempt);
     const pauseMs = await cluster.pauseDuring(() => outcome);
-    if ((await outcome).includes('took too much'))
-      return { attempt, pauseMs, restarts: cluster.restarts() - restartsBefore };
+    if ((await outcome).includes(words)) return { attempt, pauseMs, restarts: cluster.restarts() - restartsBefore };
   }
   throw new Error('a rehearsal has found each attempt');
 };
@@ -174,9 +173,9 @@ it.each([
   ['raft', 3, ['--accept-changed-code']],
   ['primaryBackup', 2, []],
 ] as const)(
-  'the form %s is not protected in the log, and has every acknowledged write after a fix',
+  'the form %s is not protected from a full heap in the log, and has every acknowledged write after a fix',
   async (form, size, flags) => {
-    const cluster = await supervised(form, size, 'exit', campaignSettings, flags);
+    const cluster = await supervised(form, size, 'heap', campaignSettings, flags);
     for (let attempt = 1; cluster.restarts() === 0; attempt++) {
       expect(attempt).toBeLessThanOrEqual(attemptsMax);
       await cluster.write();
@@ -186,6 +185,24 @@ it.each([
     await cluster.deploy('none');
     await cluster.write();
     expect(await cluster.client.plus({ n: 0 })).toBe(cluster.sum());
+    expectCleanLog(cluster);
+  },
+  timeoutMs,
+);
+
+it.each([
+  ['raft', 3],
+  ['primaryBackup', 2],
+] as const)(
+  'the form %s fails a write that calls process.exit in the log, and does so again in a replay',
+  async (form, size) => {
+    const cluster = await supervised(form, size, 'exit', campaignSettings);
+    await failedInLog(cluster, 'a service must not end the process');
+    await cluster.write();
+    expect(cluster.restarts()).toBe(0);
+    await cluster.deploy('exit');
+    await cluster.write();
+    expect([await cluster.client.plus({ n: 0 }), cluster.restarts()]).toEqual([cluster.sum(), size]);
     expectCleanLog(cluster);
   },
   timeoutMs,
