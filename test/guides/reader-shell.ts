@@ -23,7 +23,8 @@ const allocatePorts = async (text: string): Promise<ReadonlyMap<string, number>>
   const documented = [...new Set(text.match(documentedPort))];
   const free = await freePorts(documented.length);
   // freePorts reserves a number by listening on it with TCP, which would block a gateway or a metrics server.
-  releasePorts(free.filter((_, i) => !documented[i]?.startsWith('7')));
+  // The nodes of a service, on 75xx, serve HTTP on the number of their UDP port.
+  releasePorts(free.filter((_, i) => !/^7(?!5)/.test(documented[i] ?? '')));
   return new Map(documented.map((port, i) => [port, free[i] as number]));
 };
 
