@@ -11,6 +11,8 @@ export interface NodeTimes {
   readonly host?: { isRunning: boolean };
   /** The judgement of a step. */
   readonly judge: Durations;
+  /** The time that the node's thread has spent in limited calls of a user's code, and in long work for them. */
+  readonly calls?: { sumMs: number };
   /** A disk sync. */
   readonly sync: Durations;
   /** One counter that other threads can read. It is odd while a write or a sync blocks the node's thread. */
@@ -22,6 +24,7 @@ export const newNodeTimes = (): Required<NodeTimes> => ({
   step: new Durations(),
   host: { isRunning: false },
   judge: new Durations(),
+  calls: { sumMs: 0 },
   sync: new Durations(),
   diskCalls: new Int32Array(new SharedArrayBuffer(4)),
 });
@@ -67,7 +70,11 @@ const counted =
   };
 
 /** The real disk, which updates `sync` and `diskCalls`. */
-export const timedDisk = ({ sync: times, diskCalls = new Int32Array(1) }: NodeTimes): typeof systemDisk => ({
+export const timedDisk = ({
+  sync: times,
+  calls = { sumMs: 0 },
+  diskCalls = new Int32Array(1),
+}: NodeTimes): typeof systemDisk => ({
   ...systemDisk,
   open: counted(systemDisk.open, diskCalls),
   write: counted(systemDisk.write, diskCalls),
@@ -77,9 +84,10 @@ export const timedDisk = ({ sync: times, diskCalls = new Int32Array(1) }: NodeTi
   syncFolder: counted(systemDisk.syncFolder, diskCalls),
   sync: counted(timed(systemDisk.sync, times), diskCalls),
   syncLater: (file, done) => {
-    const sinceMs = performance.now();
+    // A long call of a user's code delays the callback, which is not the disk's time.
+    const sinceMs = performance.now() - calls.sumMs;
     systemDisk.syncLater(file, (error) => {
-      times.add(performance.now() - sinceMs);
+      times.add(Math.max(0, performance.now() - calls.sumMs - sinceMs));
       done(error);
     });
   },

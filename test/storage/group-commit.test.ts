@@ -121,3 +121,21 @@ it('is full if a few waiting steps hold many bytes', async () => {
   disk.end();
   expect(gate.full).toBe(false);
 });
+
+it("does not blame the disk for the time in which a user's code kept the thread from seeing a sync end", async () => {
+  const disk = new Disk();
+  const time = { nowMs: 0, busyMs: 700 };
+  const clocks = { nowMs: () => time.nowMs, busyMs: () => time.busyMs };
+  const gate = new GroupCommit(disk, { afterStep: queueMicrotask, waits: false, ...clocks }, () => undefined);
+  const syncWith = async (callMs: number, idleMs: number): Promise<number> => {
+    gate.hold(() => undefined);
+    await turn();
+    time.nowMs += callMs + idleMs;
+    time.busyMs += callMs;
+    const { pendingMs } = gate.status;
+    disk.end();
+    return pendingMs;
+  };
+  expect([await syncWith(4000, 5), gate.status.slowCount]).toEqual([5, 0]);
+  expect([await syncWith(4000, 1500), gate.status]).toMatchObject([1500, { slowCount: 1, lastSlowMs: 1500 }]);
+});

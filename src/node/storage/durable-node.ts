@@ -45,6 +45,8 @@ export interface DurableParts<T extends HostTypes> extends StoreParts<T> {
   readonly afterStep: (callback: () => void) => void;
   /** Whether to sync on the main thread while the disk is fast. */
   readonly waits: boolean;
+  /** See `GateTime`. */
+  readonly busyMs?: () => number;
   /** The limit on steps awaiting a sync. `heldBytesMax` limits the WAL bytes buffered before a write. */
   readonly heldMax?: number;
   readonly heldBytesMax?: number;
@@ -79,9 +81,9 @@ export class DurableNode<T extends HostTypes> {
     this.cameBack = recovered !== undefined;
     const mayLeap = recovered !== undefined && parts.definition.toleratesClockLeap?.(recovered) === true;
     this.recoveredClock = { ...store.clock, mayLeap };
-    const { afterStep, wallMs: nowMs, waits, heldMax, onFailure } = parts;
+    const { afterStep, wallMs: nowMs, waits, heldMax, busyMs, onFailure } = parts;
     const syncing: Syncing = { sync: (done, waiting) => this.#sync(done, waiting) };
-    this.gate = new GroupCommit(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
+    this.gate = new GroupCommit(syncing, { afterStep, nowMs, waits, heldMax, busyMs }, onFailure);
     this.#parts = parts;
     this.#first = recovered;
     if (recovered !== undefined) this.#digestFrom(recovered);

@@ -30,6 +30,11 @@ export interface GateTime {
   readonly nowMs: () => number;
   /** Whether to sync on the main thread while the disk is fast. */
   readonly waits: boolean;
+  /**
+   * The total time that a user's code has occupied the thread. A background sync cannot report its end meanwhile, so
+   * that time does not count towards a stall.
+   */
+  readonly busyMs?: (() => number) | undefined;
   /** The number of held steps at which the node pauses. */
   readonly heldMax?: number | undefined;
 }
@@ -49,6 +54,8 @@ export class GroupCommit implements ReleaseGate {
   #lastMs = 0;
   /** The start of the sync in flight. */
   #sinceMs: number | undefined;
+  /** `busyMs` at that start. */
+  #busySinceMs = 0;
   #slow = { slowCount: 0, lastSlowMs: 0 };
   #isClosed = false;
   #onRoom: (() => void) | undefined;
@@ -71,7 +78,7 @@ export class GroupCommit implements ReleaseGate {
   }
 
   get status(): SyncStatus {
-    const pendingMs = this.#sinceMs === undefined ? 0 : Math.max(0, this.#time.nowMs() - this.#sinceMs);
+    const pendingMs = this.#sinceMs === undefined ? 0 : this.#diskMsOf(this.#time.nowMs() - this.#sinceMs);
     return { pendingMs, ...this.#slow };
   }
 
@@ -117,16 +124,23 @@ export class GroupCommit implements ReleaseGate {
     this.#heldBytes = 0;
   }
 
+  /** The part of the latest sync's `elapsedMs` for which the disk is to blame. */
+  #diskMsOf(elapsedMs: number): number {
+    return Math.max(0, elapsedMs - Math.round((this.#time.busyMs?.() ?? 0) - this.#busySinceMs));
+  }
+
   #sync(): void {
     if (this.#isClosed) return;
     const written = this.#held.length;
     const sinceMs = this.#time.nowMs();
     this.#sinceMs = sinceMs;
+    this.#busySinceMs = this.#time.busyMs?.() ?? 0;
     try {
       this.#journal.sync((error) => {
         this.#sinceMs = undefined;
         this.#lastMs = this.#time.nowMs() - sinceMs;
-        if (this.#lastMs >= stallMsMin) this.#slow = { slowCount: this.#slow.slowCount + 1, lastSlowMs: this.#lastMs };
+        const diskMs = this.#diskMsOf(this.#lastMs);
+        if (diskMs >= stallMsMin) this.#slow = { slowCount: this.#slow.slowCount + 1, lastSlowMs: diskMs };
         this.recentSyncMs = Math.max(this.#lastMs, Math.floor(0.9 * this.recentSyncMs));
         if (error === undefined) this.#release(written);
         else this.#fail(error);

@@ -42,6 +42,8 @@ export interface LimiterSettings extends LimiterEvents {
   readonly isRestart: boolean;
   /** Whether the process is killed if a call exceeds its limit inside a built-in function, which takes no interrupt. */
   readonly killsHangs?: boolean;
+  /** The limiter adds the time that each `attempt` and `whileBusy` has occupied the thread. */
+  readonly calls?: { sumMs: number } | undefined;
 }
 
 /**
@@ -58,6 +60,9 @@ const terminationMsMax = 2000;
 
 /** Covers a garbage collection, which takes no interrupt either. */
 const hangGraceMs = 1000;
+
+/** The checks of users' code replace `performance.now`. */
+const nowMs = performance.now.bind(performance);
 
 /** Saves all that a call changes in the process, and that a termination would leave changed. */
 const saveProcessState = (): (() => void) => {
@@ -90,6 +95,7 @@ export class ProcessLimiter implements CallLimiter {
   #isInterruptDue = false;
   #notesAll: boolean;
   #isNoted = false;
+  #isTimed = false;
 
   constructor(settings: LimiterSettings) {
     this.#settings = settings;
@@ -152,7 +158,7 @@ export class ProcessLimiter implements CallLimiter {
     if (this.#call !== undefined) return work();
     this.#watchdog?.watch(this.#busy);
     try {
-      return work();
+      return this.#timed(work);
     } finally {
       this.#watchdog?.watch(undefined);
     }
@@ -187,8 +193,10 @@ export class ProcessLimiter implements CallLimiter {
       this.#attempts = attempts + 1;
       outcome = E.tryCatch(work, (error) => error);
     };
-    if (this.#watchdog === undefined) this.#withTimeout(caught, restore);
-    else this.#watchdog.terminable(caught);
+    this.#timed(() => {
+      if (this.#watchdog === undefined) this.#withTimeout(caught, restore);
+      else this.#watchdog.terminable(caught);
+    });
     this.#attempts = attempts;
     const aborted = this.#aborted;
     if (aborted !== undefined) {
@@ -207,6 +215,20 @@ export class ProcessLimiter implements CallLimiter {
   close(): void {
     for (const stop of this.#stops.splice(0)) stop();
     this.#note.close();
+  }
+
+  /** Only the outermost work counts. No termination reaches it, so its `finally` always runs. */
+  #timed<A>(work: () => A): A {
+    const { calls } = this.#settings;
+    if (calls === undefined || this.#isTimed) return work();
+    const startMs = nowMs();
+    this.#isTimed = true;
+    try {
+      return work();
+    } finally {
+      this.#isTimed = false;
+      calls.sumMs += nowMs() - startMs;
+    }
   }
 
   #enter(call: UserCall | undefined): void {

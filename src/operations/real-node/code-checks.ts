@@ -67,6 +67,7 @@ const limiterFor = <T extends HostTypes>(parts: CodeParts<T>, code: ServiceCode 
     directory,
     isRestart: directory !== undefined && hasIdentity(systemDisk, directory),
     killsHangs: true,
+    calls: parts.options.times?.calls,
     onCallAborted,
     onCrashFound,
   });

@@ -370,6 +370,7 @@ const storageIn = <T extends HostTypes>(
       cpuMs: processCpuMs,
       afterStep: queueMicrotask,
       waits: true,
+      busyMs: () => options.times?.calls?.sumMs ?? 0,
       onStateNotWritten,
       quotaOf: (state) => diskQuotaOf(definition.health?.state?.(state), options.memoryBytesMax),
       roomBytes: () => volume.roomBytes,
