@@ -18,7 +18,7 @@ import { isWriteRefused } from '../protocol/purity/pure.js';
 import { asReloaded, isReloading, storedAfter } from '../protocol/purity/reloaded.js';
 import { freeze, mayHoldBytes, storageMistake } from '../protocol/purity/storable.js';
 import { NotStorable } from '../protocol/purity/stored-form.js';
-import { type AbortCause, abortClause } from '../refinement/call-limiter.js';
+import { type AbortCause, abortCauses, abortClause } from '../refinement/call-limiter.js';
 import { noteRequest } from '../refinement/user-code.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
@@ -182,6 +182,10 @@ export const overflowFailure = (tag: string): Refusal =>
 /** The reply to a request that was aborted in its rehearsal. */
 export const abortFailure = (tag: string, cause: AbortCause): Refusal =>
   failure(`${abortClause(tag, cause)}, so nothing was changed`);
+
+/** Whether an internal error is an `abortFailure`. A reply carries nothing but its text. */
+export const isAbortFailure = (error: string): boolean =>
+  abortCauses.some((cause) => error.endsWith(`${abortClause('', cause)}, so nothing was changed`));
 
 /** The reply to a request whose write to its frozen state was ignored. */
 export const ignoredWriteFailure = (tag: string): Refusal =>

@@ -175,6 +175,7 @@ export const expectFailure = async (request: () => Promise<unknown>): Promise<vo
   for (let i = 0; i < 2; i++)
     await expect(request()).rejects.toMatchObject({
       tag: 'Failed',
+      known: 'not executed',
       message: expect.stringContaining('nothing was changed'),
     });
 };

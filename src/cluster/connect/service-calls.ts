@@ -6,7 +6,7 @@ import { fitsArguments } from '../../define/tools/operations.js';
 import type { ClusterConfig } from '../../operations/config/cluster-file.js';
 import { storeRefusalIn } from '../../replication/shared/service-operations.js';
 import type { Refusal, Request } from '../../services/api.js';
-import type { Definition } from '../../services/definition.js';
+import { type Definition, isAbortFailure } from '../../services/definition.js';
 import { isFailure } from '../../services/language.js';
 import { E } from '../../spec/prelude.js';
 import { limitProblem } from '../registry/operations.js';
@@ -24,11 +24,11 @@ export const positionalArguments = ({ requests }: Definition, tag: string, named
   throw new CallError(badArgument(`call it as ${tag}(${names.length === 0 ? '' : `{ ${names.join(', ')} }`})`));
 };
 
-/** A service's refusal changes nothing. A bug, such as a result of the wrong type, gives no such guarantee. */
+/** A refusal or an abort changes nothing. Another bug, such as a result of the wrong type, gives no such guarantee. */
 export const refusalError = ({ error: message, code, details }: Refusal): CallError =>
   new CallError(
     isFailure({ error: message })
-      ? { tag: 'Failed', known: 'unknown', message }
+      ? { tag: 'Failed', known: isAbortFailure(message) ? 'not executed' : 'unknown', message }
       : { tag: storeRefusalIn(message) ?? 'Refused', known: 'not executed', message, code, details },
   );
 
@@ -85,7 +85,9 @@ export const withEngine = (
     }
     const failure = outcome.left;
     if (failure.tag === 'BadArgument' && mayBeWords(args)) return call(tag, args, settings);
-    const isBug = isFailure({ error: failure.message });
-    return E.left(isBug ? refusalError({ error: failure.message }) : explainedError(failure, problems));
+    const { known = 'unknown', message } = failure;
+    // The engine's client knows whether the replicas have failed the request, or it has rejected their result.
+    const isBug = isFailure({ error: message });
+    return E.left(isBug ? new CallError({ tag: 'Failed', known, message }) : explainedError(failure, problems));
   };
 };

@@ -21,6 +21,8 @@ export class SignalCounts {
   readonly #isInHost: () => boolean;
   #isCounted = false;
   #beganAtMs = 0;
+  /** Whether a request has begun on the leader, and not ended. */
+  #isUnfinished = false;
   #result: Extract<Signal, { tag: 'requestResult' }> | undefined;
 
   /**
@@ -37,13 +39,16 @@ export class SignalCounts {
     else if (signal.tag === 'requestBegan') {
       this.#isCounted = signal.isOnLeader || this.#isInHost();
       this.#result = undefined;
-      this.#beganAtMs = nowMs();
+      // An abort skips `requestEnded`. The leader then begins the request again, to fail it without running it.
+      if (!(this.#isUnfinished && signal.isOnLeader)) this.#beganAtMs = nowMs();
+      this.#isUnfinished = signal.isOnLeader;
     } else if (!this.#isCounted) return;
     else if (signal.tag === 'requestResult') this.#result = signal;
     else this.#count();
   }
 
   #count(): void {
+    this.#isUnfinished = false;
     if (this.#result === undefined) return;
     const { name, outcome } = this.#result;
     const counts = this.requests.get(name) ?? {
