@@ -1,5 +1,8 @@
 /** `status` while a new cluster waits for its last node. */
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { systemDisk } from '../../src/host/disk.js';
+import { markDiverged } from '../../src/node/storage/divergence.js';
 import { protocolVersion } from '../../src/replication/shared/messages.js';
 import { Bench } from './command-line.js';
 
@@ -28,6 +31,29 @@ it('--wait names the nodes that are not ready in time, and returns once a new cl
   await first.printed('"event":"ready"');
   const events = first.stderr.match(/(?<="event":")(versionActive|quota|ready)(?=")/g);
   expect(events).toEqual(['versionActive', 'quota', 'ready']);
+}, 120_000);
+
+it('gives the advice for STATE_DIFFERS only if a node reports it', async () => {
+  const bench = new Bench();
+  onTestFinished(() => bench.clean());
+  const module = bench.file(
+    'idle.mjs',
+    "import { service } from 'ironkeel';\nexport default service({ name: 'idle', init: 0, requests: { add: { apply: (n) => [n + 1, 'ok'] } } });",
+  );
+  const config = await bench.cluster(3, `system: ironrsm\napplication: ${module}\n`);
+  const start = (id: string) =>
+    bench.start('serve', '--config', config, '--node', id, '--data-dir', join(bench.folder, id));
+  const status = async (): Promise<string> => (await bench.run('status', '--config', config)).stdout;
+  const nodes = ['a', 'b', 'c'].map(start);
+  await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
+  for (const { child } of nodes) child.kill('SIGKILL');
+  await Promise.all(nodes.map(({ ended }) => ended));
+  const stopped = await status();
+  expect(stopped).toContain('No node answers');
+  expect(stopped).not.toMatch(/STATE_DIFFERS|--repair/);
+  markDiverged(systemDisk, join(bench.folder, 'a'));
+  await start('a').printed('STATE_DIFFERS');
+  await expect.poll(status, { timeout: 30_000 }).toMatch(/repair of a needs a running majority.*do not use --repair/);
 }, 120_000);
 
 it.each([

@@ -188,7 +188,7 @@ it.runIf(isCampaign).each(['raft(api)'] as const)(
       `${total + 5}`,
     ]);
     await project.stop('bc');
-    expect((await bench.run('status', '--config', config)).stdout).toContain('STATE_DIFFERS');
+    expect((await bench.run('status', '--config', config)).stdout).not.toContain('STATE_DIFFERS');
   },
 );
 

@@ -14,10 +14,10 @@ const bank = readFileSync(new URL('../../templates/replicated/system.ts', import
 it('check reports a wrong service by its invariant and two requests', async () => {
   const file = bench.file('bank.ts', bank.replace('balance < amount', 'balance === 0'));
   const config = await bench.cluster(1, `system: raft\napplication: ${file}\n`);
-  for (const [engine, subject] of Object.entries({ ironrsm: file, raft: config })) {
-    const { code, stdout } = await bench.run('check', subject);
+  for (const subject of [[file], [config], ['raft', '--application', file]]) {
+    const { code, stdout } = await bench.run('check', ...subject);
     expect(stdout).toMatch(/^FAILED .*no account is overdrawn.*deposit [^;]*; withdraw /s);
-    expect(stdout).toContain(`reproduce: ironkeel check ${engine} --application`);
+    expect(/^reproduce: ironkeel check (.*)$/m.exec(stdout)?.[1]).toBe(subject.join(' '));
     expect(code).toBe(1);
   }
 });

@@ -58,7 +58,7 @@ export const registerResolve = (program: Command): void => {
     program
       .command('resolve')
       .description(
-        "Fail the batch on which a service's replicas disagree, if the members that could decide are lost. Changes nothing unless status names that batch.",
+        "Fail the batch on which a service's replicas disagree, if the members that could decide are lost. Applies only to an engine before its switch to protocol version 10, and not to raft(api) or primaryBackup. Changes nothing unless status names that batch.",
       )
       .requiredOption('--batch <number>', 'the batch that status names', wholeFlag('--batch', 1)),
   ).action(resolve);

@@ -24,6 +24,7 @@ import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
 import { faultLabel, goalLabel } from '../output/labels.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
+import { checkCommand } from './check/command.js';
 import {
   makeCounterexample,
   type Saved,
@@ -291,7 +292,12 @@ const reportCoverage = async (scope: CoverageScope, ofWorkers: readonly Executed
 };
 
 /** Runs a campaign, prints its report and sets the exit code. `replay --seed` also uses it. */
-export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
+export const runSimulation = async (
+  command: string,
+  system: string,
+  flags: SimulateFlags,
+  check = checkCommand(system, flags.application),
+): Promise<void> => {
   const { named, simulation, seed, options } = await planSimulation(system, flags);
   const otherRuns = otherRunsWarning(flags.simulatorVersion);
   if (otherRuns !== undefined) process.stderr.write(`ironkeel: warning: ${otherRuns}.\n`);
@@ -300,7 +306,13 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const running = runCampaign(named, simulation, options, flags.jobs, scope && executed);
   const simulated = await orFailure(command, flags, running);
   if (simulated === undefined) return;
-  const { result: searched, replay: ofService } = await withServiceSearch(simulated, system, flags.application, seed);
+  const { result: searched, replay: ofService } = await withServiceSearch(
+    simulated,
+    system,
+    flags.application,
+    seed,
+    check,
+  );
   const result = withLivenessDoubt(searched, requiredLiveness(simulation, flags));
   const { found: violations, foundIn, selfTestsCached, ...sums } = result;
   // Not part of the report, which is the same whenever the command is repeated.
@@ -370,7 +382,7 @@ export const registerSimulate = (program: Command): void => {
           throw new UsageError(`The system ${system} has no plant "${flags.plant}".`);
         throw new PlantNeeded(name);
       }
-      await runSimulation('simulate', system, flags);
+      await runSimulation('simulate', system, flags, checkCommand(subject, given.application));
     });
   withJunit(command);
 };

@@ -229,7 +229,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
       monitorLines(cluster.nodes) +
       serviceWords(cluster.nodes) +
       resultWords(cluster.nodes) +
-      divergenceWords(loaded, exitCode);
+      divergenceWords(cluster.nodes, exitCode);
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   // A system with an exit code of its own, such as IronKV without groups, has other reasons for it than a quorum.

@@ -31,7 +31,7 @@ export interface EngineResults<T extends EngineTypes> {
 /** An engine's parameters, with `confirmResults` added. An engine without that parameter confirms no results. */
 export const withConfirmResults = (table: ParameterTable): ParameterTable => {
   const meaning =
-    'whether replies wait until a majority has computed the same results, where each replica runs your code';
+    'whether replies wait until a majority has computed the same results; applies to raft(api), raft(machine) and primaryBackup, and to an engine only before its switch to protocol version 10';
   return { ...table, confirmResults: rolledOut(choice(['false', 'true'], meaning, 'true')) };
 };
 

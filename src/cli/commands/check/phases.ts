@@ -11,6 +11,7 @@ import { isDeployed } from '../../../services/modules/modules.js';
 import { seededService } from '../../../services/readings.js';
 import { trialOf } from '../../../services/trial.js';
 import { Budget } from './budget.js';
+import { checkCommand } from './command.js';
 import { episodePhase } from './episode-phase.js';
 import { modelPhase, randomPhase } from './model-phase.js';
 import type { Notes, Phase } from './phase.js';
@@ -48,7 +49,7 @@ async function* searchesOf(
 ): AsyncGenerator<Phase | string> {
   const { api, explorations, name: own } = await systemNamed(name);
   if (api !== undefined) {
-    const alone = servicePhase(definitionOf(api), `ironkeel check ${name}`, seed, ms * shares.api);
+    const alone = servicePhase(definitionOf(api), checkCommand(name), seed, ms * shares.api);
     // The service is only the spec here, so its own rules say nothing about the protocol.
     yield { ...alone, checked: [], notCovered: alone.notCovered?.filter((gap) => gap !== noInvariants) ?? [] };
   }
@@ -92,7 +93,7 @@ const checkApplication = async (name: string, system: string, options: CheckOpti
   if (slow !== undefined) return verdictOf(name, [slow], []);
   // The simulator refuses a service whose state explodes, which the service phase reports as inconclusive.
   if (service === undefined || !trialOf(service).explosion) await simulationNamed(system, 'host', application);
-  const command = `ironkeel check ${system} --application ${application}`;
+  const command = checkCommand(name, name === system ? application : undefined);
   const alone = service === undefined ? [] : [servicePhase(service, command, seed, ms * shares.application)];
   if (alone.some(endsCheck)) return verdictOf(name, alone, []);
   const endMs = Math.max(ms, budget.clock() + ms * simulationShareMin);

@@ -49,7 +49,8 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
   const requests = Object.entries(completed ?? {}).map(([name, count]) => `${name} ${count}`);
   const goals = unreached.filter((goal) => !unreachedActions.includes(goal));
   const unclaimed = allFaultNames.filter((fault) => !faults.includes(fault));
-  const unfired = faults.filter((fault) => (faultsFired[fault] ?? 0) === 0);
+  // The faults of a run that was cut off are not counted, so they may well have been injected.
+  const unfired = runs === 0 ? [] : faults.filter((fault) => (faultsFired[fault] ?? 0) === 0);
   return {
     name: 'simulator',
     extent: counted(runs, 'simulated run'),
@@ -62,7 +63,8 @@ const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Ph
     ],
     checked: namesWhere(checked, true),
     notCovered: [
-      ...(runs === lightRuns ? ['transport and disk: the time ended before the first run with them'] : []),
+      ...(runs === 0 ? ['the cluster and its faults: no simulated run finished'] : []),
+      ...(runs > 0 && runs === lightRuns ? ['transport and disk: the time ended before the first run with them'] : []),
       ...listed('runs that the time limit cut off', givenUpIn),
       ...namesWhere(checked, false).map((check) => `${check}: ${reasons[check] ?? 'it applied to no run'}`),
       ...listed('faults that the system does not claim to tolerate', unclaimed.map(faultLabel)),

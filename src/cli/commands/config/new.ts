@@ -47,11 +47,16 @@ export interface NewConfigFlags {
   readonly json?: boolean;
 }
 
-/** A name or a path as YAML. A configuration's paths are relative to its own directory. */
+/** A configuration's paths are relative to its own directory. */
+const modulePath = (name: string, directory: string): string => {
+  const path = isAbsolute(name) ? name : relative(resolve(directory), resolve(name));
+  return isPath(path) ? path : `./${path}`;
+};
+
+/** A name or a path as YAML. */
 const moduleText = (name: string, directory: string): string => {
   if (!isPath(name)) return /^[a-z][\w-]*$/.test(name) ? name : JSON.stringify(name);
-  const path = isAbsolute(name) ? name : relative(resolve(directory), resolve(name));
-  return JSON.stringify(isPath(path) ? path : `./${path}`);
+  return JSON.stringify(modulePath(name, directory));
 };
 
 /** The place of a module in an image that has the current directory in `mounts.project`. */
@@ -159,17 +164,20 @@ export const newConfig = async (cluster: string, words: readonly string[], flags
   await saveSite({ deployment, files });
 
   for (const warning of groupWarnings(loaded.config.nodes)) process.stderr.write(`ironkeel: ${warning}.\n`);
+  const modules = [flags.system, flags.application ?? '']
+    .filter(isPath)
+    .map((name) => modulePath(name, dirname(config)));
   const lines = [
     `Wrote ${config} and its credentials. Keep the files with mode 600 secret.`,
     ...(resolve(flags.dir) === process.cwd() ? [] : [`Continue in ${flags.dir}.`]),
-    ...([flags.system, flags.application ?? ''].some(isPath)
+    ...(modules.length > 0 && platform !== 'machines'
       ? [
           inImage
             ? `The image ${flags.image} needs your module at ${inImage}: see examples/deploy/service.Dockerfile.`
             : 'Every machine also needs your module, at the path that the configuration names.',
         ]
       : []),
-    ...firstSteps({ deployment, nodes, gateway }),
+    ...firstSteps({ deployment, nodes, gateway }, modules),
   ];
   printSteps('config new', lines, flags, { cluster, config, files: files.written.toSorted() });
 };

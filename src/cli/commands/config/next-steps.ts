@@ -1,7 +1,9 @@
 /** The commands that the `config` commands print, from the files to the first write. */
 
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import { conclude, exitCodes } from '../../../platform/outcome.js';
+import { shellWord } from '../../../platform/text/quote.js';
 import { addressOf, isLoopback, joinAddress } from '../../../spec/endpoint.js';
 import { gatewayFlags, mountedConfig } from './container-commands.js';
 import { pemFilesOf } from './credentials.js';
@@ -111,25 +113,48 @@ const firstRequest = (gateway: Gateway | undefined, host: string): readonly stri
   return ['Write a key:', `  ${command}`];
 };
 
-const onMachines = (plan: Plan, first: PlannedNode): readonly string[] => {
-  const copies = plan.nodes
-    .filter((node) => !isLoopback(hostOf(node)))
-    .map((node) => `  scp -p cluster.yaml ${filesOfNode(node.id, plan.gateway).join(' ')} ${bracketed(hostOf(node))}:`);
+/** `modules` are inside the configuration's directory. `scp` drops a file's directory, so it must be named again. */
+const copyCommands = (node: PlannedNode, gateway: Gateway | undefined, modules: readonly string[]): string[] => {
+  const host = hostOf(node);
+  const isNested = (module: string): boolean => posix.dirname(module) !== '.';
+  const files = ['cluster.yaml', ...modules.filter((module) => !isNested(module)), ...filesOfNode(node.id, gateway)];
+  const nested = modules.filter(isNested).map((module) => {
+    const directory = shellWord(posix.dirname(module));
+    // The remote shell splits the arguments of `ssh` again.
+    return `  ssh ${host} mkdir -p ${shellWord(directory)} && scp -p ${shellWord(module)} ${bracketed(host)}:${directory}/`;
+  });
+  return [`  scp -p ${files.map(shellWord).join(' ')} ${bracketed(host)}:`, ...nested];
+};
+
+const copySteps = ({ nodes, gateway }: Plan, modules: readonly string[]): readonly string[] => {
+  const remote = nodes.filter((node) => !isLoopback(hostOf(node)));
+  if (remote.length === 0) return [];
+  const files = [...new Set(modules.map((module) => posix.normalize(module.replace(/#.*/, ''))))];
+  // The commands copy to the home directory, outside which the user may not be able to write.
+  const outside = files.filter((file) => posix.isAbsolute(file) || file.startsWith('../'));
+  const inside = files.filter((file) => !outside.includes(file));
   return [
-    ...(copies.length === 0 ? [] : ['Copy the files to the machines:', ...copies]),
-    `Initialize the cluster, once, on the machine of node ${first.id}:`,
-    '  ironkeel init --config cluster.yaml',
-    'Start each node on its machine:',
-    ...plan.nodes.map((node) => `  ${serveCommand(plan, node)}`),
-    ...firstRequest(plan.gateway, hostOf(first).replace(/\.$/, '')),
+    'Copy the files to the machines:',
+    ...remote.flatMap((node) => copyCommands(node, gateway, inside)),
+    ...outside.map((file) => `Also copy your module to every machine, where cluster.yaml expects it at ${file}.`),
+    ...(files.length === 0 ? [] : ['If your module imports other files or libraries, copy those too.']),
   ];
 };
 
-/** The lines that start a new cluster. */
-export const firstSteps = (plan: Plan): readonly string[] => {
+const onMachines = (plan: Plan, first: PlannedNode, modules: readonly string[]): readonly string[] => [
+  ...copySteps(plan, modules),
+  `Initialize the cluster, once, on the machine of node ${first.id}:`,
+  '  ironkeel init --config cluster.yaml',
+  'Start each node on its machine:',
+  ...plan.nodes.map((node) => `  ${serveCommand(plan, node)}`),
+  ...firstRequest(plan.gateway, hostOf(first).replace(/\.$/, '')),
+];
+
+/** The lines that start a new cluster. `modules` are the paths of the user's code, as the configuration has them. */
+export const firstSteps = (plan: Plan, modules: readonly string[]): readonly string[] => {
   const { deployment, gateway = 'resp' } = plan;
   const first = plan.nodes[0] as PlannedNode;
-  if (deployment.platform === 'machines') return onMachines(plan, first);
+  if (deployment.platform === 'machines') return onMachines(plan, first, modules);
   const init = `ironkeel init --config ${mountedConfig} --data-dir ${deployment.dataDir}`;
   if (deployment.platform === 'compose')
     return [

@@ -4,12 +4,16 @@ import { checkedService } from '../../../cluster/registry/subject.js';
 
 const requestsPerRun = 200;
 
-/** Adds the search's verdict to a campaign that passed. A single run is a replay, which stays as it is. */
+/**
+ * Adds the search's verdict to a campaign that passed. A single run is a replay, which stays as it is. `check` is the
+ * command that tests the same service.
+ */
 export const withServiceSearch = async (
   result: CampaignResult,
   system: string,
   application: string | undefined,
   seed: number,
+  check: string,
 ): Promise<{ readonly result: CampaignResult; readonly replay?: string }> => {
   if (result.runs <= 1 || result.found.length > 0 || !result.complete) return { result };
   const service = await checkedService(system, application);
@@ -22,6 +26,6 @@ export const withServiceSearch = async (
   const place = { seed: finding.seed, node: 'cluster', step: 0, timeMs: 0, stoppedBeforeRelease: undefined, trace: [] };
   return {
     result: { ...result, found: [{ ...finding.violation, check: 'INV', ...place }] },
-    replay: `ironkeel check ${system}${application ? ` --application ${application}` : ''} --seed ${finding.seed}`,
+    replay: `${check} --seed ${finding.seed}`,
   };
 };

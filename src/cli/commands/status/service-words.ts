@@ -1,10 +1,8 @@
 /** The lines of `status` about the builds and versions of a user's service. */
 
-import type { LoadedCluster } from '../../../cluster/registry/cluster-config.js';
 import { exitCodes } from '../../../platform/outcome.js';
 import { printable } from '../../../platform/text/printable.js';
 import { abortCauses, abortClause } from '../../../refinement/call-limiter.js';
-import { isModulePath } from '../../../services/modules/modules.js';
 import type { NodeView } from '../../../tools/status/cluster-view.js';
 
 type Known = NonNullable<NodeView['service']> & { readonly id: string };
@@ -73,8 +71,10 @@ export const serviceWords = (nodes: readonly NodeView[]): string => {
   return buildWords(known) + switchWords(known) + timerWords(known) + consumerWords(known);
 };
 
-/** A replica that differs has stopped, so it cannot report that itself. */
-export const divergenceWords = ({ config, system }: LoadedCluster, exitCode: number): string =>
-  exitCode === exitCodes.inconclusive && (system.api !== undefined || isModulePath(config.application ?? ''))
-    ? "If a majority has stopped with STATE_DIFFERS, do not use --repair: restore a new cluster from one node's data (docs/repair.md).\n"
+/** The advice for a cluster without a quorum. A replica that differs restarts, waits, and reports why it does. */
+export const divergenceWords = (nodes: readonly NodeView[], exitCode: number): string => {
+  const diverged = nodes.filter(({ problem }) => problem?.includes('STATE_DIFFERS')).map(({ id }) => id);
+  return exitCode === exitCodes.inconclusive && diverged.length > 0
+    ? `After STATE_DIFFERS, the repair of ${diverged.join(', ')} needs a running majority. If a majority has stopped for that reason, do not use --repair: restore a new cluster from one node's data (docs/repair.md).\n`
     : '';
+};
