@@ -19,6 +19,10 @@ const program = `
     require('node:dns').lookup(host, { all: true }, (error, found) =>
       process.send([id, error ? { code: error.code } : { addresses: found.map(({ address }) => address) }])));`;
 
+/** The executable of such a program ignores `--eval`. Each child would run the program, and start another child. */
+const isPackaged = (): boolean =>
+  process.versions.electron !== undefined || process.getBuiltinModule('node:sea').isSea();
+
 /** Starts its child for the first lookup. Neither the child nor a lookup keeps this process alive. */
 export class LookupProcess {
   /** The callbacks of pending lookups, by ID. Each gets `undefined` if the child exits before it answers. */
@@ -33,8 +37,8 @@ export class LookupProcess {
 
   /** The addresses of `host`. Rejects with an error that has a `code`. */
   async lookUp(host: string): Promise<readonly string[]> {
-    const answer = await this.#ask(host).catch(() => undefined);
-    // Resolve in this process if no child can run: in a sandbox, or at the process limit.
+    const answer = isPackaged() ? undefined : await this.#ask(host).catch(() => undefined);
+    // Resolve in this process if no child can run: in a packaged program, in a sandbox, or at the process limit.
     if (answer === undefined) return (await lookup(host, { all: true })).map(({ address }) => address);
     if ('code' in answer) throw Object.assign(new Error(`getaddrinfo ${answer.code} ${host}`), answer);
     return answer.addresses;
