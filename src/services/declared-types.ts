@@ -1,9 +1,9 @@
-/** Validates the `events`, `consumers` and `errors` of a declaration. Modules load without a type check. */
+/** Validates the types, `events`, `consumers` and `errors` of a declaration. Modules load without a type check. */
 import { assertRequired, type Fields, S } from '../network/codec/fields.js';
-import { isInt } from '../network/codec/schema.js';
+import { isInt, type Schema } from '../network/codec/schema.js';
 import type { Definition } from './definition.js';
 import { ModuleFault } from './modules/modules.js';
-import { type FieldType, typeOf } from './shape.js';
+import { alternativesOf, type FieldType, type Shape, shapesIn, typeOf } from './shape.js';
 
 export const identifier = /^[A-Za-z][\w-]*$/;
 
@@ -20,6 +20,21 @@ const assertName = (what: string, name: unknown): void => {
 const isTable = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/** Throws for an optional field such as `constructor`. If it were omitted, code would read the inherited function. */
+export const assertOmittable = (place: string, shape: Shape): void => {
+  const fields = shapesIn(shape).flatMap((one) => (one.kind === 'struct' ? Object.entries(one.fields) : []));
+  for (const [name, field] of fields)
+    if (name in Object.prototype && alternativesOf(field).some(({ kind }) => kind === 'optional'))
+      throw new ModuleFault(`"${name}" in ${place} cannot be optional, because every object inherits it: rename it`);
+};
+
+/** `typeOf`, for a schema of a declaration. Throws if it is invalid. */
+export const declaredType = (place: string, schema: Schema<unknown>): FieldType => {
+  const type = typeOf(schema);
+  assertOmittable(place, type.shape);
+  return type;
+};
+
 /** The type of the details of each code. `place` names the request. Throws if `errors` is invalid. */
 export const errorTypesOf = (
   place: string,
@@ -30,7 +45,7 @@ export const errorTypesOf = (
       `"errors" of ${place} must give the fields of each code, such as { closed: {}, insufficient: { available: S.nat } }`,
     );
   for (const code of Object.keys(errors)) assertName(`an error of ${place}`, code);
-  return new Map(Object.entries(errors).map(([code, fields]) => [code, typeOf(S.struct(fields))]));
+  return new Map(Object.entries(errors).map(([code, fields]) => [code, declaredType(place, S.struct(fields))]));
 };
 
 /** How long the store keeps what nothing needs any more. Throws if `given` is invalid. */
@@ -63,7 +78,7 @@ export const eventPartsOf = (
   for (const [name, type] of Object.entries(own)) {
     assertName(`an event of ${service}`, name);
     assertRequired(`the event "${name}" of ${service}`, type);
-    events.set(name, typeOf(type));
+    events.set(name, declaredType(`the event "${name}" of ${service}`, type));
   }
   if (!Array.isArray(consumers) || new Set(consumers).size < consumers.length)
     throw new ModuleFault(`"consumers" of ${service} must be a list of different names, such as ['webhooks']`);

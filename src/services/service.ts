@@ -26,7 +26,14 @@ import {
   type ServiceContext,
   type ServiceOver,
 } from './api.js';
-import { errorTypesOf, eventPartsOf, identifier, retentionPartOf } from './declared-types.js';
+import {
+  assertOmittable,
+  declaredType,
+  errorTypesOf,
+  eventPartsOf,
+  identifier,
+  retentionPartOf,
+} from './declared-types.js';
 import {
   type Definition,
   definitionKey,
@@ -221,7 +228,8 @@ const requestOf = (tag: string, declared: Declared, isKept: boolean): RequestDef
     assertSchema(`the argument "${name}" of ${place}`, field);
   }
   assertRequired(`"returns" of ${place}`, returns);
-  const result = typeOf(returns);
+  assertOmittable(place, typeOf(S.struct(args)).shape);
+  const result = declaredType(place, returns);
   if (allowsRefusal(result.shape))
     throw new ModuleFault(`the result of ${place} looks like a refusal: rename its field "error"`);
   const reading: RequestDefinition['apply'] = (state, given, context) => {

@@ -75,6 +75,14 @@ export const typeOf = (schema: Schema<unknown>): FieldType => {
 export const alternativesOf = (shape: Shape): readonly Shape[] =>
   shape.kind === 'union' ? shape.members.flatMap(alternativesOf) : [shape];
 
+/** The shape and all shapes inside it. */
+export const shapesIn = (shape: Shape): readonly Shape[] => {
+  if (shape.kind === 'optional' || shape.kind === 'list')
+    return [shape, ...shapesIn(shape.kind === 'list' ? shape.item : shape.present)];
+  const parts = shape.kind === 'union' ? shape.members : shape.kind === 'struct' ? Object.values(shape.fields) : [];
+  return [shape, ...parts.flatMap(shapesIn)];
+};
+
 const allowsText = (shape: Shape | undefined): boolean => {
   if (shape?.kind === 'optional') return allowsText(shape.present);
   if (shape?.kind === 'union') return shape.members.some(allowsText);

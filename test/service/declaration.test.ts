@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { handlers } from '../../src/define/transformers/handlers.js';
 import { primaryBackup } from '../../src/define/transformers/primary-backup.js';
 import { S, service } from '../../src/index.js';
+import { withOptional } from '../../src/network/codec/schema.js';
 import { definitionOf } from '../../src/services/definition.js';
 import { evaluate } from '../../src/services/evaluation.js';
 import { requestOf } from '../../src/services/logged-request.js';
@@ -91,12 +92,30 @@ it('an internal request is not offered, and is refused in the form of every vers
     expect(requestOf(latest, bytesOf(line))).toEqual(E.left('expire is internal: only a timer of counter can send it'));
 });
 
+const argumentIn = (type, json) =>
+  E.map(({ b }) => b)(requestOf(definitionOf(serviceWith({ apply, args: { b: type } })), bytesOf(`step ${json}`)));
+
+it.each([
+  ['a map with such a getter', { size: S.nat }, '{"size":0}', '{"#ordered":[]}'],
+  ['an object that only inherits a field', { ['__proto__']: S.struct({}) }, '{"__proto__":{}}', '{"other":1}'],
+])('an argument that is a struct cannot be %s', (_, fields, right, wrong) => {
+  expect([right, wrong].map((json) => E.isRight(argumentIn(S.struct(fields), json)))).toEqual([true, false]);
+});
+
+it('the longer form of a struct loses its undefined fields too', () => {
+  const more = S.struct({ c: S.optional(S.nat) });
+  const type = (w) => withOptional(w, { a: w.nat }, 'more', more(w));
+  expect(argumentIn(type, '{"a":1,"more":{"c":{"#undefined":true}}}').right).toStrictEqual({ a: 1, more: {} });
+});
+
 it('a version inherits the events, and the consumers unless it lists its own', () => {
   const upgrade = { from: serviceWith({ apply }, { consumers: ['mail'] }) };
   const later = (rest) => definitionOf(serviceWith({ apply }, { upgrade, events: { reset: S.nat }, ...rest }));
   expect([...later({}).events.keys()]).toEqual(['counted', 'reset']);
   expect([later({}).consumers, later({ consumers: [] }).consumers]).toEqual([['mail'], undefined]);
 });
+
+const omitting = (name) => ({ [name]: S.optional(S.nat) });
 
 const ownProtocol = (api) => handlers({ name: 'own', nodes: [1, 1], api, init: () => 0, onInput: (n) => n });
 
@@ -109,6 +128,14 @@ it.each([
   ['a timer cannot send a read', () => serviceWith({ internal: true, returns: S.nat, read: () => 1 })],
   ['every request of counter is internal', () => serviceWith({ internal: true, apply })],
   ['looks like a refusal', () => serviceWith({ apply, returns: S.struct({ error: S.text(8), code: S.text(8) }) })],
+  [
+    '"constructor" in the request "step" cannot be optional',
+    () => serviceWith({ apply, args: omitting('constructor') }),
+  ],
+  ['"valueOf" in the request', () => serviceWith({ apply, args: { rows: S.list(S.struct(omitting('valueOf')), 2) } })],
+  ['"toString" in the request', () => serviceWith({ apply, returns: S.struct(omitting('toString')) })],
+  ['"valueOf" in the request', () => serviceWith({ apply, errors: { no: omitting('valueOf') } })],
+  ['"valueOf" in the event "e"', () => serviceWith({ apply }, { events: { e: S.struct(omitting('valueOf')) } })],
   ['because it keeps no log of events', () => primaryBackup(serviceWith({ apply }))],
   ['carry only text', () => ownProtocol(serviceWith({ apply, errors }, { events: {} }))],
 ])('a declaration is refused with: %s', (words, declare) => expect(declare).toThrow(words));

@@ -47,6 +47,7 @@ export const conversionWords: IronSchemable1<'IronConversion'> = {
   defaulted: (present, fallback) => (value) => present(value === undefined ? fallback : value),
   list: (item) => (item === unchanged ? item : (value) => (Array.isArray(value) ? value.map(item) : value)),
   struct,
+  extended: (base, longer, field) => (value) => (isRecord(value) && field in value ? longer : base)(value),
   sum: (tag) => (members) => {
     const byTag = new Map<unknown, Convert>(Object.entries(members));
     return (value) => (isRecord(value) ? (byTag.get(value[tag]) ?? unchanged)(value) : value);

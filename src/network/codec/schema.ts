@@ -18,7 +18,7 @@ import { endPointText, packEndPoint } from './packed-endpoint.js';
 
 /**
  * The building blocks of a schema. `literal`, `boolean`, `nullable`, `sum` and `struct` come from io-ts. A struct is
- * read-only, and rejects fields that it does not declare.
+ * plain, read-only object, and rejects fields that it does not declare.
  */
 export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' | 'boolean' | 'nullable' | 'sum'> {
   readonly struct: <A>(fields: { [K in keyof A]: HKT<S, A[K]> }) => HKT<S, { readonly [K in keyof A]: A[K] }>;
@@ -159,16 +159,20 @@ const guardWords: IronSchemable1<Guard.URI> = {
   struct: <A>(fields: { [K in keyof A]: Guard.Guard<unknown, A[K]> }) => {
     const guards = Object.entries<Guard.Guard<unknown, unknown>>(fields);
     const optional = guards.filter(([, guard]) => guard.is(undefined)).map(([key]) => key);
-    return {
-      is: (u: unknown): u is { readonly [K in keyof A]: A[K] } => {
-        if (typeof u !== 'object' || u === null || Array.isArray(u)) return false;
-        let keyCount = guards.length;
-        for (const key of optional) if (!(key in u)) keyCount--;
-        // An empty `Uint8Array` has no keys, so it could pass for a struct and match the wrong member of a union.
-        if (!hasKeyCount(u, keyCount) || u instanceof Uint8Array) return false;
-        return guards.every(([key, guard]) => guard.is((u as Record<string, unknown>)[key]));
-      },
+    type Struct = { readonly [K in keyof A]: A[K] };
+    const is = (u: unknown): u is Struct => {
+      if (typeof u !== 'object' || u === null) return false;
+      // A client can send a map or bytes, whose getters and private fields could pass for those of a struct.
+      const prototype: unknown = Object.getPrototypeOf(u);
+      if (prototype !== Object.prototype && prototype !== null) return false;
+      let keyCount = guards.length;
+      for (const key of optional) if (!(key in u)) keyCount--;
+      return hasKeyCount(u, keyCount) && guards.every(([key, guard]) => guard.is((u as Record<string, unknown>)[key]));
     };
+    // An inherited field, such as `__proto__`, would let an undeclared one take its place in the count.
+    const inherited = Object.keys(fields).filter((key) => key in Object.prototype);
+    const isOwn = (u: object): boolean => inherited.every((key) => Object.hasOwn(u, key) || !(key in u));
+    return { is: inherited.length === 0 ? is : (u: unknown): u is Struct => is(u) && isOwn(u) };
   },
   int: (min, max) => ({ is: (u): u is number => isInt(u, min, max) }),
   nat: { is: (u): u is number => isInt(u, 0, natMax) },
