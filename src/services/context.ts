@@ -3,7 +3,7 @@ import { storedForm } from '../protocol/purity/stored-form.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
 import type { Request, RequestContext, ServiceContext } from './api.js';
-import { checkedEvent, type EmittedEvent } from './events.js';
+import { checkedEvent, type EmittedEvent, plainCopy } from './events.js';
 import type { Language } from './language.js';
 import type { FieldType } from './shape.js';
 
@@ -55,14 +55,23 @@ export const pendingTimerMistake = (
   return `version ${service.version} cannot execute the pending timer ${JSON.stringify(key)} (${why}): keep its request until it has fired, or cancel it in migrate`;
 };
 
-/** A context that validates each call and appends it to `changes`. The caller applies them if the request succeeds. */
-export const recordingContext = (service: Definition, nowMs: number, changes: TimerChange[]): ServiceContext => ({
+/**
+ * A context that validates each call and appends it to `changes`. The caller applies them if the request succeeds. A
+ * timer gets a copy of its arguments, because the code could make them invalid after their check.
+ */
+export const recordingContext = (
+  service: Definition,
+  nowMs: number,
+  changes: TimerChange[],
+  sharesTimerArguments = false,
+): ServiceContext => ({
   nowMs,
-  schedule: (key, afterMs, request) => {
+  schedule: (key, afterMs, given) => {
     if (typeof afterMs !== 'number' || !(Math.abs(afterMs) <= delayMsMax))
       throw new RangeError(`a timer's delay must be at most ${delayMsMax} ms, not ${showValue(afterMs)}`);
-    const timer = { afterMs: Math.max(0, Math.ceil(afterMs)), request: timerRequest(service, request) };
-    changes.push({ key: checkedKey(key), timer });
+    const checked = timerRequest(service, given);
+    const request = sharesTimerArguments ? checked : (plainCopy(checked) as Request);
+    changes.push({ key: checkedKey(key), timer: { afterMs: Math.max(0, Math.ceil(afterMs)), request } });
   },
   cancel: (key) => void changes.push({ key: checkedKey(key) }),
 });
@@ -89,9 +98,12 @@ export const requestContext = (
   nowMs: number,
   caller: string | null,
   recorded: Recorded,
+  sharesTimerArguments = false,
 ): RequestContext & ServiceContext => {
   const { isRead, isTimed } = service.requests.get(tag) ?? {};
-  const context = isTimed ? recordingContext(service, nowMs, recorded.timerChanges) : Object.create(untimed);
+  const context = isTimed
+    ? recordingContext(service, nowMs, recorded.timerChanges, sharesTimerArguments)
+    : Object.create(untimed);
   context.caller = caller;
   context.emit = (name: string, value: unknown): void => {
     if (isRead) throw new TypeError('a read cannot emit an event: declare the request with "apply"');

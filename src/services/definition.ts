@@ -148,6 +148,8 @@ export interface Circumstances {
   readonly reloads?: boolean;
   /** Whether a kept request fails if its result has further fields, as in the logs of release 0.9.0. */
   readonly refusesNewFields?: boolean;
+  /** Whether a timer holds the objects that `schedule` got instead of copies, as in the logs of release 0.9.0. */
+  readonly sharesTimerArguments?: boolean;
   /** Whether the state comes from a user's step, which has got its own state in that form. */
   readonly isPart?: boolean;
   /** Rewords a refusal that the request has returned. */
@@ -248,6 +250,7 @@ const executeOn = (
     isRehearsal = false,
     reloads = isReloading(),
     refusesNewFields = false,
+    sharesTimerArguments = false,
     markRefusal,
   }: Circumstances,
 ): Executed => {
@@ -267,7 +270,7 @@ const executeOn = (
     } = requests.get(tag) as RequestDefinition;
     const again = (view: unknown, given: Arguments): unknown => {
       const changes: Recorded = { timerChanges: [], events: [] };
-      const result = apply(view, given, requestContext(service, tag, nowMs, caller, changes));
+      const result = apply(view, given, requestContext(service, tag, nowMs, caller, changes, sharesTimerArguments));
       // A read cannot change the state, so only its reply counts.
       return [isRead && Array.isArray(result) ? result[1] : result, changes];
     };
@@ -285,7 +288,7 @@ const executeOn = (
     let recorded!: Recorded;
     const untrimmed = warmedUp(() => {
       recorded = { timerChanges: [], events: [] };
-      return apply(state, args, requestContext(service, tag, nowMs, caller, recorded));
+      return apply(state, args, requestContext(service, tag, nowMs, caller, recorded, sharesTimerArguments));
     }, isScreened);
     if (isRefusal(untrimmed))
       return { state, reply: checkedRefusal(tag, errors, markRefusal?.(untrimmed) ?? untrimmed) };

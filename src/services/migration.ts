@@ -9,10 +9,24 @@ import { freeze, storageMistake } from '../protocol/purity/storable.js';
 import { NotStorable } from '../protocol/purity/stored-form.js';
 import { OutsideRecording } from '../spec/stop-node.js';
 import { recordingContext, storedTimerChanges, type TimerChange } from './context.js';
-import { type Definition, dismissPromise, type Executed, inPlaceWords, isolated, thrownText } from './definition.js';
+import {
+  type Circumstances,
+  type Definition,
+  dismissPromise,
+  type Executed,
+  inPlaceWords,
+  isolated,
+  thrownText,
+} from './definition.js';
 import { failure } from './language.js';
 
-const migrated = (service: Definition, given: unknown, nowMs: number, reloads: boolean): Executed => {
+const migrated = (
+  service: Definition,
+  given: unknown,
+  nowMs: number,
+  reloads: boolean,
+  sharesTimerArguments: boolean,
+): Executed => {
   const state = reloads ? asReloaded(given, { initial: service.previous?.init }) : given;
   const failed = (why: string): Executed => ({
     state: given,
@@ -21,13 +35,13 @@ const migrated = (service: Definition, given: unknown, nowMs: number, reloads: b
   const timerChanges: TimerChange[] = [];
   freeze(state);
   try {
-    const next = service.migrate?.(state, recordingContext(service, nowMs, timerChanges));
+    const next = service.migrate?.(state, recordingContext(service, nowMs, timerChanges, sharesTimerArguments));
     if (dismissPromise(next)) return failed('returned a promise: it must not be asynchronous');
     if (next === undefined) return failed('returned nothing: return the new state');
     const stored = reloads ? storedAfter(state, next, 'request') : next;
     const again = (view: unknown): unknown => {
       const changes: TimerChange[] = [];
-      return [service.migrate?.(view, recordingContext(service, nowMs, changes)), changes];
+      return [service.migrate?.(view, recordingContext(service, nowMs, changes, sharesTimerArguments)), changes];
     };
     const seeksAll = reloads && seeksHiddenWrites() && mayHideWritesIndirectly();
     const writeRule = seeksAll ? 'lost' : (screenedWrites() ?? 'none');
@@ -51,4 +65,6 @@ export const executeMigration = (
   given: unknown,
   nowMs: number,
   reloads = isReloading(),
-): Executed => isolated('migrate', given, reloads, () => migrated(service, given, nowMs, reloads));
+  { sharesTimerArguments = false }: Pick<Circumstances, 'sharesTimerArguments'> = {},
+): Executed =>
+  isolated('migrate', given, reloads, () => migrated(service, given, nowMs, reloads, sharesTimerArguments));

@@ -18,6 +18,8 @@ interface Given {
   readonly args?: Request;
 }
 
+type Run = (given: Given, sharesTimerArguments: boolean) => Executed;
+
 /** One execution on the stored state. */
 interface StoredStep {
   readonly before: unknown;
@@ -47,31 +49,38 @@ export class UnstoredRun {
     step: StoredStep,
   ): Violation | undefined {
     const args = (timerKey === undefined ? undefined : this.#timers.get(timerKey)) ?? request;
-    return this.#follow(request.tag, { state: this.#state, args }, step, (given) =>
+    return this.#follow(request.tag, { state: this.#state, args }, step, (given, sharesTimerArguments) =>
       execute(service, plainState(given.state), given.args as Request, {
         nowMs: step.nowMs,
         caller: step.caller ?? null,
         reloads: false,
+        sharesTimerArguments,
       }),
     );
   }
 
   migration(service: Definition, step: StoredStep): Violation | undefined {
-    return this.#follow('migrate', { state: this.#state }, step, ({ state }) =>
-      executeMigration(service, plainState(state), step.nowMs, false),
+    return this.#follow('migrate', { state: this.#state }, step, ({ state }, sharesTimerArguments) =>
+      executeMigration(service, plainState(state), step.nowMs, false, { sharesTimerArguments }),
     );
   }
 
-  #follow(name: string, given: Given, step: StoredStep, run: (given: Given) => Executed): Violation | undefined {
+  #follow(name: string, given: Given, step: StoredStep, run: Run): Violation | undefined {
     // The stored form has refused the state, which may be too large to visit. A failure changes nothing.
     if (isFailure(step.executed.reply) && step.executed.thrown === undefined) return undefined;
-    const executed = run(given);
+    const stored = outcomeOf(step.before, step.executed);
+    // Shared arguments show a later comparison by identity. If the code changes them after `schedule`, a copy is right.
+    let executed = run(given, true);
+    let expected = outcomeOf(given.state, executed);
+    if (expected !== stored) {
+      executed = run(given, false);
+      expected = outcomeOf(given.state, executed);
+    }
     this.#state = executed.state;
     for (const { key, timer } of executed.timerChanges ?? []) this.#timers.set(key, timer?.request);
-    const expected = outcomeOf(given.state, executed);
-    if (expected === outcomeOf(step.before, step.executed)) return undefined;
+    if (expected === stored) return undefined;
     if (isFailure(executed.reply) && isFailure(step.executed.reply)) return undefined;
-    const message = reloadDifference(name, given, (other) => outcomeOf(other.state, run(other)) !== expected);
+    const message = reloadDifference(name, given, (other) => outcomeOf(other.state, run(other, false)) !== expected);
     return { code: 'INVARIANT', rule: reloadRule, evidence: { message } };
   }
 }

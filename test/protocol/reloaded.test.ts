@@ -10,7 +10,7 @@ import { withResultHistory } from '../../src/replication/confirmed-application.j
 import { serviceApplication } from '../../src/replication/effects/application.js';
 import { historyCommand } from '../../src/replication/service/history.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
-import { definitionOf } from '../../src/services/definition.js';
+import { definitionOf, execute } from '../../src/services/definition.js';
 import { fromJson } from '../../src/services/language.js';
 import { executeMigration } from '../../src/services/migration.js';
 import { trialOf } from '../../src/services/trial.js';
@@ -193,6 +193,30 @@ describe('the stored form', () => {
     const { state } = migrated(({ a }) => ({ a, b: a, none }));
     expect([state.a === state.b, state.none === none]).toEqual([false, false]);
     expect(migrated(() => 'a'.match(/a/)).reply.error).toContain('state has the extra');
+  });
+});
+
+describe('a timer whose arguments change after they were scheduled', () => {
+  const start = (_, _args, { schedule }) => {
+    const ids = [1];
+    schedule('t', 0, { tag: 'end', ids });
+    ids.push(2);
+    return [{}, 'ok'];
+  };
+  const end = { args: { ids: S.list(S.nat, 2) }, apply: (_, { ids }) => [{ ids }, 'ok'] };
+  const requests = { start: { timed: true, apply: start }, end };
+  const api = service({ name: 's', init: {}, requests });
+
+  it('has them as they were, which the service test accepts', () => {
+    const { timerChanges } = execute(definitionOf(api), {}, { tag: 'start' }, { reloads: true });
+    expect(timerChanges[0].timer.request).toEqual({ tag: 'end', ids: [1] });
+    expect(trialOf(definitionOf(api)).verdict._tag).toBe('Right');
+  });
+
+  it('keeps the change in a log of requests', () => {
+    const engine = serviceApplication(api);
+    const { state } = engine.apply(engine.upgraded(engine.initial, 9), Buffer.from('start'), 0);
+    expect(engine.expiry.sweep(state, 5).state).toEqual({ ids: [1, 2] });
   });
 });
 
