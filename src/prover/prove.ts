@@ -5,7 +5,7 @@ import { endsWithin } from '../refinement/ends-within.js';
 import type { AnyService } from '../services/api.js';
 import { type Definition, definitionOf, isTimed, versionsOf } from '../services/definition.js';
 import { errorLengthMax, resultBytesMax } from '../services/language.js';
-import type { FieldType } from '../services/shape.js';
+import { type FieldType, type Shape, shapesIn } from '../services/shape.js';
 import { stepClaimsOf } from '../services/step-claims.js';
 import type { Violation } from '../spec/check.js';
 import { areBuiltInsChanged } from './interpreter/built-ins.js';
@@ -116,10 +116,19 @@ const typesOf = ({ requests, events }: Definition): readonly FieldType[] => [
   ...(events?.values() ?? []),
 ];
 
+/** Empty bounds would be contradictory facts, from which every claim follows. `S.int` checks them, a word does not. */
+const hasInvalidBounds = (shape: Shape): boolean => {
+  if (shape.kind === 'bigint') return BigInt(shape.min) > BigInt(shape.max);
+  const [min, max] = shape.kind === 'int' ? [shape.min, shape.max] : [0, 'lengthMax' in shape ? shape.lengthMax : 0];
+  return !Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min > max;
+};
+
 /** Why the encoding cannot stand for the service, whatever its code does. */
 const obstacleTo = (service: Definition): string | undefined => {
   if (areBuiltInsChanged()) return 'a module has added or replaced a method of a built-in class';
   const types = versionsOf(service).flatMap(typesOf);
+  if (types.some(({ shape }) => shapesIn(shape).some(hasInvalidBounds)))
+    return 'a schema has an invalid bound, or allows no value: write it like S.int(1, 100)';
   return types.some(({ hasForeignTag }) => hasForeignTag)
     ? "a member of a sum allows a tag other than the member's name: use S.union"
     : undefined;

@@ -16,6 +16,9 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
     'a rounded sum as a float': 'request(0, { args: { a: S.nat }, returns: S.float, read: (_, { a }) => a + 2 })',
     '-0 in a set': 'holds({}, () => 1 / [...new Set([-0])][0] < 0)',
     '-0 for a literal': 'one(empty, { k: S.literal(0, 1) }, (m, { k }) => m.set(k, 1), () => true)',
+    '0 for the literal -0': 'request(0, { args: { d: S.literal(-0, -1) }, returns: signed, read: (_, { d }) => -d })',
+    'NaN, which fails a request after an edit':
+      'one({ mean: 0 }, { n }, (_, { n }) => ({ mean: n === 0 ? NaN : n }), () => true)',
     overflow: 'one({ a: 0, b: 1 }, { n: S.nat }, (s, { n }) => ({ a: s.a + n, b: s.b + n }), (s) => s.a < s.b)',
     doubling: 'one({ a: 1, b: 2 }, {}, (s) => ({ a: s.a * 2, b: s.a * 2 + 1 }), (s) => s.a !== s.b)',
     'overflow in an invariant': 'one(0, { n: S.nat }, (_, { n }) => n, (s) => s + 2 - 1 === s + 1)',
@@ -316,18 +319,20 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "request(0, { timed: true, apply: (_, __, { nowMs }) => [nowMs, 'ok'] }, { transitions: { claim: (a, b) => b < a + 1e9 } })",
   },
   services: {
-    "a timer's list that changes later":
-      "request(0, { args: { ns: S.list(n, 2) }, timed: true, apply: (s, _, { schedule }) => { const ns = [1]; schedule('k', 1, { tag: 'go', ns }); ns.push(-1); return [s, 'ok']; } })",
-    "a timer's struct that changes later":
-      "request(0, { args: { b: S.struct({ n }) }, timed: true, apply: (s, a, { schedule }) => { const b = { n: 1 }; schedule('k', 1, { tag: 'go', b }); if (a.b.n * 7 === 5439) b.n = () => 1; return [s, 'ok']; } })",
+    'a timer that changes before a lazy callback schedules it':
+      "request(0, { args: { x: S.int(0, 1e9) }, timed: true, apply: (s, { x }, { schedule }) => { const t = { tag: 'go', x }; const it = [1].entries().map(() => schedule('k', 1, t)); if (x * 7 === 864192) t.x = -1; it.toArray(); return [s, 'ok']; } })",
+    'an event that changes before a lazy callback emits it':
+      "request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => { const e = { a: 1 }; const it = [1].entries().map(() => emit('e', e)); if (x * 7 === 864192) e.a = -1; it.toArray(); return [s, 'ok']; } }, { events: { e: S.union(S.struct({ a: n }), S.struct({ b: n })) } })",
+    'a timer whose default resembles the inside of a map':
+      "request(0, { args: { x: S.int(0, 1e9), b: S.optional(S.struct({ trie: S.list(S.union(S.struct({}), n), 2), count: n }), { trie: [{}, 1], count: 1 }) }, timed: true, apply: (s, { x }, { schedule }) => (x * 7 === 864192 && schedule('k', 1, { tag: 'go', x }), [s, 'ok']) })",
     'a timer that resembles the inside of a map':
       "request(0, { args: { n, b: S.optional(S.struct({ tree: S.struct({ owner: key, digits: n }) })) }, timed: true, apply: (s, { n }, { schedule }) => { if (n * 7 === 5439) schedule('k', 1, { tag: 'go', n, b: { tree: { owner: 'a', digits: 1 } } }); return [s, 'ok']; } })",
     "an earlier version's timer whose tag comes from data":
       "service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { args: { key }, timed: true, apply: (s, { key }, { schedule }) => (schedule('k', 9, { tag: key, key }), [s, 'ok']) }) } })",
     "an earlier version's timer without a prototype":
       "((timer) => service({ name: 'small', init: 0, requests: { other: { apply: (s) => [s, 'ok'] } }, upgrade: { from: request(0, { timed: true, apply: (s, _, { schedule }) => (schedule('k', 9, timer), [s, 'ok']) }) } }))(Object.assign(Object.create(null), { tag: 'go' }))",
-    'an undefined field of an event that hides an inherited one':
-      "request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => (x * 7 === 864192 && emit('e', { valueOf: undefined }), [s, 'ok']) }, { events: { e: S.union(S.struct({ valueOf: S.optional(n) }), S.struct({ n })) } })",
+    'a missing field that every object inherits':
+      "request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => (x * 7 === 864192 && emit('e', {}), [s, 'ok']) }, { events: { e: S.struct({ valueOf: n }) } })",
     'a struct with a longer form':
       "holds({ x: S.int(0, 1e9), b: (w) => w.extended?.(w.struct({ a: w.nat }), w.struct({ a: w.nat, more: w.nat }), 'more') ?? w.struct({ a: w.nat }) }, ({ b }) => b.more === undefined)",
     "an undefined field that a kept request's union loses":
@@ -338,14 +343,10 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "((K) => one(empty, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(Object.assign(PersistentMap.of([['a', 1]]), { note: 1 }))",
     'a stored proxy of bytes':
       '((K) => one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(new Proxy(new Uint8Array(1), {}))',
+    'stored bytes whose buffer is detached':
+      '((K) => (K.buffer.transfer(), one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true)))(new Uint8Array(1))',
     'a refusal that reads as an internal error':
       'request(0, { args: { n }, apply: (_, { n }) => ({ error: `internal error: ${n}` }) })',
-    'a map for a struct':
-      'request(0, { args: { box: S.struct({ size: n }) }, returns: S.struct({ size: n }), read: (_, { box }) => ({ ...box }) })',
-    'a map for a struct with its private field':
-      "request(0, { args: { b: S.struct({ root: S.struct({ owner: S.struct({}), keys: S.list(key, 1), values: S.list(n, 1) }) }) }, returns: n, read: (_, { b }) => ('root' in { ...b } ? 0 : -1) })",
-    'a struct with the field __proto__':
-      "request(0, { args: { b: S.struct({ ['__proto__']: S.struct({}) }) }, returns: n, read: (_, { b }) => (Object.keys(b).includes('other') ? -1 : 0) })",
     'the identity of the arguments':
       'request(0, { args: { n }, returns: S.struct({ n }), read: (_, args) => args, ensures: { claim: (_, args, reply) => reply === args } })',
     init: 'one(1, {}, () => 0, (s) => s === 0)',

@@ -27,6 +27,18 @@ export const pairs: Readonly<Record<string, readonly [right: string, wrong: stri
     "apply: (s, _, { emit }) => (emit('seen', 1), [s, 1])",
     "read: (s, _, { emit }) => (emit('seen', 1), 1)",
   ),
+  "a timer's list that changes": pair(
+    (body) =>
+      `request(0, { args: { ns: S.list(n, 2) }, timed: true, apply: (s, _, { schedule }) => { const ns = [1]; ${body}; return [s, 'ok']; } })`,
+    "schedule('k', 1, { tag: 'go', ns }); ns.push(-1)",
+    "ns.push(-1); schedule('k', 1, { tag: 'go', ns })",
+  ),
+  'a literal that a timer and an event pass on': pair(
+    (value) =>
+      `request(0, { args: { level: S.literal(0, 1) }, timed: true, apply: (s, { level }, { schedule, emit }) => (schedule('k', 1, { tag: 'go', level: ${value} }), emit('e', level), [s, 'ok']) }, { events: { e: S.literal(0, 1) } })`,
+    'level',
+    'level + 1',
+  ),
   'the time of a request that is not timed': pair(
     (timed) => `request(0, { timed: ${timed}, apply: (s, _, { nowMs }) => [s, 'ok'] })`,
     'true',

@@ -142,6 +142,14 @@ it('a sum is refused if its guard rejects a tag that a member allows', async () 
   expect(await reportFor(tagged("'a', 'b'"))).toMatch(/^REFUSED: a member of a sum/);
 });
 
+it.each(['w.int(0, -1)', 'w.bigint(1n, 0n)', 'w.text(-1)', 'w.bytes(-1)', 'w.list(w.nat, -1)'])(
+  'a schema that allows no value is refused, because any claim would follow from its bounds: %s',
+  async (word) => {
+    const code = `holds({ i: S.union(signed, (w) => ${word}) }, () => true)`;
+    expect(await reportFor(code)).toMatch(/^REFUSED: a schema has an invalid bound/);
+  },
+);
+
 it('a difference between the encoding and the real code is no proof', async () => {
   const api = serviceOf('request(0, { returns: S.nat, read: () => 1 })');
   // The prover interprets `read`, and a node calls `apply`.

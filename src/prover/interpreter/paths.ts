@@ -71,7 +71,7 @@ export interface Holder {
   readonly born: number;
   /** Whether it can never change, as the state cannot. */
   isFixed: boolean;
-  /** Whether a callback that runs again later has read it, or a timer holds it. */
+  /** Whether a callback that runs again later has read it. */
   isPinned?: boolean;
 }
 
@@ -354,7 +354,7 @@ export const read = <H extends Holder>(holder: H): H => {
 export const write = <H extends Holder>(holder: H): H => {
   const { start, writable } = currentRun();
   if (holder.isFixed) refuse('this changes the state, an argument or a value of the module in place: change a copy');
-  if (holder.isPinned) refuse('this changes a value that an earlier map, filter or timer has read: use a new variable');
+  if (holder.isPinned) refuse('this changes a value that an earlier map or filter has read: use a new variable');
   if (holder.born < start && !writable?.includes(holder))
     refuse('this changes a value from outside a loop over a collection of any size: use map, filter, every or reduce');
   return holder;

@@ -277,16 +277,6 @@ const heldBy = (container: Obj | Seq | Dict): readonly Held[] => {
   return container instanceof Dict ? container.writes.map(({ value }) => value) : singlesIn(container.parts);
 };
 
-/** Refuses each later change of a value and of its parts. */
-export const pin = (value: Held): void => {
-  const parts = new Set<Held>([value]);
-  for (const part of parts) {
-    if (!isContainer(part)) continue;
-    part.isPinned = true;
-    for (const held of heldBy(part)) parts.add(held);
-  }
-};
-
 /** Makes a value immutable. Its parts must have been created at `since` or later, so no variable refers to them. */
 export const seal = <H extends Held>(value: H, since: number): H => {
   const parts = new Set<Held>([value]);

@@ -3,14 +3,13 @@
  * state `s`, the time `now` and the number of `steps`. The induction then proves or drops each guess.
  */
 import { versionsOf } from '../../services/definition.js';
-import type { Shape } from '../../services/shape.js';
+import { type Shape, shapesIn } from '../../services/shape.js';
 import { here } from '../interpreter/paths.js';
 import { safeMax } from '../interpreter/values.js';
 import type * as T from '../logic/terms.js';
 import { areRelated } from '../state/units.js';
 import type { Model } from './model.js';
 import type { Sample } from './runs.js';
-import { shapesIn } from './shapes.js';
 import {
   type Case,
   clause,

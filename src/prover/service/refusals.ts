@@ -1,12 +1,13 @@
 /** What `isRefusal` and `checkedRefusal` do with the value that a request returns, on symbolic values. */
 import type { RequestDefinition } from '../../services/definition.js';
 import { errorLengthMax, isFailure, refusal } from '../../services/language.js';
+import { shapesIn } from '../../services/shape.js';
 import { same } from '../interpreter/operators.js';
 import * as P from '../interpreter/paths.js';
 import { isText, skeletonOf } from '../interpreter/strings.js';
 import * as V from '../interpreter/values.js';
 import * as T from '../logic/terms.js';
-import { fits, isAmbiguous, normalized, shapesIn } from './shapes.js';
+import { fits, isAmbiguous, normalized } from './shapes.js';
 
 /** A refusal's text as the client gets it: cut off, and well-formed. */
 const sentText = T.declare('Int', {

@@ -1,6 +1,4 @@
 /** Arbitrary arguments from their schemas, and the condition under which a value fits a schema. */
-import { OrderedMap } from '../../protocol/maps/ordered-map.js';
-import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { fromPlain } from '../../protocol/values/plain.js';
 import type { RequestDefinition } from '../../services/definition.js';
 import type { Shape } from '../../services/shape.js';
@@ -27,8 +25,8 @@ const membersOf = (shape: Shape): readonly Member[] => {
   if (shape.kind !== 'literal') return [shape];
   const { values } = shape;
   const isBoolean = values.length === 2 && values.includes(true) && values.includes(false);
-  // A literal is checked with `===`, so a client can send -0 for 0.
-  const constants = values.includes(0) ? [...values, -0] : values;
+  // A literal is checked with `===`, so a client can send either zero for the other.
+  const constants = values.flatMap((value) => (value === 0 ? [0, -0] : [value]));
   return isBoolean ? [{ kind: 'boolean' }] : constants.map((value) => ({ kind: 'constant', value }));
 };
 
@@ -67,17 +65,6 @@ const endPointTest = T.declare('Bool', { value: () => true });
 /** In the search for a trace, a list has at most so many items. */
 const searchedItemsMax = 3;
 
-/** The check of a struct counts the keys and reads the fields. An `OrderedMap`, for one, has one key and a `size`. */
-const mayAcceptMap = (fields: Readonly<Record<string, Shape>>): boolean =>
-  [OrderedMap.empty(), PersistentMap.empty()].some(
-    (map) =>
-      Object.keys(map).length === Object.keys(fields).length &&
-      Object.entries(fields).every(([name, shape]) => {
-        const type = typeof Reflect.get(map, name);
-        return type === 'number' || (type === 'object' && shapesIn(shape).some(({ kind }) => kind === 'struct'));
-      }),
-  );
-
 const anyMember = (member: Member, slot: Slot, keys: readonly T.Term[]): V.Value => {
   switch (member.kind) {
     case 'absent':
@@ -109,15 +96,11 @@ const anyMember = (member: Member, slot: Slot, keys: readonly T.Term[]): V.Value
       return V.fixed(V.array(items.map((i) => anyArgument(member.item, slot.field(String(i)), keys))));
     }
     case 'struct':
-      if (mayAcceptMap(member.fields))
-        refuse(`a client can send a map for the argument { ${Object.keys(member.fields).join(', ')} }: rename a field`);
       return anyFields(member.fields, slot, keys);
   }
 };
 
 const anyFields = (shapes: Readonly<Record<string, Shape>>, slot: Slot, keys: readonly T.Term[]): V.Value => {
-  // Every object inherits this field, so the check of a struct accepts any other one in its place.
-  if (Object.hasOwn(shapes, '__proto__')) refuse('__proto__ is not supported');
   const fields = Object.entries(shapes).map(
     ([name, field]) => [name, anyArgument(field, slot.field(name), keys)] as const,
   );
@@ -176,21 +159,22 @@ const fitsMember = (member: Member, value: V.Value): T.Term => {
         holdsForAll(value, (item) => fits(member.item, item)),
       );
     case 'struct':
-      if (!(value instanceof V.Obj) || value.fields.keys().some((name) => !Object.hasOwn(member.fields, name)))
+      if (
+        !(value instanceof V.Obj) ||
+        read(value)
+          .fields.keys()
+          .some((name) => !Object.hasOwn(member.fields, name))
+      )
         return T.FALSE;
-      return T.and(...Object.entries(member.fields).map(([name, field]) => fitsField(field, value, name)));
+      return T.and(
+        ...Object.entries(member.fields).map(([name, field]) => fits(field, V.force(value.fields.get(name)))),
+      );
   }
 };
 
 /** `termOf` has demanded the bounds of a safe integer already. */
 const isBetween = (min: number, term: T.Term, max: number): T.Term =>
   T.and(min <= -V.safeMax ? T.TRUE : T.le(T.int(min), term), max >= V.safeMax ? T.TRUE : T.le(term, T.int(max)));
-
-/** A missing field reads as what every object inherits under its name. Events and timers lose an `undefined` field. */
-export const fitsField = (shape: Shape, object: V.Obj, name: string): T.Term => {
-  const value = V.force(object.fields.get(name));
-  return value === undefined && name in Object.prototype ? T.FALSE : fits(shape, value);
-};
 
 /** Implies that `value` fits `shape`. */
 export const fits = (shape: Shape, value: V.Value): T.Term =>
@@ -205,7 +189,8 @@ const defaultOf = (fallback: unknown): V.Value => lift(E.getOrElseW(refuse)(from
 /** A copy with the defaults of `shape`, and without optional fields that are `undefined`. Ambiguous parts stay. */
 export const normalized = (shape: Shape, value: V.Value): V.Value => {
   if (value === undefined && 'fallback' in shape) return normalized(shape.present, defaultOf(shape.fallback));
-  if (Object.is(value, -0)) refuse('-0 is not supported in an event or in details');
+  // A float loses the sign of its zero, and a literal keeps it.
+  if (Object.is(value, -0)) return V.number(T.ZERO, T.TRUE);
   const kind = V.isArray(value) ? 'list' : 'struct';
   const member = isAmbiguous(shape) ? undefined : membersOf(shape).find((one) => one.kind === kind);
   if (member?.kind === 'list' && V.isArray(value))
@@ -213,7 +198,6 @@ export const normalized = (shape: Shape, value: V.Value): V.Value => {
   if (member?.kind !== 'struct' || !(value instanceof V.Obj)) return value;
   const fields = new Map(read(value).fields);
   for (const [name, field] of Object.entries(member.fields)) {
-    if (!fields.has(name) && name in Object.prototype) continue;
     const copy = normalized(field, V.force(fields.get(name)));
     if (copy === undefined) fields.delete(name);
     else fields.set(name, copy);
@@ -241,14 +225,6 @@ export const trimmed = (shapes: readonly Shape[], value: V.Value): V.Value => {
     return [[name, kept] as const];
   });
   return V.fixed(new V.Obj(fields));
-};
-
-/** The shape and all shapes inside it. */
-export const shapesIn = (shape: Shape): readonly Shape[] => {
-  if (shape.kind === 'optional' || shape.kind === 'list')
-    return [shape, ...shapesIn(shape.kind === 'list' ? shape.item : shape.present)];
-  const parts = shape.kind === 'union' ? shape.members : shape.kind === 'struct' ? Object.values(shape.fields) : [];
-  return [shape, ...parts.flatMap(shapesIn)];
 };
 
 /** An upper bound on the size of a value's JSON. A character may be escaped as six. */

@@ -42,10 +42,10 @@ export const literalCode = (value: unknown): string =>
 const fieldCode = (base: string, name: string): string =>
   /^[A-Za-z_$][\w$]*$/.test(name) ? `${base}.${name}` : `${base}[${literalCode(name)}]`;
 
-const isLiteral = (code: string, value: V.Plain): Pick<Case, 'code' | 'not'> =>
-  Number.isNaN(value)
-    ? { code: `Number.isNaN(${code})`, not: `!Number.isNaN(${code})` }
-    : { code: `${code} === ${literalCode(value)}`, not: `${code} !== ${literalCode(value)}` };
+const isLiteral = (code: string, value: V.Plain): Pick<Case, 'code' | 'not'> => ({
+  code: `${code} === ${literalCode(value)}`,
+  not: `${code} !== ${literalCode(value)}`,
+});
 
 /** The test for `other`, as opposed to `one`. */
 const testFor = (code: string, one: Alternative, other: Alternative): string => {

@@ -1,6 +1,7 @@
 /** What `execute` does with a request, and `executeMigration` with a migration, on symbolic values. */
 import { delayMsMax, keyLengthMax } from '../../services/context.js';
 import type { Definition, RequestDefinition } from '../../services/definition.js';
+import type { Shape } from '../../services/shape.js';
 import { itemAt } from '../interpreter/arrays.js';
 import { call } from '../interpreter/interpreter.js';
 import { knownSourceOf, lift } from '../interpreter/lift.js';
@@ -12,7 +13,7 @@ import * as V from '../interpreter/values.js';
 import * as T from '../logic/terms.js';
 import { Type } from '../state/types.js';
 import { asRefusal, replyTo } from './refusals.js';
-import { fits, fitsField, normalized, trimmed } from './shapes.js';
+import { fits, normalized, trimmed } from './shapes.js';
 
 export interface Context {
   readonly service: Definition;
@@ -28,23 +29,21 @@ export interface Outcome {
 }
 
 const isTimerRequest = ({ service, scheduled }: Context, timer: V.Value): T.Term => {
-  const tag = timer instanceof V.Obj ? V.force(timer.fields.get('tag')) : undefined;
+  const tag = timer instanceof V.Obj ? V.force(P.read(timer).fields.get('tag')) : undefined;
   // An earlier version's requests may fail, so without a refusal, its timer would be missing from `scheduled`.
   if (timer instanceof V.Foreign || tag instanceof V.Sym)
     P.refuse("a timer's request must be a plain object whose tag is a constant");
   const request = typeof tag === 'string' ? service.requests.get(tag) : undefined;
   if (request === undefined || request.isRead || !(timer instanceof V.Obj)) return T.FALSE;
   scheduled?.add(tag as string);
-  // A node checks the arguments at once, but stores them, like a part of the state, only when the request has ended.
-  for (const given of request.args.keys().map((name) => V.force(timer.fields.get(name)))) {
-    V.pin(given);
-    if (V.isContainer(given)) new Type().widen(given);
-  }
-  const isDefault = (name: string, shape: object): boolean =>
-    'fallback' in shape && !timer.fields.has(name) && !(name in Object.prototype);
-  return T.and(
-    ...[...request.args].map(([name, { shape }]) => (isDefault(name, shape) ? T.TRUE : fitsField(shape, timer, name))),
-  );
+  const fitsArgument = (name: string, shape: Shape): T.Term => {
+    const given = V.force(timer.fields.get(name));
+    const value = normalized(shape, given);
+    // A node stores the arguments, with their defaults, like a part of the state.
+    if (V.isContainer(value)) new Type().widen(value);
+    return given === undefined && 'fallback' in shape ? T.TRUE : fits(shape, value);
+  };
+  return T.and(...request.args.entries().map(([name, { shape }]) => fitsArgument(name, shape)));
 };
 
 /** The proof lets every request arrive at any time. So timers add no behavior, and only their arguments matter. */

@@ -1,4 +1,5 @@
 /** The type of a state is the least one that holds every value that the code stores. No annotation is read. */
+import { E } from '../../spec/prelude.js';
 import { refuse } from '../interpreter/paths.js';
 import { excludeErrors, forAnyItem } from '../interpreter/rows.js';
 import * as V from '../interpreter/values.js';
@@ -38,8 +39,9 @@ const resemblesMap = (names: readonly string[], holder: string | undefined): boo
   return has('trie', 'count') || (holder === 'tree' && (has('owner', 'digits') || has('owner', 'keys', 'values')));
 };
 
-/** A proxy of bytes also passes `instanceof`, but cannot be stored. */
-const isBytes = (real: object): boolean => real instanceof Uint8Array && ArrayBuffer.isView(real);
+/** A proxy of bytes and a view of a detached buffer also pass `instanceof`, but cannot be read. */
+const isBytes = (real: object): boolean =>
+  real instanceof Uint8Array && E.isRight(E.tryCatch(() => Uint8Array.prototype.at.call(real, 0), String));
 
 const formOf = (term: T.Term, type: T.Scalar): KeyForm => {
   const text = term.op === 'app' && type === 'string' ? term.fn.text : undefined;
@@ -117,6 +119,7 @@ export class Type {
   }
 
   #widenScalar(value: V.Value, onNumber?: (value: V.Value) => void): void {
+    if (Number.isNaN(value)) refuse('NaN may be stored, which fails a request after any edit of the code: store null');
     if (V.isInteger(value)) onNumber?.(value);
     // `termOf` also demands that a number was not rounded.
     if (value instanceof V.Sym && (V.isWhole(value) || value.type === 'string'))
