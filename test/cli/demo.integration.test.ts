@@ -31,14 +31,18 @@ describe('the ledger of acknowledged requests', () => {
   });
 });
 
+const goodBank = { proof: 'proved', overdraftRefused: true, deposits: 60, balance: 60, violations: 0 } as const;
+
 it.each([
-  [{ proof: 'proved', deposits: 60, balance: 60 }, true],
-  [{ proof: 'not run', deposits: 60, balance: 60 }, true],
-  [{ proof: 'failed', deposits: 60, balance: 60 }, false],
-  [{ proof: 'proved', deposits: 60, balance: 61 }, false],
-  [{ proof: 'proved', deposits: 59, balance: 59 }, false],
-] as const)('the demo judges the bank run %o as %s', (run, isRight) => {
-  expect(isBankRight(run)).toBe(isRight);
+  [{}, true],
+  [{ proof: 'not run' }, true],
+  [{ proof: 'failed' }, false],
+  [{ overdraftRefused: false }, false],
+  [{ violations: 1 }, false],
+  [{ balance: 61 }, false],
+  [{ deposits: 59, balance: 59 }, false],
+] as const)('the demo judges a bank run with %o as %s', (change, isRight) => {
+  expect(isBankRight({ ...goodBank, ...change })).toBe(isRight);
 });
 
 /** Whether a process runs. One that has ended, and whose new parent has not asked how, does not. */
@@ -77,7 +81,7 @@ describe('the demo', () => {
     expect(result).toMatchObject({ ok: true, command: 'demo', violations: 0, lost: 0, contradictions: 0, nodes: 3 });
     expect(Number(result.requestsAnswered)).toBeGreaterThan(100);
     expect(result.stepsChecked).toBe(result.steps);
-    expect(result.bank).toEqual({ proof: 'proved', deposits: 60, balance: 60 });
+    expect(result.bank).toEqual(goodBank);
     expect(stderr).toMatch(/PROVED: bank[\s\S]*"status":409[\s\S]*Killing the leader, [abc],/);
     expect(result.bug).toMatchObject({ understudies: 3 });
     expect(stderr).toContain('the protocol takes over from the host code');

@@ -62,6 +62,7 @@ const otherThings = [
   'deliveriesMax',
   'entriesFrom',
   'failedTimers',
+  'inMemory',
   'indexOf',
   'isInteger',
   'keyAt',

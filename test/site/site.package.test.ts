@@ -132,13 +132,17 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
     for (const [query, path] of [
       ['rotate a password', 'secure'],
       ['how to back up a cluster', 'backup'],
-      ['schedule a timer', 'services'],
+      ['cancel a timer', 'services'],
+      ['idempotency key CORS kumquat', 'http'],
     ] as const) {
       await page.locator('dialog input').fill(query);
       await expect
         .poll(() => page.locator('dialog a').first().getAttribute('href'), patiently)
         .toContain(`docs/${path}.html`);
     }
+    // Only the design notes have this word.
+    await page.locator('dialog input').fill('"zxid"');
+    await expect.poll(() => page.locator('dialog a').count(), patiently).toBe(0);
     expect(pages.takeProblems()).toEqual([]);
 
     expect((await page.goto(`${address}docs/no/such-page.html`))?.status()).toBe(404);

@@ -65,7 +65,10 @@ export const registerConfig = (program: Command): void => {
       for (const sentence of warnings) process.stderr.write(`ironkeel: ${printable(sentence)}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;
-      if (!json) process.stdout.write(`${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
+      if (!json)
+        process.stdout.write(
+          `${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}.\n`,
+        );
       const review = await reviewOf(file, text);
       if (!json && review !== undefined)
         for (const line of assumptionLines(review.assumptions, review.path, file)) process.stdout.write(`${line}\n`);

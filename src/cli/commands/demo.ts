@@ -173,20 +173,22 @@ const isBroken = ({ contradictions, history, keysMoved, violations, failed }: Mo
 
 const historyWords = (answer: HistoryVerdict['answer']): string => (answer === 'not' ? 'NOT linearizable' : answer);
 
-const sayBank = ({ proof, deposits, balance }: BankRun, say: Say): void => {
+const sayBank = ({ proof, deposits, balance, violations }: BankRun, say: Say): void => {
   say('');
   say('The bank:');
   say(`proof                        ${proof}`);
   say(`deposits acknowledged        ${deposits}`);
   say(`balance after the failover   ${balance}`);
+  say(`violations                   ${violations}`);
 };
 
 const sayReplicas = (findings: Findings, totals: Totals, refused: number, say: Say): void => {
+  say('');
   say('IronRSM:');
   say(`requests answered            ${findings.requestsAnswered}`);
   say(`outcomes unknown             ${findings.outcomesUnknown}`);
   say(`steps checked                ${totals.stepsChecked} of ${totals.steps}`);
-  say(`injected bugs contained      ${refused}`);
+  say(`replicas that caught the bug ${refused}`);
   say(`other violations             ${totals.violations}`);
   say(`acknowledged requests lost   ${findings.lost}`);
   say(`client history               ${historyWords(findings.history)}`);
@@ -194,6 +196,7 @@ const sayReplicas = (findings: Findings, totals: Totals, refused: number, say: S
 };
 
 const sayShard = (shard: MovedShard, say: Say): void => {
+  say('');
   say('IronKV:');
   say(`requests answered            ${shard.requestsAnswered}`);
   say(`outcomes unknown             ${shard.outcomesUnknown}`);

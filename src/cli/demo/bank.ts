@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -10,7 +11,7 @@ import { exitCodes } from '../../platform/outcome.js';
 import { packageRoot } from '../../platform/package-root.js';
 import { findLeader } from '../../replication/tools/leader.js';
 import type { NodeProcess } from '../../tools/processes/node-process.js';
-import { ProcessCluster } from '../../tools/processes/process-cluster.js';
+import { ProcessCluster, totalsOf } from '../../tools/processes/process-cluster.js';
 import { demoTimeoutMs } from '../../tools/service.js';
 
 type Say = (line: string) => void;
@@ -18,9 +19,11 @@ type Say = (line: string) => void;
 export interface BankRun {
   /** `not run` if the optional solver is missing. */
   readonly proof: 'proved' | 'not run' | 'failed';
+  readonly overdraftRefused: boolean;
   /** The acknowledged deposits of 1 across the failover, and the balance that they gave. */
   readonly deposits: number;
   readonly balance: number;
+  readonly violations: number;
 }
 
 interface Answer {
@@ -33,19 +36,32 @@ const depositsBeforeKill = 20;
 const deposits = 60;
 const clients = 4;
 const retryMs = 50;
+const retryForMs = 120_000;
+
+const hasSolver = (): boolean => {
+  try {
+    createRequire(import.meta.url).resolve('z3-solver');
+    return true;
+  } catch {
+    return false;
+  }
+};
 
 const prove = async (file: string, say: Say): Promise<BankRun['proof']> => {
   say('$ ironkeel prove ./system.ts');
   const child = spawn(process.execPath, [join(packageRoot, 'bin', 'ironkeel.js'), 'prove', file]);
+  process.once('exit', () => child.kill());
   const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')]);
   for (const line of `${errors}${output}`.trimEnd().split('\n')) say(`  ${line}`);
-  if (code === exitCodes.usage) say('The demo continues without the proof.');
-  return code === exitCodes.ok ? 'proved' : code === exitCodes.usage ? 'not run' : 'failed';
+  if (code === exitCodes.ok) return 'proved';
+  if (hasSolver()) return 'failed';
+  say('The demo continues without the proof.');
+  return 'not run';
 };
 
 const urlOf = (node: NodeProcess, request: string): string => `http://127.0.0.1:${node.httpPort}/requests/${request}`;
 
-const post = async (url: string, args: object, key: string = crypto.randomUUID()): Promise<Answer> => {
+const post = async (url: string, args: object, key: string): Promise<Answer> => {
   const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key };
   const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(args) });
   return { status: response.status, body: (await response.text()).trim() };
@@ -54,9 +70,13 @@ const post = async (url: string, args: object, key: string = crypto.randomUUID()
 /** Repeats the call with one key, on each node in turn, until its outcome is known. */
 const postToAny = async (urls: readonly string[], args: object): Promise<Answer> => {
   const key = crypto.randomUUID();
+  const untilMs = performance.now() + retryForMs;
   for (let i = 0; ; i++) {
-    const answer = await post(urls[i % urls.length] as string, args, key).catch(() => undefined);
-    if (answer !== undefined && answer.status !== 503 && answer.status !== 504) return answer;
+    const url = urls[i % urls.length] as string;
+    const answer = await post(url, args, key).catch((error: Error) => error);
+    const isError = answer instanceof Error;
+    if (!isError && answer.status !== 503 && answer.status !== 504) return answer;
+    if (performance.now() > untilMs) throw new Error(`${url} gave no result: ${isError ? answer.cause : answer.body}`);
     await sleep(retryMs);
   }
 };
@@ -70,7 +90,6 @@ const showCall = async (node: NodeProcess, request: string, args: object, say: S
 
 /** Kills the leader while deposits are in flight. Returns the number that was acknowledged. */
 const depositThroughFailover = async (cluster: ProcessCluster, say: Say): Promise<number> => {
-  const leader = await findLeader(cluster, Infinity);
   const urls = cluster.nodes.map((node) => urlOf(node, 'deposit'));
   let acknowledged = 0;
   const runClient = async (_: unknown, client: number): Promise<void> => {
@@ -81,14 +100,16 @@ const depositThroughFailover = async (cluster: ProcessCluster, say: Say): Promis
         amount: 1,
       });
       if (status !== 200 || ++acknowledged !== depositsBeforeKill) continue;
-      say(
-        `Killing the leader, ${leader.id}, after ${depositsBeforeKill} of them. The clients retry on the other nodes.`,
-      );
+      const leader = await findLeader(cluster, Infinity);
+      // A killed process cannot report its violations.
+      await leader.stats();
+      say(`Killing the leader, ${leader.id}, after ${acknowledged} of them. The clients retry on the other nodes.`);
       await leader.end('SIGKILL');
     }
   };
   say(`${clients} clients make ${deposits} deposits of 1 for bob, each with an Idempotency-Key of its own.`);
   await Promise.all(Array.from({ length: clients }, runClient));
+  say(`Node ${(await findLeader(cluster, Infinity)).id} leads now.`);
   return acknowledged;
 };
 
@@ -112,14 +133,20 @@ export const demoBank = async (say: Say): Promise<BankRun> => {
   });
   const [first, second] = cluster.nodes as readonly [NodeProcess, NodeProcess];
   await showCall(first, 'deposit', { account: 'ann', amount: 100 }, say);
-  await showCall(second, 'withdraw', { account: 'ann', amount: 500 }, say);
+  const overdraft = await showCall(second, 'withdraw', { account: 'ann', amount: 500 }, say);
   const acknowledged = await depositThroughFailover(cluster, say);
   const survivor = cluster.nodes.find(({ gone }) => !gone) as NodeProcess;
-  const { body } = await showCall(survivor, 'balance', { account: 'bob' }, say);
-  await cluster.stop(demoTimeoutMs);
-  return { proof, deposits: acknowledged, balance: (JSON.parse(body) as { result: number }).result };
+  const { status, body } = await showCall(survivor, 'balance', { account: 'bob' }, say);
+  if (status !== 200) throw new Error(`the balance could not be read: ${body}`);
+  const { violations } = totalsOf((await cluster.stop(demoTimeoutMs)).map(({ stats }) => stats));
+  const { result: balance } = JSON.parse(body) as { readonly result: number };
+  return { proof, overdraftRefused: overdraft.status === 409, deposits: acknowledged, balance, violations };
 };
 
-/** Whether the proof did not fail, and every deposit was executed exactly once. */
+/** Whether no proof or check failed, and every deposit was executed exactly once. */
 export const isBankRight = (run: BankRun): boolean =>
-  run.proof !== 'failed' && run.deposits === deposits && run.balance === deposits;
+  run.proof !== 'failed' &&
+  run.overdraftRefused &&
+  run.violations === 0 &&
+  run.deposits === deposits &&
+  run.balance === deposits;

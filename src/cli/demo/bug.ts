@@ -50,7 +50,9 @@ export const strikeBug = async (
   say: (line: string) => void,
 ): Promise<StruckBug> => {
   const requestsPerSecondBefore = await rateOver(ledger, ms);
-  say('Every replica has the same injected bug: its host code executes long requests twice. A client now sends one.');
+  say(
+    'Every replica has the same injected bug: its host code executes a request twice if its key is long. A client now sends one.',
+  );
   const told = (): readonly LogLine[] =>
     cluster.nodes.flatMap((node) => node.log().find(({ event }) => event === 'violation') ?? []);
   const isPending = (): boolean => told().length < cluster.nodes.length;

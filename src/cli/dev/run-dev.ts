@@ -42,7 +42,7 @@ const introduction = (build: Build, nodes: DevNodes, config: string, url: string
     ['Client', `npx ironkeel client --config ${shellWord(relative('.', config))} ${call}`],
     ['Dashboard', url],
     ...(http ? [['HTTP', `curl http://${joinAddress(http.host, http.port)}${build.sampleCall}`]] : []),
-    ['Keys', 'r deletes the data, q or Ctrl-C stops'],
+    ['Press', 'r to delete the data, q or Ctrl-C to stop'],
   ];
   return rows.map(([name = '', text]) => `${name.padEnd(10)} ${text}`).join('\n');
 };

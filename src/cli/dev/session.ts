@@ -178,7 +178,7 @@ export class Session {
       if (!(hasData && (await nodes.edit(build)))) await this.#restart(build, hasData);
       await this.#adopt(build);
       const took = `in ${((performance.now() - startMs) / 1000).toFixed(1)} s`;
-      const data = hasData ? 'with the earlier data' : 'without data';
+      const data = hasData ? 'with the earlier data' : 'with the initial state';
       log.print('dev', `${isReset ? 'Reset' : isReload ? 'Reloaded' : 'Ready'} ${took}, ${data}.`, 'good');
       if (isReload && hasData) this.#noteEdit(build);
     } catch (error) {
