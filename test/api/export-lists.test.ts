@@ -1,5 +1,5 @@
 /** With `export *`, every new helper would become public. Entry points therefore list their exports by name. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
@@ -12,7 +12,9 @@ const entryPoints = Object.values(exports)
   .flatMap(({ types }) => types?.replace('./dist/', '').replace('.d.ts', '.ts') ?? [])
   .flatMap((path) => {
     const [directory = '', rest] = path.split('*');
-    return rest === undefined ? [path] : readdirSync(root + directory).map((name) => directory + name + rest);
+    return rest === undefined
+      ? [path]
+      : globSync('*', { cwd: root + directory }).map((name) => directory + name + rest);
   });
 
 /** The layers share one list, which is no entry point itself. */

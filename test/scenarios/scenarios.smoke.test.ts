@@ -1,6 +1,6 @@
 /** Runs the scenarios of every system, and tests the commands and their errors. */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -11,7 +11,8 @@ import { lockServ } from '../../systems/lockserv/system.js';
 
 const systems = fileURLToPath(new URL('../../systems/', import.meta.url));
 
-for (const name of readdirSync(systems)) scenarioSuite(await systemNamed(name), join(systems, name, 'scenarios'));
+for (const name of globSync('*', { cwd: systems }))
+  scenarioSuite(await systemNamed(name), join(systems, name, 'scenarios'));
 
 describe('a scenario', () => {
   it('regenerates the same text, whatever output was below its commands', async () => {
