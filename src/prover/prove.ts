@@ -3,11 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { Random } from '../platform/random.js';
 import { endsWithin } from '../refinement/ends-within.js';
 import type { AnyService } from '../services/api.js';
+import { constantsOf } from '../services/code-constants.js';
 import { type Definition, definitionOf, isTimed, versionsOf } from '../services/definition.js';
 import { errorLengthMax, resultBytesMax } from '../services/language.js';
-import { type FieldType, type Shape, shapesIn } from '../services/shape.js';
+import type { FieldType } from '../services/shape.js';
 import { stepClaimsOf } from '../services/step-claims.js';
 import type { Violation } from '../spec/check.js';
+import { E } from '../spec/prelude.js';
 import { areBuiltInsChanged } from './interpreter/built-ins.js';
 import { forgetLifted, knownSourceOf } from './interpreter/lift.js';
 import { here, resetMachine, TooManyPaths } from './interpreter/paths.js';
@@ -19,6 +21,7 @@ import { compareWithCode } from './service/comparison.js';
 import { type Gap, gapsOf } from './service/gaps.js';
 import { modelOf, newGhosts } from './service/model.js';
 import { type Counterexample, saveSources, shortened, walkAround } from './service/runs.js';
+import { schemaObstacle } from './service/schemas.js';
 import { type Goals, searchTrace } from './service/search.js';
 import { jsonBytesMax } from './service/shapes.js';
 
@@ -111,28 +114,9 @@ const goalsOf = ({ subject, lost, open }: Attempt): Goals => {
   };
 };
 
-const typesOf = ({ requests, events }: Definition): readonly FieldType[] => [
-  ...requests.values().flatMap(({ args, returns, errors }) => [...args.values(), returns, ...(errors?.values() ?? [])]),
-  ...(events?.values() ?? []),
-];
-
-/** Empty bounds would be contradictory facts, from which every claim follows. `S.int` checks them, a word does not. */
-const hasInvalidBounds = (shape: Shape): boolean => {
-  if (shape.kind === 'bigint') return BigInt(shape.min) > BigInt(shape.max);
-  const [min, max] = shape.kind === 'int' ? [shape.min, shape.max] : [0, 'lengthMax' in shape ? shape.lengthMax : 0];
-  return !Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min > max;
-};
-
 /** Why the encoding cannot stand for the service, whatever its code does. */
-const obstacleTo = (service: Definition): string | undefined => {
-  if (areBuiltInsChanged()) return 'a module has added or replaced a method of a built-in class';
-  const types = versionsOf(service).flatMap(typesOf);
-  if (types.some(({ shape }) => shapesIn(shape).some(hasInvalidBounds)))
-    return 'a schema has an invalid bound, or allows no value: write it like S.int(1, 100)';
-  return types.some(({ hasForeignTag }) => hasForeignTag)
-    ? "a member of a sum allows a tag other than the member's name: use S.union"
-    : undefined;
-};
+const obstacleTo = (service: Definition): string | undefined =>
+  areBuiltInsChanged() ? 'a module has added or replaced a method of a built-in class' : schemaObstacle(service);
 
 const verdictOf = (
   service: Definition,
@@ -147,6 +131,12 @@ const verdictOf = (
     return { result: 'counterexample', violation, trace: lines };
   };
   const subject = subjectOf(modelOf(service, newGhosts(), solver));
+  // The random runs draw arguments from every constant that the code mentions, also on a path that is never taken.
+  const constants = E.tryCatch(() => versionsOf(service).map(constantsOf), String);
+  if (E.isLeft(constants)) {
+    const why = `a constant of the module cannot be read, such as an OrderedMap with a number as a key (${constants.left})`;
+    return { result: 'refused', reason: why, gaps: [] };
+  }
   const { samples, counterexample } = walkAround(
     service,
     random,

@@ -115,6 +115,26 @@ it.each<readonly [string, object, PropertyKey]>([
   expect(await reportFor('holds({}, () => true)')).toMatch(/^REFUSED: a module has added or replaced a method/);
 });
 
+it.each<readonly [string, object, string, PropertyDescriptor, string]>([
+  ['a new static method', Object, 'from', { value: Array.from }, 'Array.isArray(Object.from([1]))'],
+  ['a function that folds constants', Math, 'ceil', { value: new Proxy(Math.ceil, {}) }, 'true'],
+  ['the global Math', globalThis, 'Math', { value: new Proxy(Math, {}) }, 'true'],
+  ['a read-only inherited property', Object.prototype, 'valueOf', { writable: false }, '({}.valueOf = true)'],
+])('a changed built-in object is refused: %s', async (_, owner, key, change, claim) => {
+  const original = Object.getOwnPropertyDescriptor(owner, key);
+  Object.defineProperty(owner, key, { configurable: true, ...change });
+  onTestFinished(
+    () => void (original ? Object.defineProperty(owner, key, original) : Reflect.deleteProperty(owner, key)),
+  );
+  expect(await reportFor(`rare(() => ${claim})`)).toMatch(/^REFUSED: a module has added or replaced a method/);
+});
+
+it('a built-in class with another prototype is refused', async () => {
+  Object.setPrototypeOf(Array.prototype, { 77: 1 });
+  onTestFinished(() => void Object.setPrototypeOf(Array.prototype, Object.prototype));
+  expect(await reportFor('rare(() => [][77] === undefined)')).toMatch(/^REFUSED: a module has added or replaced/);
+});
+
 it.each<readonly [string, object, string, string]>([
   ['randomUUID of node:crypto', nodeCrypto, 'randomUUID', 'randomUUID().length <= 36'],
   ['the global crypto.randomUUID', Object.getPrototypeOf(crypto), 'randomUUID', 'crypto.randomUUID().length <= 36'],
@@ -149,6 +169,62 @@ it.each(['w.int(0, -1)', 'w.bigint(1n, 0n)', 'w.text(-1)', 'w.bytes(-1)', 'w.lis
     expect(await reportFor(code)).toMatch(/^REFUSED: a schema has an invalid bound/);
   },
 );
+
+const storing = (type: string): string =>
+  `one(0, { x: S.int(0, 1e9), v: ${type} }, (s, { x, v }) => (x * 7 === 864192 ? v : s), () => true)`;
+
+it.each([
+  "S.optional(S.list(key, 3), 'ab'.match(/a/))",
+  'S.optional(S.struct({ n }), Object.assign(Object.create(null), { n: 1 }))',
+  'S.list(S.struct({ o: S.optional(S.struct({ n }), { n: 1, [Symbol()]: 1 }) }), 2)',
+  "S.union(key, S.struct({ n, o: S.optional(S.struct({}), Object.defineProperty({}, 'a', { value: 1 })) }))",
+])('a default that is not plain data is refused: %s', async (type) => {
+  expect(await reportFor(storing(type))).toMatch(/^REFUSED: a default of S.optional is not plain data/);
+});
+
+it('plain defaults are proved, also inside a union', async () => {
+  const member = "S.struct({ to: S.endPoint, tags: S.optional(S.list(key, 3), ['a']) })";
+  const other = 'S.struct({ b: S.optional(S.bytes(2), new Uint8Array(1)), big: S.optional(S.bigint(0n, 9n), 1n) })';
+  expect(await reportFor(storing(`S.union(${member}, ${other})`))).toContain('PROVED');
+});
+
+it.each([
+  [
+    'a default',
+    "((D) => { const api = request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => (x * 7 === 864192 && emit('e', {}), [s, 'ok']) }, { events: { e: S.struct({ l: S.optional(S.list(n, 2), D) }) } }); D.push(-1); return api; })([])",
+  ],
+  [
+    'a new field',
+    "((f) => { const u = S.union(S.struct(f), key); f.b = n; return request(0, { args: { x: S.int(0, 1e9) }, returns: u, read: (s, { x }) => (x * 7 === 864192 ? { a: 1, b: 1 } : 'k') }); })({ a: n })",
+  ],
+  [
+    'a narrower field',
+    '((f) => { const u = S.union(S.struct(f)); f.a = n; return holds({ u }, ({ u }) => u.a * 7 !== 864192); })({ a: S.nat })',
+  ],
+])('a schema that has changed after its first use is refused: %s', async (_, code) => {
+  expect(await reportFor(code)).toMatch(/^REFUSED: a schema does not treat/);
+});
+
+it.each(['new Map()', 'undefined', '1n'])('a literal that JSON cannot hold is refused: %s', async (value) => {
+  expect(await reportFor(storing(`S.struct({ c: S.literal('ok', ${value}) })`))).toMatch(
+    /^REFUSED: a value of S.literal/,
+  );
+});
+
+it('a schema that hides an optional part from S is refused', async () => {
+  expect(await reportFor(storing('S.nullable((w) => S.optional(n)(w))'))).toMatch(
+    /^REFUSED: a schema cannot be written/,
+  );
+});
+
+it.each([
+  'rare(() => K.size === 1)',
+  'one(OrderedMap.empty(), { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true)',
+  'holds({ n }, ({ n }) => n >= 0 || K.size === 1)',
+])('a constant map that cannot be read is refused: %s', async (code) => {
+  const report = await reportFor(`((K) => ${code})(OrderedMap.of([[1, 'low']]))`);
+  expect(report).toMatch(/^REFUSED: a constant of the module cannot be read/);
+});
 
 it('a difference between the encoding and the real code is no proof', async () => {
   const api = serviceOf('request(0, { returns: S.nat, read: () => 1 })');

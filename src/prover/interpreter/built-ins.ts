@@ -236,32 +236,47 @@ const iterators = [[], new Map(), new Set(), PersistentMap.empty(), OrderedMap.e
 const chainOf = (object: object | null): readonly object[] =>
   object === null ? [] : [object, ...chainOf(Object.getPrototypeOf(object))];
 
-/** The objects whose members the models stand for. `Array` itself holds the species of `map` and `filter`. */
+/** The objects whose members the models stand for, or that the prover calls to compute with constants. */
 const modeled: ReadonlySet<object> = new Set(
   [
     ...[...classes, ...maps].map(({ prototype }) => prototype),
     ...[...iterators, [].values().map(String)].map(Object.getPrototypeOf),
     Array,
+    Date,
+    Math,
+    Number,
+    Object,
     ...maps,
   ].flatMap(chainOf),
 );
 
-/** The prover and a node use the global `Map` and `Set` themselves. */
+/** The prover and a node use these globals themselves. */
 const membersOf = (): readonly unknown[] => [
+  Array,
+  BigInt,
+  Boolean,
   Map,
+  Math,
+  Number,
+  Object,
   Set,
-  ...[...modeled].flatMap((object) =>
-    Reflect.ownKeys(object).map((key) => {
-      const field = Object.getOwnPropertyDescriptor(object, key);
-      return field?.get ?? field?.value;
+  String,
+  ...[...modeled].flatMap((object) => [
+    Object.getPrototypeOf(object),
+    ...Reflect.ownKeys(object).flatMap((key) => {
+      // An assignment throws if the object inherits a read-only property of that name.
+      const { get, set, value, writable } = Object.getOwnPropertyDescriptor(object, key) as PropertyDescriptor;
+      return [key, get, set, value, writable];
     }),
-  ),
+  ]),
 ];
 
 const originalMembers = membersOf();
 
-/** Whether some code has added or replaced a member of a modeled class since this module was loaded. */
+/** Whether some code has changed a modeled class since this module was loaded. */
 export const areBuiltInsChanged = (): boolean => {
   const members = membersOf();
-  return members.length !== originalMembers.length || members.some((member, i) => member !== originalMembers[i]);
+  return (
+    members.length !== originalMembers.length || members.some((member, i) => !Object.is(member, originalMembers[i]))
+  );
 };

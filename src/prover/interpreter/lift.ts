@@ -2,6 +2,7 @@
 import { types } from 'node:util';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import { E } from '../../spec/prelude.js';
 import * as T from '../logic/terms.js';
 import { here, refuse } from './paths.js';
 import { type Source, sourceOf } from './sources.js';
@@ -37,9 +38,12 @@ const isData = (real: object, key: string | symbol): boolean => {
 };
 
 const liftMap = (kind: V.MapKind, real: Iterable<readonly [unknown, unknown]>): V.Dict | undefined => {
-  const entries = [...real];
+  // `OrderedMap.of` accepts a number as a key, but the map then cannot be read.
+  const entries = E.getOrElseW(() => refuse(`this ${kind} cannot be read: check the type of its keys`))(
+    E.tryCatch(() => [...real], String),
+  );
   const isEntry = ([key, value]: readonly [unknown, unknown]): boolean =>
-    (typeof key === 'string' || Number.isSafeInteger(key)) && value !== undefined;
+    (typeof key === 'string' || (kind !== 'OrderedMap' && Number.isSafeInteger(key))) && value !== undefined;
   if (!entries.every(isEntry)) return undefined;
   return V.fixed(
     new V.Dict(
