@@ -199,7 +199,7 @@ describe('ironkeel new', () => {
       writeFileSync('full/file', '');
       const config = bench.file('ironkeel.tgz', '');
       for (const [words, sentence] of [
-        [['fresh', '--template', 'paxos'], 'Allowed choices are layers, handlers, monitored, replicated, pluscal'],
+        [['fresh', '--template', 'paxos'], 'Allowed choices are replicated, layers, handlers, monitored, pluscal'],
         [['full', '--from', config], 'The directory full is not empty. Choose another name, or empty it first.'],
         [['../up'], '"../up" is not a valid project name. Use lower-case letters'],
         [['fresh', '--from', 'none.tgz'], 'none.tgz does not exist. --from takes the Ironkeel package file'],

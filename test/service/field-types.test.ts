@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { codecOf, E, messagesOf, S, service, type TypeOf } from '../../src/index.js';
+import { normalizerOf } from '../../src/network/codec/conversion.js';
 import { eqOf, guardOf, type Schema } from '../../src/network/codec/schema.js';
 import { definitionOf, languageOf } from '../../src/services/definition.js';
 import { trialOf } from '../../src/services/trial.js';
@@ -78,6 +79,21 @@ describe('optional fields, floats and unions', () => {
     expect(language.parse('put a _ 2.5')).toStrictEqual({ tag: 'put', value: 'a', weight: 2.5 });
     expect(() => language.parse('put')).toThrow('use put VALUE [NOTE] [WEIGHT]');
     expect(() => language.parse('put a b heavy')).toThrow('"weight" of put must be a finite number');
+  });
+
+  it('get the defaults of their own member of a union, in any order of the members', () => {
+    const defaults = { a: 1, b: 2, c: 3 };
+    const members = Object.entries(defaults).map(([kind, n]) =>
+      S.struct({ kind: S.literal(kind), n: S.optional(S.nat, n) }),
+    );
+    // This member has no default, and accepts what the others complete.
+    const all = [...members, S.struct({ kind: S.literal('a', 'b', 'c'), n: S.nat })];
+    fc.assert(
+      fc.property(fc.shuffledSubarray(all, { minLength: all.length }), (shuffled) => {
+        const normalize = normalizerOf(S.union(...shuffled));
+        for (const [kind, n] of Object.entries(defaults)) expect(normalize({ kind })).toEqual({ kind, n });
+      }),
+    );
   });
 
   it('are generated for simulated clients', () => {

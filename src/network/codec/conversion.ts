@@ -52,8 +52,9 @@ export const conversionWords: IronSchemable1<'IronConversion'> = {
     const byTag = new Map<unknown, Convert>(Object.entries(members));
     return (value) => (isRecord(value) ? (byTag.get(value[tag]) ?? unchanged)(value) : value);
   },
+  // The result must fit the member that converted it, or one member's defaults would complete another's value.
   firstOf: (members, indexOf) => (value) =>
-    (members[indexOf(value)] ?? members.find((convert) => indexOf(convert(value)) >= 0) ?? unchanged)(value),
+    (members[indexOf(value)] ?? members.find((convert, i) => indexOf(convert(value), i) === i) ?? unchanged)(value),
 };
 
 /** Fills in defaults, removes optional fields that are `undefined`, and turns -0 into 0. */

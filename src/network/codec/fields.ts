@@ -148,7 +148,8 @@ const union = <Members extends readonly [Schema<unknown>, ...Schema<unknown>[]]>
   if (members.length === 0) throw new TypeError('S.union has no members: write it like S.union(S.nat, S.text(64))');
   for (const [i, member] of members.entries()) assertRequired(`argument ${i + 1} of S.union`, member);
   const guards = members.map((member) => guardOf(member));
-  const indexOf = (value: unknown): number => guards.findIndex((guard) => guard.is(value));
+  const indexOf = (value: unknown, from: number = 0): number =>
+    guards.findIndex((guard, i) => i >= from && guard.is(value));
   const described: Schema<unknown> = (words) =>
     (words.firstOf ?? missingWord('firstOf'))(
       members.map((member) => member(words)),

@@ -66,8 +66,11 @@ export interface IronSchemable1<S extends URIS>
   readonly omittable?: <A>(present: Kind<S, A>) => Kind<S, A | undefined>;
   /** A field with the default `fallback`. An interpreter that omits this function sees only `present`. */
   readonly defaulted?: <A>(present: Kind<S, A>, fallback: A) => Kind<S, A>;
-  /** A union. `indexOf` returns the first member that allows a value, or -1. */
-  readonly firstOf?: <A>(members: readonly Kind<S, A>[], indexOf: (value: unknown) => number) => Kind<S, A>;
+  /** A union. `indexOf` returns the first member, from the index `from` on, that allows a value, or -1. */
+  readonly firstOf?: <A>(
+    members: readonly Kind<S, A>[],
+    indexOf: (value: unknown, from?: number) => number,
+  ) => Kind<S, A>;
 }
 
 /** The shape of a value of type `A`, to be read by any interpreter. */
