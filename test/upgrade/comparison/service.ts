@@ -3,6 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import type { Random } from '../../../src/platform/random.js';
@@ -102,11 +103,22 @@ const episode = (random: Random, scale: Scale): Episode<Call> => {
   };
 };
 
+/**
+ * Release 0.9.0 did not know that a failed request changed nothing. An entry in changes.ts would end the comparison of
+ * each episode at its first failure.
+ */
+const sinceRelease = (reply) =>
+  reply?.tag === 'Failed' && reply.known === 'unknown' ? { ...reply, known: 'not executed' } : reply;
+
 /** The service on an engine. */
 export const serviceOn = (system: string): Subject<Call> => ({
   options: (root) => ({ system, application: installedIn(root) }),
   open,
   episode,
+  firstDifference: (exchanges) =>
+    exchanges.find(
+      ({ expected, actual }) => ![expected, sinceRelease(expected)].some((one) => isDeepStrictEqual(one, actual)),
+    ),
   filling: (count) => {
     const item = { text: 'v'.repeat(100), bytes: new Uint8Array(), numbers: [], note: null };
     const requests = inChunks(times(count, String), 500).map((keys): Call => ['putAll', keys, item]);
