@@ -2,7 +2,7 @@
  * Checks the Markdown files under a directory (by default the checkout):
  * - TypeScript blocks type-check as modules next to their page, or in the directory that it names in a comment.
  * - Relative links, and pages named in source files, exist.
- * - Only the page that lists the releases contains commit hashes.
+ * - Only the page that lists the releases contains commit hashes. A second argument names another page.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -68,7 +68,7 @@ const checkLinks = (file, lines, blocks) => {
   }
 };
 
-const releasesPage = 'docs/upgrade.md';
+const releasesPage = process.argv[3] ?? 'docs/upgrade.md';
 
 /**
  * An abbreviated or full hash has both digits and letters. A plain number counts only after the word "commit". Fenced

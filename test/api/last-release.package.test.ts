@@ -26,7 +26,7 @@ describe.skipIf(whyNoBuild(lastRelease) !== undefined)('the last release', () =>
   afterAll(() => rmSync(release, { recursive: true }));
 
   it('has code blocks that compile', () => {
-    expect(node('scripts/check-docs.mjs', release)).toMatchObject({
+    expect(node('scripts/check-docs.mjs', release, 'docs/compatibility.md')).toMatchObject({
       stderr: '',
       stdout: expect.stringMatching(/^docs: [1-9]\d+ code blocks, 0 problems/),
     });

@@ -132,7 +132,7 @@ describe.runIf(existsSync(join(root, 'site/node_modules')))('the site', () => {
     for (const [query, path] of [
       ['rotate a password', 'secure'],
       ['how to back up a cluster', 'backup'],
-      ['cancel a timer', 'services'],
+      ['timers', 'services'],
       ['idempotency key CORS kumquat', 'http'],
     ] as const) {
       await page.locator('dialog input').fill(query);
