@@ -21,7 +21,6 @@ import { compareWithCode } from './service/comparison.js';
 import { type Gap, gapsOf } from './service/gaps.js';
 import { modelOf, newGhosts } from './service/model.js';
 import { type Counterexample, saveSources, shortened, walkAround } from './service/runs.js';
-import { schemaObstacle } from './service/schemas.js';
 import { type Goals, searchTrace } from './service/search.js';
 import { jsonBytesMax } from './service/shapes.js';
 
@@ -114,9 +113,22 @@ const goalsOf = ({ subject, lost, open }: Attempt): Goals => {
   };
 };
 
+const typesOf = ({ requests, events }: Definition): readonly FieldType[] => [
+  ...requests.values().flatMap(({ args, returns, errors }) => [...args.values(), returns, ...(errors?.values() ?? [])]),
+  ...(events?.values() ?? []),
+];
+
 /** Why the encoding cannot stand for the service, whatever its code does. */
-const obstacleTo = (service: Definition): string | undefined =>
-  areBuiltInsChanged() ? 'a module has added or replaced a method of a built-in class' : schemaObstacle(service);
+const obstacleTo = (service: Definition): string | undefined => {
+  if (areBuiltInsChanged()) return 'a module has added or replaced a method of a built-in class';
+  const versions = versionsOf(service);
+  // Those releases took no snapshot of a schema, so its guard may differ from the shape that the proof reads.
+  if (versions.some(({ transitions }) => transitions === undefined))
+    return 'a copy of Ironkeel 0.9.0 or earlier has declared the service: upgrade that copy';
+  return versions.flatMap(typesOf).some(({ hasForeignTag }) => hasForeignTag)
+    ? "a member of a sum allows a tag other than the member's name: use S.union"
+    : undefined;
+};
 
 const verdictOf = (
   service: Definition,
@@ -134,7 +146,7 @@ const verdictOf = (
   // The random runs draw arguments from every constant that the code mentions, also on a path that is never taken.
   const constants = E.tryCatch(() => versionsOf(service).map(constantsOf), String);
   if (E.isLeft(constants)) {
-    const why = `a constant of the module cannot be read, such as an OrderedMap with a number as a key (${constants.left})`;
+    const why = `a constant of the module cannot be read, such as a proxy of a Map (${constants.left})`;
     return { result: 'refused', reason: why, gaps: [] };
   }
   const { samples, counterexample } = walkAround(

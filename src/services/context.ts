@@ -1,9 +1,10 @@
 /** The context of a request or a migration: its caller and time, and the events and timers that it records. */
+import { plainCopy } from '../network/codec/conversion.js';
 import { storedForm } from '../protocol/purity/stored-form.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
 import type { Request, RequestContext, ServiceContext } from './api.js';
-import { checkedEvent, type EmittedEvent, plainCopy } from './events.js';
+import { checkedEvent, type EmittedEvent } from './events.js';
 import type { Language } from './language.js';
 import type { FieldType } from './shape.js';
 

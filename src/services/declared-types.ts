@@ -1,6 +1,7 @@
 /** Validates the types, `events`, `consumers` and `errors` of a declaration. Modules load without a type check. */
 import { assertRequired, type Fields, S } from '../network/codec/fields.js';
 import { isInt, type Schema } from '../network/codec/schema.js';
+import { snapshotOf } from '../network/codec/snapshot.js';
 import type { Definition } from './definition.js';
 import { ModuleFault } from './modules/modules.js';
 import { alternativesOf, type FieldType, type Shape, shapesIn, typeOf } from './shape.js';
@@ -35,18 +36,33 @@ export const declaredType = (place: string, schema: Schema<unknown>): FieldType 
   return type;
 };
 
-/** The type of the details of each code. `place` names the request. Throws if `errors` is invalid. */
-export const errorTypesOf = (
-  place: string,
-  errors: Readonly<Record<string, Fields>>,
-): ReadonlyMap<string, FieldType> => {
+/** `snapshotOf`, for a value that cannot be omitted. */
+export const requiredSnapshotOf = (place: string, schema: Schema<unknown>): Schema<unknown> => {
+  const snapshot = snapshotOf(place, schema);
+  assertRequired(place, snapshot);
+  return snapshot;
+};
+
+type Errors = Readonly<Record<string, Fields>>;
+
+/** A snapshot of the fields of each code. `place` names the request. Throws if `errors` is invalid. */
+export const checkedErrors = (place: string, errors: Errors): Errors => {
   if (!isTable(errors) || !Object.values(errors).every(isTable))
     throw new ModuleFault(
       `"errors" of ${place} must give the fields of each code, such as { closed: {}, insufficient: { available: S.nat } }`,
     );
-  for (const code of Object.keys(errors)) assertName(`an error of ${place}`, code);
-  return new Map(Object.entries(errors).map(([code, fields]) => [code, declaredType(place, S.struct(fields))]));
+  return Object.fromEntries(
+    Object.entries(errors).map(([code, fields]) => {
+      assertName(`an error of ${place}`, code);
+      const snapshots = Object.entries(fields).map(([name, field]) => [name, snapshotOf(`the field "${name}"`, field)]);
+      return [code, Object.fromEntries(snapshots)];
+    }),
+  );
 };
+
+/** The type of the details of each code. `errors` comes from `checkedErrors`. */
+export const errorTypesOf = (place: string, errors: Errors): ReadonlyMap<string, FieldType> =>
+  new Map(Object.entries(errors).map(([code, fields]) => [code, declaredType(place, S.struct(fields))]));
 
 /** How long the store keeps what nothing needs any more. Throws if `given` is invalid. */
 export const retentionPartOf = (
@@ -77,8 +93,8 @@ export const eventPartsOf = (
   const events = new Map(previous?.events);
   for (const [name, type] of Object.entries(own)) {
     assertName(`an event of ${service}`, name);
-    assertRequired(`the event "${name}" of ${service}`, type);
-    events.set(name, declaredType(`the event "${name}" of ${service}`, type));
+    const place = `the event "${name}" of ${service}`;
+    events.set(name, declaredType(place, requiredSnapshotOf(place, type)));
   }
   if (!Array.isArray(consumers) || new Set(consumers).size < consumers.length)
     throw new ModuleFault(`"consumers" of ${service} must be a list of different names, such as ['webhooks']`);

@@ -1,4 +1,5 @@
 /** The events that a request emits. They take effect together with its change of the state. */
+import { plainCopy } from '../network/codec/conversion.js';
 import { showValue } from '../refinement/values/index.js';
 import { jsonOf, resultBytesMax } from './language.js';
 import { describe, type FieldType } from './shape.js';
@@ -8,14 +9,6 @@ export interface EmittedEvent {
   readonly name: string;
   readonly value: unknown;
 }
-
-/** Copies a value that fits a schema. The code may change the original after it has passed it on. */
-export const plainCopy = (value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null) return value;
-  if (value instanceof Uint8Array) return new Uint8Array(value);
-  if (Array.isArray(value)) return Array.from(value, plainCopy);
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plainCopy(field)]));
-};
 
 /** Throws a `RangeError` unless `types` declares the event, and `given` fits its type. */
 export const checkedEvent = (

@@ -1,7 +1,7 @@
 /** Checks the code and the details of a refusal against the request's `errors`. */
+import { plainCopy } from '../network/codec/conversion.js';
 import { showValue } from '../refinement/values/index.js';
 import type { Refusal } from './api.js';
-import { plainCopy } from './events.js';
 import { failure, isFailure, jsonOf, refusal, resultBytesMax } from './language.js';
 import { describe, type FieldType } from './shape.js';
 

@@ -1,8 +1,6 @@
 /** `service`: declares typed requests and their sequential meaning once (docs/services.md). */
 
 import {
-  assertRequired,
-  assertSchema,
   type Fields,
   type InputsOf,
   type Merged,
@@ -12,6 +10,7 @@ import {
   type ValuesOf,
 } from '../network/codec/fields.js';
 import type { Schema, TypeOf } from '../network/codec/schema.js';
+import { snapshotOf } from '../network/codec/snapshot.js';
 import { asRequest } from '../protocol/purity/hidden-writes.js';
 import { storageMistake } from '../protocol/purity/storable.js';
 import {
@@ -28,10 +27,12 @@ import {
 } from './api.js';
 import {
   assertOmittable,
+  checkedErrors,
   declaredType,
   errorTypesOf,
   eventPartsOf,
   identifier,
+  requiredSnapshotOf,
   retentionPartOf,
 } from './declared-types.js';
 import {
@@ -194,7 +195,11 @@ const assertClaims = (place: string, claims: unknown, parameters: string): void 
     throw new ModuleFault(`${place} must be an object of named functions: { 'name': (${parameters}) => boolean }`);
 };
 
-const requestOf = (tag: string, declared: Declared, isKept: boolean): RequestDefinition => {
+/** A request's declaration with its defaults. A later change to the module's objects does not reach it. */
+type Checked = Declared & Required<Omit<Declared, 'apply' | 'read' | 'errors'>>;
+
+/** Throws if the declaration is invalid. */
+const checkedRequest = (tag: string, declared: Declared): Checked => {
   const place = `the request "${tag}"`;
   const { args = {}, returns = ok, apply, read, examples = [], timed = false, aborts = [], ensures = {} } = declared;
   const { internal = false, errors } = declared;
@@ -222,12 +227,28 @@ const requestOf = (tag: string, declared: Declared, isKept: boolean): RequestDef
     throw new ModuleFault(`${place} needs exactly one of the functions "apply" and "read"`);
   if (read && declared.returns === undefined) throw new ModuleFault(`${place} needs "returns", such as S.nat`);
   if (typeof args !== 'object') throw new ModuleFault(`"args" of ${place} must be an object, such as { id: S.nat }`);
-  for (const [name, field] of Object.entries(args)) {
+  const fields = Object.entries(args).map(([name, field]) => {
     if (name === 'tag' || name === 'seqno' || !identifier.test(name))
       throw new ModuleFault(`${place} cannot have an argument called "${name}": rename it`);
-    assertSchema(`the argument "${name}" of ${place}`, field);
-  }
-  assertRequired(`"returns" of ${place}`, returns);
+    return [name, snapshotOf(`the argument "${name}" of ${place}`, field)] as const;
+  });
+  return Object.freeze({
+    args: Object.freeze(Object.fromEntries(fields)),
+    returns: requiredSnapshotOf(`"returns" of ${place}`, returns),
+    examples: Object.freeze([...examples]),
+    aborts: Object.freeze([...aborts]),
+    ensures: Object.freeze({ ...ensures }),
+    timed,
+    internal,
+    ...(errors !== undefined && { errors: checkedErrors(place, errors) }),
+    ...(apply && { apply }),
+    ...(read && { read }),
+  });
+};
+
+const requestOf = (tag: string, checked: Checked, isKept: boolean): RequestDefinition => {
+  const place = `the request "${tag}"`;
+  const { args, returns, apply, read, examples, timed, aborts, ensures, internal, errors } = checked;
   assertOmittable(place, typeOf(S.struct(args)).shape);
   const result = declaredType(place, returns);
   if (allowsRefusal(result.shape))
@@ -326,12 +347,12 @@ const applyOf =
     });
 
 /** New requests come last, so that adding one does not renumber the other messages. */
-const clientMessages = (declared: readonly (readonly [string, Declared])[]): Schema<unknown> =>
+const clientMessages = (declared: readonly (readonly [string, Checked])[]): Schema<unknown> =>
   messagesOf({
     refused: { seqno: S.nat, error: S.text(errorLengthMax) },
     redirect: { seqno: S.nat, leader: S.endPoint },
     ...Object.fromEntries(
-      declared.flatMap(([tag, { args, returns = ok }]): [string, Fields][] => [
+      declared.flatMap(([tag, { args, returns }]): [string, Fields][] => [
         [tag, { seqno: S.nat, ...args }],
         [`${tag}Reply`, { seqno: S.nat, result: returns }],
       ]),
@@ -384,17 +405,18 @@ export const service = <
     'consumers',
     'retention',
   ]);
-  const declared = Object.entries(requestsIn(declaration as never));
-  if (typeof name !== 'string' || name === '' || init === undefined || declared.length === 0)
+  const given = Object.entries(requestsIn(declaration as never));
+  if (typeof name !== 'string' || name === '' || init === undefined || given.length === 0)
     throw new ModuleFault('a service needs "name", "init" and at least one entry in "requests"');
   assertClaims(`"transitions" of ${name}`, transitions, 'before, after');
   const unstorable = storageMistake(undefined, init);
   if (unstorable !== undefined) throw new ModuleFault(`in "init" of ${name}, ${unstorable}`);
   // `ironkeel client status` is a built-in operation, and a client with a method `then` would pass for a promise.
-  const reserved = ['status', 'then', 'refused', 'redirect', 'boot', ...declared.map(([tag]) => `${tag}Reply`)];
-  for (const [tag] of declared)
+  const reserved = ['status', 'then', 'refused', 'redirect', 'boot', ...given.map(([tag]) => `${tag}Reply`)];
+  for (const [tag] of given)
     if (reserved.includes(tag) || !identifier.test(tag))
       throw new ModuleFault(`a request cannot be called "${tag}": rename it`);
+  const declared = given.map(([tag, request]) => [tag, checkedRequest(tag, request)] as const);
   const isKept = (tag: string): boolean => !Object.hasOwn(declaration.requests ?? {}, tag);
   const requests = new Map(declared.map(([tag, request]) => [tag, requestOf(tag, request, isKept(tag))]));
   if (requests.values().every(({ isInternal }) => isInternal))
@@ -402,7 +424,10 @@ export const service = <
   const language = new Language(name, requests);
   for (const [tag, { examples }] of requests) for (const args of examples) language.argumentsOf({ ...args, tag });
   const lineage = lineageOf(declaration as never);
-  const rules = { invariants: invariants as Predicates<unknown>, transitions: transitions as Transitions };
+  const rules = {
+    invariants: Object.freeze({ ...invariants }) as Predicates<unknown>,
+    transitions: Object.freeze({ ...transitions }) as Transitions,
+  };
   const definition: Definition = {
     name,
     ...lineage,
@@ -411,7 +436,7 @@ export const service = <
     ...eventPartsOf(name, { ...declaration, requests: Object.fromEntries(declared) }, lineage.previous),
     ...retentionPartOf(name, declaration.retention, lineage.previous),
     ...withInherited(lineage.previous, rules, declaration.upgrade?.dropInvariants),
-    declaredInvariants: Object.keys({ ...invariants, ...transitions }),
+    declaredInvariants: Object.keys({ ...rules.invariants, ...rules.transitions }),
     linearizable,
     language,
   };
@@ -419,7 +444,7 @@ export const service = <
     kind: 'service',
     name,
     init,
-    request: messagesOf(Object.fromEntries(declared.map(([tag, { args = {} }]) => [tag, args]))),
+    request: messagesOf(Object.fromEntries(declared.map(([tag, { args }]) => [tag, args]))),
     messages: clientMessages(declared),
     apply: applyOf(definition),
     [definitionKey]: definition,

@@ -220,3 +220,22 @@ test('a draft that appends ascending keys builds the same tree as single inserti
   });
   await fc.assert(property, { seed: 1, numRuns: sized(200, 3000) });
 });
+
+test('every way to add an entry rejects a key that is not a string', () => {
+  const key = 99 as never;
+  for (const size of [0, 1, 2 * leafKeysMax]) {
+    const entries = Array.from({ length: size }, (_, i) => [String(10 + i), i] as const);
+    const map = OrderedMap.of(entries);
+    const additions = [
+      () => OrderedMap.of([...entries, [key, 1]]),
+      () => map.set(key, 1),
+      () => map.update(key, () => 1),
+      () =>
+        OrderedMap.empty().withMutations((draft) => {
+          for (const [name, value] of entries) draft.set(name, value);
+          draft.set(key, 1);
+        }),
+    ];
+    for (const add of additions) expect(add).toThrow('a key of an OrderedMap must be a string');
+  }
+});

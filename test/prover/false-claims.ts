@@ -337,8 +337,6 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "holds({ x: S.int(0, 1e9), b: (w) => w.extended?.(w.struct({ a: w.nat }), w.struct({ a: w.nat, more: w.nat }), 'more') ?? w.struct({ a: w.nat }) }, ({ b }) => b.more === undefined)",
     "an undefined field that a kept request's union loses":
       "((from) => service({ name: 'small', init: 0, requests: { add: { apply: (s) => [s, 'ok'] } }, upgrade: { from, keep: ['go'] } }))(request(0, { args: { x: S.int(0, 1e9) }, returns: S.union(S.struct({ a: n }), S.struct({ a: n, b: S.optional(n) })), read: (s, { x }) => ({ a: 1, b: x * 7 === 864192 ? undefined : 1 }), ensures: { claim: (_, __, reply) => 'b' in reply } }))",
-    "a kept request's result that is a refusal without its further fields":
-      "((from) => service({ name: 'small', init: 0, requests: { add: { apply: (s) => [s, 'ok'] } }, upgrade: { from, keep: ['go'] } }))(request(0, { args: { x: S.int(0, 1e9) }, returns: (w) => S.optional(S.struct({ error: key, n: S.optional(n) }))(w), read: (s, { x }) => (x * 7 === 864192 ? { error: 'a', extra: 1 } : { error: 'a', n: 1 }) }))",
     'a state that resembles the inside of a map':
       "one({}, {}, () => ({ tree: { owner: 'a', keys: [], values: [] } }), () => true)",
     'a stored map with a further property':

@@ -4,7 +4,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import { expect, it, onTestFinished } from 'vitest';
 import { proveService } from '../../src/prover/prove.js';
 import { reportOf } from '../../src/prover/report.js';
-import { definitionOf } from '../../src/services/definition.js';
+import type { AnyService } from '../../src/services/api.js';
+import { definitionKey, definitionOf, type Executed, execute } from '../../src/services/definition.js';
 import { serviceOf } from './small-services.js';
 
 const reportFor = async (code: string, options = {}): Promise<string> =>
@@ -163,12 +164,15 @@ it('a sum is refused if its guard rejects a tag that a member allows', async () 
 });
 
 it.each(['w.int(0, -1)', 'w.bigint(1n, 0n)', 'w.text(-1)', 'w.bytes(-1)', 'w.list(w.nat, -1)'])(
-  'a schema that allows no value is refused, because any claim would follow from its bounds: %s',
-  async (word) => {
+  'a schema that allows no value does not load, because any claim would follow from its bounds: %s',
+  (word) => {
     const code = `holds({ i: S.union(signed, (w) => ${word}) }, () => true)`;
-    expect(await reportFor(code)).toMatch(/^REFUSED: a schema has an invalid bound/);
+    expect(() => serviceOf(code)).toThrow(/invalid bound|S.bigint needs two bigints/);
   },
 );
+
+const run = (api: AnyService, args: object): Executed =>
+  execute(definitionOf(api), definitionOf(api).init, { tag: 'go', ...args }, { reloads: true });
 
 const storing = (type: string): string =>
   `one(0, { x: S.int(0, 1e9), v: ${type} }, (s, { x, v }) => (x * 7 === 864192 ? v : s), () => true)`;
@@ -178,8 +182,13 @@ it.each([
   'S.optional(S.struct({ n }), Object.assign(Object.create(null), { n: 1 }))',
   'S.list(S.struct({ o: S.optional(S.struct({ n }), { n: 1, [Symbol()]: 1 }) }), 2)',
   "S.union(key, S.struct({ n, o: S.optional(S.struct({}), Object.defineProperty({}, 'a', { value: 1 })) }))",
-])('a default that is not plain data is refused: %s', async (type) => {
-  expect(await reportFor(storing(type))).toMatch(/^REFUSED: a default of S.optional is not plain data/);
+])('a default is stored as plain data: %s', async (type) => {
+  const api = serviceOf(storing(type));
+  expect(reportOf(await proveService(api)).join('\n')).toContain('PROVED');
+  const given = type.startsWith('S.list') ? [{}] : type.startsWith('S.union') ? { n: 1 } : undefined;
+  const { state, reply } = run(api, { x: 123456, v: given });
+  expect(reply).toBe('ok');
+  expect(state).toStrictEqual(JSON.parse(JSON.stringify(state)));
 });
 
 it('plain defaults are proved, also inside a union', async () => {
@@ -191,30 +200,51 @@ it('plain defaults are proved, also inside a union', async () => {
 it.each([
   [
     'a default',
+    'proved',
     "((D) => { const api = request(0, { args: { x: S.int(0, 1e9) }, apply: (s, { x }, { emit }) => (x * 7 === 864192 && emit('e', {}), [s, 'ok']) }, { events: { e: S.struct({ l: S.optional(S.list(n, 2), D) }) } }); D.push(-1); return api; })([])",
   ],
   [
     'a new field',
+    'counterexample',
     "((f) => { const u = S.union(S.struct(f), key); f.b = n; return request(0, { args: { x: S.int(0, 1e9) }, returns: u, read: (s, { x }) => (x * 7 === 864192 ? { a: 1, b: 1 } : 'k') }); })({ a: n })",
   ],
   [
     'a narrower field',
+    'counterexample',
     '((f) => { const u = S.union(S.struct(f)); f.a = n; return holds({ u }, ({ u }) => u.a * 7 !== 864192); })({ a: S.nat })',
   ],
-])('a schema that has changed after its first use is refused: %s', async (_, code) => {
-  expect(await reportFor(code)).toMatch(/^REFUSED: a schema does not treat/);
+  [
+    'a bound that a function reads',
+    'counterexample',
+    '((max) => { const u = S.union((w) => w.int(0, max)); max = 1e9; return request(0, { args: { x: S.int(0, 1e9) }, returns: u, read: (s, { x }) => (x * 7 === 864192 ? 1e9 + 1 : max) }); })(9)',
+  ],
+])('the proof and the node agree on a schema whose source changes: %s', async (_, result, code) => {
+  const api = serviceOf(code);
+  expect(await proveService(api)).toMatchObject({ result });
+  if (result === 'proved')
+    expect(run(api, { x: 123456 })).toMatchObject({ reply: 'ok', events: [{ value: { l: [] } }] });
 });
 
-it.each(['new Map()', 'undefined', '1n'])('a literal that JSON cannot hold is refused: %s', async (value) => {
-  expect(await reportFor(storing(`S.struct({ c: S.literal('ok', ${value}) })`))).toMatch(
-    /^REFUSED: a value of S.literal/,
-  );
+it.each(['new Map()', 'undefined', '1n'])('a literal that JSON cannot hold does not load: %s', (value) => {
+  for (const type of [`S.literal('ok', ${value})`, `(w) => w.literal('ok', ${value})`])
+    expect(() => serviceOf(storing(`S.struct({ c: ${type} })`))).toThrow('value 2 of S.literal must be');
 });
 
-it('a schema that hides an optional part from S is refused', async () => {
-  expect(await reportFor(storing('S.nullable((w) => S.optional(n)(w))'))).toMatch(
-    /^REFUSED: a schema cannot be written/,
-  );
+it.each([
+  storing('S.nullable((w) => S.optional(n)(w))'),
+  // Without its further fields, the result of this kept request would be a refusal.
+  "((from) => service({ name: 'small', init: 0, requests: { add: { apply: (s) => [s, 'ok'] } }, upgrade: { from, keep: ['go'] } }))(request(0, { args: { x: S.int(0, 1e9) }, returns: (w) => S.optional(S.struct({ error: key, n: S.optional(n) }))(w), read: (s, { x }) => (x * 7 === 864192 ? { error: 'a', extra: 1 } : { error: 'a', n: 1 }) }))",
+])('a schema that hides an optional part from S does not load: %s', (code) => {
+  expect(() => serviceOf(code)).toThrow('cannot be S.optional');
+});
+
+it('a service that a copy of release 0.9.0 has declared is refused', async () => {
+  const api = serviceOf('holds({}, () => true)');
+  const { transitions: _, ...earlier } = definitionOf(api);
+  expect(await proveService({ ...api, [definitionKey]: earlier } as AnyService)).toMatchObject({
+    result: 'refused',
+    reason: expect.stringContaining('upgrade that copy'),
+  });
 });
 
 it.each([
@@ -222,8 +252,9 @@ it.each([
   'one(OrderedMap.empty(), { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true)',
   'holds({ n }, ({ n }) => n >= 0 || K.size === 1)',
 ])('a constant map that cannot be read is refused: %s', async (code) => {
-  const report = await reportFor(`((K) => ${code})(OrderedMap.of([[1, 'low']]))`);
-  expect(report).toMatch(/^REFUSED: a constant of the module cannot be read/);
+  expect(() => serviceOf(`((K) => ${code})(OrderedMap.of([[1, 'low']]))`)).toThrow('must be a string');
+  for (const map of ['new Proxy(new Map(), {})', 'Object.create(Map.prototype)'])
+    expect(await reportFor(`((K) => ${code})(${map})`)).toMatch(/^REFUSED: a constant of the module cannot be read/);
 });
 
 it('a difference between the encoding and the real code is no proof', async () => {

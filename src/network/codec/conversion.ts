@@ -16,6 +16,14 @@ const unchanged: Convert = (value) => value;
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 
+/** Copies a value that fits a schema. The code may change the original after it has passed it on. */
+export const plainCopy = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null) return value;
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  if (Array.isArray(value)) return Array.from(value, plainCopy);
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plainCopy(field)]));
+};
+
 const struct = (fields: Readonly<Record<string, Convert>>): Convert => {
   const changing = Object.entries(fields).filter(([, convert]) => convert !== unchanged);
   if (changing.length === 0) return unchanged;
@@ -44,7 +52,8 @@ export const conversionWords: IronSchemable1<'IronConversion'> = {
   float: (value) => (value === 0 ? 0 : value),
   nullable: (or) => or,
   omittable: (present) => (value) => (value === undefined ? value : present(value)),
-  defaulted: (present, fallback) => (value) => present(value === undefined ? fallback : value),
+  // Bytes cannot be frozen, so a request could change a shared default for all later ones.
+  defaulted: (present, fallback) => (value) => present(value === undefined ? plainCopy(fallback) : value),
   list: (item) => (item === unchanged ? item : (value) => (Array.isArray(value) ? value.map(item) : value)),
   struct,
   extended: (base, longer, field) => (value) => (isRecord(value) && field in value ? longer : base)(value),

@@ -1,6 +1,9 @@
-/** Schemas as plain values, for the fields of messages and requests. */
+/**
+ * Schemas as plain values, for the fields of messages and requests. Each constructor copies what it is given, because
+ * interpreters read a schema at different times, and a later change would make them disagree.
+ */
 import type { EndPoint } from '../../spec/endpoint.js';
-import { normalizerOf } from './conversion.js';
+import { normalizerOf, plainCopy } from './conversion.js';
 import { bigintLengthMax, guardOf, type IronSchemable, type Schema, type TypeOf } from './schema.js';
 
 /** Schemas by field name. */
@@ -91,7 +94,8 @@ const assertRange = (example: string, min: number, max: number): void => {
     throw new TypeError(`a schema has a missing or invalid bound: write it like ${example}`);
 };
 
-const interpreted = <W>(words: IronSchemable<W>, fields: Fields): never =>
+/** What `words` makes of each field. */
+export const interpreted = <W>(words: IronSchemable<W>, fields: Fields): never =>
   Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field(words)])) as never;
 
 const missingWord = (name: string): never => {
@@ -118,10 +122,24 @@ function list<A>(item: Schema<A>, lengthMax: number): Schema<readonly A[]> {
 
 function struct<F extends PlainFields>(fields: F): Inline<Merged<ValuesOf<F>>>;
 function struct<F extends Fields>(fields: F): Inline<ObjectOf<F>> & Accepting<InputsOf<F>>;
-function struct(fields: Fields): Schema<unknown> {
+function struct(given: Fields): Schema<unknown> {
+  if (typeof given !== 'object' || given === null)
+    throw new TypeError('S.struct needs an object of fields: write it like S.struct({ id: S.nat })');
+  const fields = { ...given };
   for (const [name, field] of Object.entries(fields)) assertSchema(`the field "${name}"`, field);
   return (words) => words.struct(interpreted(words, fields));
 }
+
+/** `given` as plain data. Its fields keep their order, which the stored signatures of a service include. */
+const defaultOf = (value: Schema<unknown>, given: unknown): unknown => {
+  const { is } = guardOf(value);
+  const fitting = (fallback: unknown): unknown => {
+    if (is(fallback)) return fallback;
+    throw new TypeError('the default of S.optional does not fit its type: write it like S.optional(S.nat, 0)');
+  };
+  // The copy of a Map would pass for an empty struct, and a getter may give the copy another value than the guard.
+  return fitting(plainCopy(fitting(normalizerOf(value)(given))));
+};
 
 function optional<T extends Schema<unknown>>(
   value: T,
@@ -133,11 +151,9 @@ function optional<T extends Schema<unknown>>(
 function optional(value: Schema<unknown>, given?: unknown): Schema<unknown> {
   assertRequired('the first argument of S.optional', value);
   const hasDefault = given !== undefined;
-  const fallback = normalizerOf(value)(given);
-  if (hasDefault && !guardOf(value).is(fallback))
-    throw new TypeError('the default of S.optional does not fit its type: write it like S.optional(S.nat, 0)');
+  const fallback = hasDefault ? defaultOf(value, given) : undefined;
   const field: Schema<unknown> = hasDefault
-    ? (words) => words.defaulted?.(value(words), fallback) ?? value(words)
+    ? (words) => words.defaulted?.(value(words), plainCopy(fallback)) ?? value(words)
     : (words) => (words.omittable ?? missingWord('omittable'))(value(words));
   return Object.assign(field, { hasDefault });
 }
@@ -156,6 +172,23 @@ const union = <Members extends readonly [Schema<unknown>, ...Schema<unknown>[]]>
       indexOf,
     );
   return described as never;
+};
+
+/** NaN is not among them, because no value equals it. */
+const isLiteral = (value: unknown): boolean =>
+  value === null || (['string', 'number', 'boolean'].includes(typeof value) && !Number.isNaN(value));
+
+const assertLiterals = (values: readonly unknown[]): void => {
+  if (values.length === 0) throw new TypeError("S.literal has no values: write it like S.literal('on', 'off')");
+  const i = values.findIndex((value) => !isLiteral(value));
+  if (i < 0) return;
+  const advice =
+    values[i] === undefined
+      ? 'it is undefined, so check its name, or use S.optional for a field that may be omitted'
+      : 'use S.struct or S.list for an object, and S.bigint for a bigint';
+  throw new TypeError(
+    `value ${i + 1} of S.literal must be a string, a number other than NaN, a Boolean or null: ${advice}`,
+  );
 };
 
 /** The types of fields, for `service` and `messagesOf`. Every type has a bound, and each is a `Schema`. */
@@ -191,10 +224,10 @@ export const S = {
     return (words) => words.bytes(lengthMax);
   },
   /** One of `values`. */
-  literal:
-    <const A extends readonly [Literal, ...Literal[]]>(...values: A): Inline<A[number]> =>
-    (words) =>
-      words.literal(...values),
+  literal: <const A extends readonly [Literal, ...Literal[]]>(...values: A): Inline<A[number]> => {
+    assertLiterals(values);
+    return (words) => words.literal(...values);
+  },
   nullable,
   list,
   /** An object with these fields and no others. */
@@ -204,6 +237,7 @@ export const S = {
   /** A value of any of these types. Members are numbered by position on the wire, so add new ones at the end. */
   union,
 } as const;
+Object.freeze(S);
 
 /**
  * The schema of a set of messages, from the fields of each: `messagesOf({ ping: { epoch: S.nat } })` describes

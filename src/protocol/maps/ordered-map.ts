@@ -4,7 +4,7 @@
  * copies one per key. docs/adr/0003-persistent-map.md explains why they do not come from a library.
  */
 import { MapValue } from './map-value.js';
-import { Edit, highestKey, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
+import { assertKey, Edit, highestKey, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
 import { concatenated, insert, ofAscending, remove, update } from './ordered-map/update.js';
 import { diffTrees, equalTrees, keyAtRank, leavesFrom, rankOf } from './ordered-map/walk.js';
 
@@ -56,7 +56,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
     const values: V[] = [];
     const others: (readonly [string, V])[] = [];
     for (const [key, value] of entries) {
-      if (value !== undefined && key > (keys.at(-1) ?? '')) {
+      if (value !== undefined && typeof key === 'string' && key > (keys.at(-1) ?? '')) {
         keys.push(key);
         values.push(value);
       } else others.push([key, value]);
@@ -205,6 +205,7 @@ class Draft<V> implements OrderedDraft<V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
     if (++this.writes > bulkWritesMin) this.highest ??= highestKey(this.live());
     if (this.highest !== undefined && key > this.highest) {
+      assertKey(key);
       this.highest = key;
       this.appended ??= { keys: [], values: [] };
       this.appended.keys.push(key);

@@ -38,8 +38,8 @@ const isData = (real: object, key: string | symbol): boolean => {
 };
 
 const liftMap = (kind: V.MapKind, real: Iterable<readonly [unknown, unknown]>): V.Dict | undefined => {
-  // `OrderedMap.of` accepts a number as a key, but the map then cannot be read.
-  const entries = E.getOrElseW(() => refuse(`this ${kind} cannot be read: check the type of its keys`))(
+  // An object may have the prototype of a map without being one.
+  const entries = E.getOrElseW(() => refuse(`this ${kind} cannot be read: create it with its own class`))(
     E.tryCatch(() => [...real], String),
   );
   const isEntry = ([key, value]: readonly [unknown, unknown]): boolean =>

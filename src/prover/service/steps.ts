@@ -112,7 +112,6 @@ export const applyRequest = (
   const [next, result] = read ? [null, returned] : pairOf(returned);
   if (asRefusal(result) !== undefined) P.fail('it returns a state and an error');
   const reply = request.trimResult ? trimmed([returns.shape], result) : result;
-  if (asRefusal(reply) !== undefined) P.refuse('without its undeclared fields, the result looks like a refusal');
   if (next === undefined) P.fail('its next state is undefined');
   P.demand('valid', fits(returns.shape, reply), 'its result does not fit "returns"');
   return read || isState(next, state) ? { reply } : { next, reply };

@@ -40,7 +40,7 @@ const resemblesMap = (names: readonly string[], holder: string | undefined): boo
 };
 
 /** A proxy of bytes and a view of a detached buffer also pass `instanceof`, but cannot be read. */
-export const isBytes = (real: object): boolean =>
+const isBytes = (real: object): boolean =>
   real instanceof Uint8Array && E.isRight(E.tryCatch(() => Uint8Array.prototype.at.call(real, 0), String));
 
 const formOf = (term: T.Term, type: T.Scalar): KeyForm => {

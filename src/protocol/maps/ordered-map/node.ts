@@ -69,6 +69,14 @@ export const isBranch = <V>(node: Node<V>): node is Branch<V> => 'place' in node
 /** The number of keys in a subtree. */
 export const sizeOf = <V>(node: Node<V>): number => (isBranch(node) ? node.size : node.keys.length);
 
+/** Users' modules load without a type check, and a tree with another kind of key could not be read or stored. */
+export const assertKey = (key: string): void => {
+  if (typeof key !== 'string')
+    throw new TypeError(
+      `a key of an OrderedMap must be a string, but has the type ${typeof key}: convert it, or use PersistentMap for numbers`,
+    );
+};
+
 /** The digit of `key` at `place`, from 1 to 16. It is 0 past the end, so that a prefix sorts first. */
 export const digitAt = (key: string, place: number): number => {
   const unit = place >>> 2;

@@ -3,6 +3,7 @@
  * in place, except for a leaf's keys. Other nodes are copied.
  */
 import {
+  assertKey,
   Branch,
   childFor,
   criticalPlace,
@@ -163,6 +164,7 @@ const withKey = <V>(
   value: V,
   edit: Maybe,
 ): Node<V> => {
+  assertKey(key);
   const near = leaf ?? lowestLeaf(path[path.length - 1] as Branch<V>);
   const first = near.keys[0];
   if (first === undefined) return new Leaf(edit, [key], [value]);
