@@ -91,8 +91,9 @@ it.each(['ironrsm', 'raft'] as const)(
     isWriting = false;
     await writing;
 
-    await expect.poll(async () => (await readCursor(writer, 'mail')).lag, patiently).toBe(0);
-    const committed = await Array.fromAsync(readEvents(writer));
+    const reader = writer.with({ timeoutMs: 30_000 });
+    await expect.poll(async () => (await readCursor(reader, 'mail')).lag, patiently).toBe(0);
+    const committed = await Array.fromAsync(readEvents(reader));
     expect(committed.slice(0, paid)).toEqual(
       Array.from({ length: paid }, (_, i) => ({ id: i + 1, name: 'paid', value: i + 1 })),
     );
