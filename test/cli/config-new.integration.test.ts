@@ -128,6 +128,14 @@ it('config add names the machines that may change the members', async () => {
   await generate('shop', ...three);
   const { stdout } = await bench.run('config', 'add', 'd=db4', '--config', at('cluster.yaml'));
   expect(stdout).toContain('Run this on db1 or db2 or db3, with a copy of admin.key');
+  expect(stdout).not.toContain('module');
+});
+
+it('config add names the module that the new machine needs', async () => {
+  const module = join(import.meta.dirname, '../service/tickets.mjs');
+  expect(await generate('shop', ...three, '--application', module)).toMatchObject({ code: 0 });
+  const { stdout } = await bench.run('config', 'add', 'd=db4', '--config', at('cluster.yaml'));
+  expect(stdout).toContain(`Copy your module to the new machine, where cluster.yaml expects it at ${module},`);
 });
 
 const isInstalled = (program: string): boolean => spawnSync(program, ['--help']).error === undefined;

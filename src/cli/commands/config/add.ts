@@ -1,6 +1,8 @@
 /** `ironkeel config add`: lists a new node in a secured configuration, and generates its credentials. */
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { clusterFrom } from '../../../cluster/registry/cluster-config.js';
+import { isPath } from '../../../operations/config/schema.js';
 import { UsageError } from '../../../platform/outcome.js';
 import { addressOf } from '../../../spec/endpoint.js';
 import { addKey, certifyNode, keyPathOf, pemFilesOf } from './credentials.js';
@@ -49,6 +51,13 @@ const addContainer = ({ deployment, files }: Site, id: string, gateway: Gateway)
   return withContainers(deployment, [id], gateway);
 };
 
+/** The paths of the user's code as the file has them. The loaded configuration has resolved them for this machine. */
+const modulesOf = ({ deployment, files }: Site): readonly string[] => {
+  const { system, application }: Readonly<Record<string, unknown>> = parse(files.textOf(deployment.config));
+  const paths = [system, application].filter((name): name is string => typeof name === 'string' && isPath(name));
+  return [...new Set(paths.map((path) => path.replace(/#.*/, '')))];
+};
+
 const stepsOnMachines = (site: Site, node: PlannedNode, gateway: Gateway | undefined): readonly string[] => {
   const { deployment, loaded } = site;
   const { config } = loaded;
@@ -60,6 +69,10 @@ const stepsOnMachines = (site: Site, node: PlannedNode, gateway: Gateway | undef
     ...(newAdministrator(site, node) === undefined
       ? []
       : ['Its machine is listed under "administrators", which takes effect when the other nodes reload.']),
+    ...modulesOf(site).map(
+      (file) =>
+        `Copy your module to the new machine, where ${deployment.config} expects it at ${file}, with the files and libraries that it imports.`,
+    ),
     `Copy ${deployment.config} to every machine, and ${filesOfNode(node.id, gateway).join(' ')} to the new one. Start the node:`,
     `  ${serveCommand({ deployment, nodes: [...config.nodes, node], gateway }, node)} --join`,
     `Then add it, or swap it in with "member replace OLD ${node.id}". Run this on ${machines || 'a machine that you list under "administrators"'}, with a copy of admin.key:`,
