@@ -92,6 +92,26 @@ describe('the demo', () => {
     expect((result.shard as { keysMoved: number }).keysMoved).toBeGreaterThan(0);
   });
 
+  it('says how to install a missing solver, and continues without the proof', async () => {
+    const hiding = bench.file(
+      'no-solver.cjs',
+      `const Module = require('node:module'), resolve = Module._resolveFilename;
+      Module._resolveFilename = (name, ...rest) => resolve.call(Module, name === 'z3-solver' ? './absent' : name, ...rest);`,
+    );
+    const template = readFileSync(new URL('../../templates/replicated/system.ts', import.meta.url), 'utf8');
+    const program = bench.file(
+      'prove.mjs',
+      `import { proveBank } from '${new URL('../../dist/src/cli/demo/bank.js', import.meta.url)}';
+      console.log(await proveBank(process.argv[2], console.log));`,
+    );
+    const options = { program, env: { NODE_OPTIONS: `--require ${JSON.stringify(hiding)}` } };
+    const { code, stdout } = await bench.startWith(options, [
+      bench.file('bank.mts', template.replaceAll('NAME', 'bank')),
+    ]).ended;
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/solver is not installed.*npm install[\s\S]*continues without the proof\.\nnot run\n$/);
+  });
+
   it.runIf(isCampaign)('leaves no process behind when it is killed itself', async () => {
     const demo = bench.start('demo', '--seconds', '20');
     await demo.printed('clients increment');

@@ -47,7 +47,8 @@ const hasSolver = (): boolean => {
   }
 };
 
-const prove = async (file: string, say: Say): Promise<BankRun['proof']> => {
+/** Runs `ironkeel prove` on `file`, and shows its output. */
+export const proveBank = async (file: string, say: Say): Promise<BankRun['proof']> => {
   say('$ ironkeel prove ./system.ts');
   const child = spawn(process.execPath, [join(packageRoot, 'bin', 'ironkeel.js'), 'prove', file]);
   process.once('exit', () => child.kill());
@@ -119,7 +120,7 @@ export const demoBank = async (say: Say): Promise<BankRun> => {
   const file = join(directory, 'system.mts');
   writeFileSync(file, readFileSync(join(packageRoot, source), 'utf8').replaceAll('NAME', 'bank'));
   say(`The bank is a few TypeScript functions and an invariant, in ${source}.`);
-  const proof = await prove(file, say);
+  const proof = await proveBank(file, say);
   say('Starting it on three nodes. Each one answers HTTP.');
   const cluster = await ProcessCluster.start({
     system: 'ironrsm',
