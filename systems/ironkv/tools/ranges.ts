@@ -92,7 +92,7 @@ export const shownKvRanges = ({ ranges, moves }: ShownRanges): string => {
     ...[host, String(requests), String(keys), String(bytes), split ?? ''],
     split === null ? '' : String(cuts.find(({ key }) => key === split)?.below),
   ]);
-  const first = table(['from', 'to', 'host', 'requests', 'keys', 'bytes', 'split', 'below split'], rows);
+  const first = table(['from', 'to', 'owner', 'requests', 'keys', 'bytes', 'split', 'below split'], rows);
   if (moves.length === 0) return first;
   const under = moves.map(({ from, to, next, hi, recipientAnswers }) => {
     const left = next === null ? ['all keys sent', ''] : shownBounds(next, hi);
