@@ -13,10 +13,19 @@ import {
   type WriteRule,
 } from '../protocol/purity/ignored-writes.js';
 import { inheritedWriteWords, watchInheritedObjects } from '../protocol/purity/inherited-objects.js';
+import { lending } from '../protocol/purity/loan.js';
+import { stepMode } from '../protocol/purity/mode.js';
 import { withPlainBytes } from '../protocol/purity/plain-bytes.js';
 import { isWriteRefused } from '../protocol/purity/pure.js';
 import { asReloaded, isReloading, storedAfter } from '../protocol/purity/reloaded.js';
-import { freeze, mayHoldBytes, storageMistake } from '../protocol/purity/storable.js';
+import {
+  freeze,
+  isFreezing,
+  isStoredState,
+  mayHoldBytes,
+  noteStoredState,
+  storageMistake,
+} from '../protocol/purity/storable.js';
 import { NotStorable } from '../protocol/purity/stored-form.js';
 import { type AbortCause, abortCauses, abortClause } from '../refinement/call-limiter.js';
 import { noteRequest } from '../refinement/user-code.js';
@@ -150,6 +159,8 @@ export interface Circumstances {
   readonly refusesNewFields?: boolean;
   /** Whether a timer holds the objects that `schedule` got instead of copies, as in the logs of release 0.9.0. */
   readonly sharesTimerArguments?: boolean;
+  /** Whether the code gets the stored bytes instead of copies, as in the logs of release 0.9.0. */
+  readonly sharesBytes?: boolean;
   /** Whether the state comes from a user's step, which has got its own state in that form. */
   readonly isPart?: boolean;
   /** Rewords a refusal that the request has returned. */
@@ -274,7 +285,9 @@ const executeOn = (
       // A read cannot change the state, so only its reply counts.
       return [isRead && Array.isArray(result) ? result[1] : result, changes];
     };
-    const call = [service, tag, state, nowMs, caller, writeRule, checksBytes];
+    // Each repetition of a call has another stand-in for the same state.
+    const stored = stepMode().loan?.originalOf(state) ?? state;
+    const call = [service, tag, stored, nowMs, caller, writeRule, checksBytes];
     const watchesBytes = (checksBytes || isRehearsal) && mayHoldBytes();
     if (watchesBytes && !hasLeftBytes(call, args, () => !writesBytes([state, args], again)))
       return { state, reply: failure(`${tag} ${inPlaceWords}`) };
@@ -335,6 +348,26 @@ export const isolated = (name: string, state: unknown, reloads: boolean, call: (
 };
 
 /**
+ * Runs `call` on copies of the bytes in `state`, which must be in its stored form, and in the values that it passes to
+ * `lend`. It must return a state in that form. If it changes a copy, the function `name` fails.
+ */
+export const onLentBytes = (
+  name: string,
+  state: unknown,
+  call: (state: unknown, lend: <T>(value: T) => T) => Executed,
+): Executed =>
+  lending((loan) => {
+    if (loan === undefined) return call(state, (value) => value);
+    const executed = call(loan.lend(state), (value) => loan.lend(value));
+    const { thrown } = executed;
+    if (loan.showsWrite(thrown)) return { state, reply: failure(`${name} ${inPlaceWords}`), thrown };
+    const next = loan.returned(executed.state);
+    if (typeof next === 'object' && next !== null && isStoredState(state as object)) noteStoredState(next);
+    // A claim may compare the reply with a part of the state by identity.
+    return { ...executed, state: next, reply: loan.returned(executed.reply) };
+  });
+
+/**
  * Executes one request. A bug in the service fails only that request: an exception would stop every replica, and stop
  * it again when it replays its log. Throws a `RangeError` if the request is invalid.
  */
@@ -344,7 +377,9 @@ export const execute = (service: Definition, state: unknown, request: Request, g
     isolated(request.tag, own, reloads, () => executeOn(service, own, request, given));
   if (!reloads) return (given.checksBytes ?? seeksHiddenWrites()) ? withPlainBytes(state, run) : run(state);
   const before = given.isPart ? state : asReloaded(state, { initial: service.init });
-  const executed = run(before);
+  // If states are not frozen, `pureStep` finds writes by comparing the real one.
+  const sharesBytes = given.isPart || given.sharesBytes || !isFreezing();
+  const executed = sharesBytes ? run(before) : onLentBytes(request.tag, before, run);
   // An unchanged state keeps its identity, by which a leader recognizes a read.
   return before !== state && executed.state === before ? { ...executed, state } : executed;
 };

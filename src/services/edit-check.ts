@@ -2,8 +2,8 @@
 
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
-import { withCopiedBytes } from '../protocol/purity/copied-bytes.js';
 import { asUserCall } from '../protocol/purity/detached-errors.js';
+import { judging } from '../protocol/purity/loan.js';
 import { freeze, pathText } from '../protocol/purity/storable.js';
 import type { PlainObject } from '../protocol/values/kind.js';
 import { misfitWords } from '../refinement/service-control.js';
@@ -79,9 +79,8 @@ export const shapeMistake = (
 /** The message leaves out the evidence and an exception's text, because they may hold users' data. */
 const breach = ({ invariants }: Definition, rule: string, state: unknown): string | undefined => {
   freeze(state);
-  const own = withCopiedBytes(state);
   try {
-    const verdict = asUserCall('an invariant', () => invariants[rule]?.(own));
+    const verdict = asUserCall('an invariant', () => judging(state, (own) => invariants[rule]?.(own)));
     return evidenceOf(verdict, () => ({})) === undefined ? undefined : 'does not hold';
   } catch (thrown) {
     return thrown instanceof TypeError ? 'throws a TypeError' : 'throws';

@@ -1,17 +1,28 @@
 /** Checks the `ensures` claims of one executed request. */
 import { asUserCall } from '../protocol/purity/detached-errors.js';
+import { lending } from '../protocol/purity/loan.js';
 import { freeze } from '../protocol/purity/storable.js';
 import { OutsideRecording } from '../spec/stop-node.js';
 import type { Request } from './api.js';
 import { type Definition, dismissPromise, type Executed } from './definition.js';
 import { isFailure } from './language.js';
 
+/** What `claim` returns for the frozen `args`. A write to their bytes throws, as one to any other part does. */
+export const verdictOf = <A extends readonly unknown[]>(claim: (...args: A) => unknown, ...args: A): unknown =>
+  lending((loan) => {
+    if (loan === undefined) return claim(...args);
+    const verdict = claim(...(args.map((argument) => loan.lend(argument)) as unknown as A));
+    if (!loan.showsWrite()) return verdict;
+    dismissPromise(verdict);
+    throw new TypeError('a claim must not write to the bytes that it judges: copy them first');
+  });
+
 /** Calls a user's claim about a step. Only `true` holds, so a forgotten `return` cannot turn a claim off. */
 export const claimHolds = <A extends readonly unknown[]>(claim: (...args: A) => unknown, ...args: A): boolean => {
   // A claim must not change the state that it judges, which a leader is about to log.
   for (const argument of args) freeze(argument);
   try {
-    const verdict = asUserCall('a claim', () => claim(...args));
+    const verdict = asUserCall('a claim', () => verdictOf(claim, ...args));
     return !dismissPromise(verdict) && verdict === true;
   } catch (thrown) {
     if (thrown instanceof OutsideRecording) throw thrown;

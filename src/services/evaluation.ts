@@ -14,9 +14,10 @@ import {
   warnOfHarmlessWrite,
 } from '../protocol/purity/ignored-writes.js';
 import { watchInheritedObjects } from '../protocol/purity/inherited-objects.js';
+import { lending } from '../protocol/purity/loan.js';
 import { reachedCopy } from '../protocol/purity/reached-copy.js';
 import { runsDiffer } from '../protocol/purity/runs-differ.js';
-import { freeze, mayHoldBytes } from '../protocol/purity/storable.js';
+import { freeze } from '../protocol/purity/storable.js';
 import { Views } from '../protocol/purity/views.js';
 import type { AbortCause } from '../refinement/call-limiter.js';
 import { E } from '../spec/prelude.js';
@@ -29,8 +30,7 @@ import {
   type Executed,
   execute,
   ignoredWriteFailure,
-  inPlaceWords,
-  thrownText,
+  onLentBytes,
 } from './definition.js';
 import { brokenEnsures } from './ensures.js';
 import { failure, isFailure, refusal } from './language.js';
@@ -59,8 +59,6 @@ interface Call {
   readonly checked: () => Executed;
   /** Calls it on other arguments, and returns all that it would effect. */
   readonly again: (...args: Arguments) => unknown;
-  /** Like `again`, and also calls the claims, which get the same bytes. */
-  readonly withClaims?: Call['again'];
 }
 
 /** Runs the call's extra runs, whose results are discarded. */
@@ -88,22 +86,6 @@ const writesToCopies = (call: Call, limited: Limited): E.Either<AbortCause, bool
   if (E.isLeft(copies)) return copies;
   const outcome = limited(() => aside(call, () => resultOn(call, copies.right)));
   return E.isLeft(outcome) ? outcome : limited(() => runsDiffer(call.args, copies.right) !== undefined);
-};
-
-/** Whether a built-in function, such as `v8.serialize`, has refused a view where it would take the state. */
-const isViewRefused = (thrown: unknown): boolean => /could not be cloned/.test(thrownText(thrown));
-
-/** Bytes cannot be frozen, so this must come before the call on the real state. */
-const writesBytes = (call: Call, limited: Limited): E.Either<AbortCause, boolean> => {
-  const views = new Views(true, true);
-  let isCutShort = false;
-  const run = (...args: Arguments): void => {
-    const result = E.tryCatch(() => call.again(...args), isViewRefused);
-    isCutShort = E.isLeft(result) && result.left;
-  };
-  const outcome = limited(() => aside(call, () => runsOn(views, call.args, run)), true);
-  if (E.isRight(outcome) && !isCutShort) return E.right(views.hasChangedBytes);
-  return writesToCopies(call, limited);
 };
 
 /** Whether the call, which has succeeded, would have another result if its writes to frozen objects took effect. */
@@ -139,18 +121,15 @@ const evaluated = <A>(
     return { ...executed, applied: apply(executed) };
   };
   const mayHideWrites = mayIgnoreWrites() || mayCatchWrites() || mayHideWritesIndirectly();
-  if (!mayHideWrites && !mayHoldBytes()) return given(run);
+  if (!mayHideWrites) return given(run);
   // With other readings, an extra run could take another branch, and miss the write.
   const repeated = sameReadings();
   const limited: Limited = (work, isTrial) => given(() => repeated(work), isTrial);
-  const damagesBytes = mayHoldBytes()
-    ? writesBytes({ ...call, again: call.withClaims ?? call.again }, limited)
-    : E.right(false);
-  if (E.isLeft(damagesBytes)) return damagesBytes;
-  if (damagesBytes.right) return E.right({ state, reply: failure(`${call.name} ${inPlaceWords}`) });
   const executed = limited(run);
-  if (E.isLeft(executed) || isRefusal(executed.right.reply) || !mayHideWrites) return executed;
-  const isLost = losesWrite(call, limited);
+  if (E.isLeft(executed) || isRefusal(executed.right.reply)) return executed;
+  const isLost = lending((loan) =>
+    losesWrite({ ...call, args: call.args.map((arg) => loan?.lend(arg) ?? arg) }, limited),
+  );
   if (E.isLeft(isLost)) return isLost;
   return isLost.right ? E.right({ state, reply: ignoredWriteFailure(call.name) }) : executed;
 };
@@ -191,32 +170,22 @@ export const evaluate = <A>(
       ownText = given.error;
       return markRefusal?.(given) ?? given;
     };
-    const executed = execute(service, state, request, {
-      nowMs,
-      caller,
-      checksNumbers,
-      markRefusal: mark,
-      ...unchecked,
-    });
+    const circumstances = { nowMs, caller, checksNumbers, markRefusal: mark, ...unchecked };
+    const executed = onLentBytes(tag, state, (own, lend) =>
+      execute(service, own, { tag, ...lend(args) }, circumstances),
+    );
     const broken = brokenEnsures(service, state, request, withOwnText(executed, ownText));
     if (broken === undefined) return executed;
     return { state, reply: failure(`${tag} would break its claim ${JSON.stringify(broken)}, so nothing was changed`) };
   };
-  const { apply, isRead, ensures = {} } = service.requests.get(tag) ?? {};
-  const resultOf = (view: unknown, given: unknown, changes: Recorded): unknown =>
-    dismissed(apply?.(view, given as typeof args, requestContext(service, tag, nowMs, caller, changes)));
-  const withClaims = (view: unknown, given: unknown): void => {
-    const result = resultOf(view, given, { timerChanges: [], events: [] });
-    const [after, reply] = Array.isArray(result) ? result : [view, result];
-    for (const claim of Object.values(ensures)) claim(view, given as typeof args, reply, after);
-  };
+  const { apply, isRead } = service.requests.get(tag) ?? {};
   const again = (view: unknown, given: unknown): unknown => {
     const changes: Recorded = { timerChanges: [], events: [] };
-    const result = resultOf(view, given, changes);
+    const result = dismissed(apply?.(view, given as typeof args, requestContext(service, tag, nowMs, caller, changes)));
     // A read cannot change the state, so only its reply counts.
     return [isRead && Array.isArray(result) ? result[1] : result, changes];
   };
-  return evaluated({ name: tag, args: [state, args], checked, again, withClaims }, limited, applyResult);
+  return evaluated({ name: tag, args: [state, args], checked, again }, limited, applyResult);
 };
 
 /** Like `evaluate`, for the `migrate` of `service`. */

@@ -1,4 +1,5 @@
 /** A service as a state machine over bytes, which the replication engines take. */
+import { judging } from '../protocol/purity/loan.js';
 import type { Evidence } from '../refinement/cluster/cluster.js';
 import { showValue } from '../refinement/values/index.js';
 import { E } from '../spec/prelude.js';
@@ -33,7 +34,7 @@ interface ServiceMachine<A> {
 export const machineOf = <A>(api: AnyService, service = definitionOf(api)): ServiceMachine<A> => {
   const invariants = Object.entries(service.invariants).map(([rule, predicate]) => [
     rule,
-    (state: A) => evidenceOf(predicate(state), () => ({ state: showValue(state) })),
+    (state: A) => evidenceOf(judging(state, predicate), () => ({ state: showValue(state) })),
   ]);
   return {
     api,

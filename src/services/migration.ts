@@ -16,20 +16,20 @@ import {
   type Executed,
   inPlaceWords,
   isolated,
+  onLentBytes,
   thrownText,
 } from './definition.js';
 import { failure } from './language.js';
 
 const migrated = (
   service: Definition,
-  given: unknown,
+  state: unknown,
   nowMs: number,
   reloads: boolean,
   sharesTimerArguments: boolean,
 ): Executed => {
-  const state = reloads ? asReloaded(given, { initial: service.previous?.init }) : given;
   const failed = (why: string): Executed => ({
-    state: given,
+    state,
     reply: failure(`migrate of version ${service.version} ${why}`),
   });
   const timerChanges: TimerChange[] = [];
@@ -47,8 +47,7 @@ const migrated = (
     const writeRule = seeksAll ? 'lost' : (screenedWrites() ?? 'none');
     if (breaksWriteRule(writeRule, 'migrate', [state], again, seeksAll || (seeksHiddenWrites() && mayCatchWrites())))
       return failed(inPlaceWords);
-    if (reloads)
-      return { state: stored === state ? given : stored, reply: 'ok', timerChanges: storedTimerChanges(timerChanges) };
+    if (reloads) return { state: stored, reply: 'ok', timerChanges: storedTimerChanges(timerChanges) };
     const unstorable = storageMistake(state, next);
     return unstorable === undefined ? { state: next, reply: 'ok', timerChanges } : failed(`failed: ${unstorable}`);
   } catch (thrown) {
@@ -65,6 +64,15 @@ export const executeMigration = (
   given: unknown,
   nowMs: number,
   reloads = isReloading(),
-  { sharesTimerArguments = false }: Pick<Circumstances, 'sharesTimerArguments'> = {},
-): Executed =>
-  isolated('migrate', given, reloads, () => migrated(service, given, nowMs, reloads, sharesTimerArguments));
+  {
+    sharesTimerArguments = false,
+    sharesBytes = false,
+  }: Pick<Circumstances, 'sharesTimerArguments' | 'sharesBytes'> = {},
+): Executed => {
+  const run = (own: unknown): Executed =>
+    isolated('migrate', own, reloads, () => migrated(service, own, nowMs, reloads, sharesTimerArguments));
+  if (!reloads) return run(given);
+  const before = asReloaded(given, { initial: service.previous?.init });
+  const executed = sharesBytes ? run(before) : onLentBytes(`migrate of version ${service.version}`, before, run);
+  return executed.state === before ? { ...executed, state: given } : executed;
+};

@@ -2,6 +2,7 @@
 
 import { fewer } from '../platform/fewer.js';
 import { thrownAt } from '../platform/text/thrown-at.js';
+import { judging } from '../protocol/purity/loan.js';
 import { ImpureStep, NotDeterministic } from '../protocol/purity/pure.js';
 import type { Evidence } from '../refinement/cluster/cluster.js';
 import { equalValues, showValue } from '../refinement/values/index.js';
@@ -22,7 +23,7 @@ export const noFailureRule = 'no request fails with an internal error';
 /** An invariant that throws has met a state that its author thought impossible. */
 const evidenceAgainst = (predicate: Definition['invariants'][string], state: unknown): Evidence => {
   try {
-    return evidenceOf(predicate(state), () => ({ state: showValue(state) }));
+    return evidenceOf(judging(state, predicate), () => ({ state: showValue(state) }));
   } catch (thrown) {
     const at = thrownAt(stackOf(thrown));
     return { error: `the invariant threw ${thrownText(thrown)}`, ...(at && { at }), state: showValue(state) };

@@ -6,7 +6,7 @@ import type { Violation } from '../spec/check.js';
 import { stackOf } from '../spec/error-stack.js';
 import type { Request } from './api.js';
 import { type Definition, dismissPromise, type Executed, thrownText } from './definition.js';
-import { brokenEnsures, claimHolds } from './ensures.js';
+import { brokenEnsures, claimHolds, verdictOf } from './ensures.js';
 import { inheritanceAdvice } from './inherited-invariants.js';
 
 /** The names of the service's claims about steps. */
@@ -72,11 +72,13 @@ export const stepViolation = (
   const ensured = brokenEnsures(service, before, request, executed);
   if (ensured !== undefined) {
     const claim = requests.get(request.tag)?.ensures?.[ensured];
-    return violation(`${request.tag} ensures: ${ensured}`, () =>
-      claim?.(before, language.argumentsOf(request), reply, after),
+    return violation(
+      `${request.tag} ensures: ${ensured}`,
+      () => claim && verdictOf(claim, before, language.argumentsOf(request), reply, after),
     );
   }
   const rule = brokenTransition(service, before, after);
   if (rule === undefined) return undefined;
-  return violation(rule, () => transitions?.[rule]?.(before, after), inheritanceAdvice(service, rule));
+  const transition = transitions?.[rule];
+  return violation(rule, () => transition && verdictOf(transition, before, after), inheritanceAdvice(service, rule));
 };

@@ -1,10 +1,9 @@
 /** Mistakes that must neither change the leader's state outside the log, nor keep the leader from serving. */
 import { serialize } from 'node:v8';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { forgetBytes } from '../../src/protocol/purity/storable.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
 import { serviceApplication } from '../../src/replication/effects/application.js';
 import { CallBudget } from '../../src/replication/effects/call-budget.js';
@@ -50,14 +49,15 @@ describe('a write in place', () => {
   });
 
   it.each([
-    ['a claim', { apply: (s) => [s, 'ok'], ensures: { low: (_s, _args, _reply, after) => after.bits.sort()[0] > 0 } }],
-    ['code that cannot run on views', { apply: (s) => [s, serialize(s) && s.bits.sort() && 'ok'] }],
-  ])('to bytes fails in %s', (_, sort) => {
+    [
+      'a claim',
+      { apply: (s) => [s, 'ok'], ensures: { low: (_s, _args, _reply, after) => after.bits.sort()[0] > 0 } },
+      'would break its claim',
+    ],
+    ['code that serializes its state', { apply: (s) => [s, serialize(s) && s.bits.sort() && 'ok'] }, 'in place'],
+  ])('to bytes fails in %s', (_, sort, words) => {
     const node = nodeWith({ bits: Uint8Array.of(2, 1) }, { sort });
-    expect([node.send('sort').error, [...node.store.state.bits]]).toEqual([
-      expect.stringContaining('in place'),
-      [2, 1],
-    ]);
+    expect([node.send('sort').error, [...node.store.state.bits]]).toEqual([expect.stringContaining(words), [2, 1]]);
   });
 
   it('to bytes does not outlast the check of a new invariant', () => {
@@ -113,9 +113,6 @@ it('tells every replica that the quota has refused a write', () => {
 });
 
 describe('a call that blocks where no interrupt reaches it', () => {
-  // Bytes would cause an extra run.
-  beforeEach(forgetBytes);
-
   /** Each call returns for how long the node has asked its peers to wait. */
   const blockingNode = () => {
     const hash = (_s, { ms }) => {

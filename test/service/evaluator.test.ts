@@ -1,7 +1,6 @@
 /** The leader's evaluator: its chain, its limits on bad code, and changes of code. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
-import { forgetBytes } from '../../src/protocol/purity/storable.js';
 import { forgetUserCode } from '../../src/protocol/purity/user-code.js';
 import { effectValue, encodePayload } from '../../src/replication/effects/link.js';
 import { viewOfState } from '../../src/replication/effects/replica-view.js';
@@ -47,9 +46,8 @@ const once = (node, change) => {
   };
 };
 
-// A module or bytes from another file would give each call an extra run.
+// A module from another file would give each call an extra run.
 beforeEach(() => forgetUserCode());
-beforeEach(() => forgetBytes());
 
 describe('the log', () => {
   it('holds the effect of a write, which runs once, and which any code can replay', () => {

@@ -299,9 +299,9 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 // Reading the size completes the deferred writes, after which the fields depend only on the entries.
 beforeDeepComparison(PersistentMap.prototype, (map) => map.size);
 
-/** Whether `map` keeps its entries in its own trie. That excludes subclasses such as `BytesMap`. */
+/** Whether `map` keeps its entries in its own trie. That excludes subclasses such as `BytesMap`, and lent maps. */
 const hasTrie = <K extends MapKey, V>(map: MapValue<K, V>): map is PersistentMap<K, V> =>
-  map.constructor === PersistentMap;
+  Object.getPrototypeOf(map) === PersistentMap.prototype;
 
 /** Shared by all updates outside drafts. That is safe because an update calls no user code, so none can overlap. */
 const single = new Edit(false);

@@ -2,6 +2,7 @@
  * How users' steps run at the moment. The mode is one immutable value. It is not an argument, because users' code lies
  * between the caller that chooses it and the checks that read it.
  */
+import type { Lender } from '../maps/lent-maps.js';
 
 /**
  * Which ignored writes fail a request: those that change its result, or `any`, as under the protocol versions of
@@ -40,6 +41,8 @@ export interface StepMode {
   readonly writeRule: WriteRule | undefined;
   /** Set while a handler runs on views or on copies. */
   readonly conversion: Conversion | undefined;
+  /** Set while a service's code runs on copies of its bytes. */
+  readonly loan: Lender | undefined;
   readonly replay: ReplayTrace | undefined;
 }
 
@@ -53,6 +56,7 @@ let mode: StepMode = {
   ignoresReloads: false,
   writeRule: undefined,
   conversion: undefined,
+  loan: undefined,
   replay: undefined,
 };
 

@@ -11,7 +11,7 @@ import { wireMax } from '../shared/requests.js';
 import type { Draft } from './contents.js';
 import { type Called, ServiceRunner } from './service-runner.js';
 
-/** Bytes cannot be frozen, and would cost each request an extra run. */
+/** Bytes cannot be frozen, and would make each request run on a copy of the parts that it reads. */
 const base64 = S.text(2 * wireMax.valueBytes);
 
 interface Result {

@@ -3,6 +3,7 @@
 import type { ServiceCode } from '../../operations/builds/service-code.js';
 import { asUserCall } from '../../protocol/purity/detached-errors.js';
 import { watchInheritedObjects } from '../../protocol/purity/inherited-objects.js';
+import { type Loan, lending } from '../../protocol/purity/loan.js';
 import { requestContext } from '../../services/context.js';
 import type { Definition } from '../../services/definition.js';
 import { failureJsonStart, jsonOf } from '../../services/language.js';
@@ -34,19 +35,20 @@ export const readDependencies = (
   const request = requestOf(service, operation);
   const definition = E.isRight(request) ? service.requests.get(request.right.tag) : undefined;
   if (E.isLeft(request) || definition?.isRead !== true || definition.isTimed) return undefined;
-  // The read may have failed for a write to bytes, from which this view would not protect the state.
+  // A failure may have its cause outside the state, such as a limit.
   if (textOf(reply).startsWith(failureJsonStart)) return undefined;
-  const { view, finish } = tracked(state);
   const undoWrites = watchInheritedObjects();
   // Some code can tell a view from the state. Only an equal reply shows that the repetition read the same parts.
-  const isAlike = E.tryCatch(() => {
+  const repeated = (loan: Loan | undefined): Holds | undefined => {
+    const { view, finish } = tracked(state, (value) => loan?.lend(value) ?? value);
     const args = service.language.argumentsOf(request.right);
     const context = requestContext(service, request.right.tag, 0, caller, { timerChanges: [], events: [] });
     const returned = asUserCall(request.right.tag, () => definition.apply(view, args, context));
-    return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply);
-  }, E.toError);
+    return equalBytes(bytesOf(jsonOf(Array.isArray(returned) ? returned[1] : returned)), reply) ? finish() : undefined;
+  };
+  const holds = E.tryCatch(() => lending(repeated), E.toError);
   undoWrites();
-  return E.isRight(isAlike) && isAlike.right ? finish() : undefined;
+  return E.isRight(holds) ? holds.right : undefined;
 };
 
 /** A test for the application states in which the reply is the same; `undefined` if any change may alter it. */

@@ -12,6 +12,9 @@ const keysMax = 16;
 /** A view copies an object's names. An object with more is a table, which each write copies anyway. */
 const fieldsMax = 64;
 
+/** Gives the read its own copy of the bytes in a value. */
+type Lend = <T>(value: T) => T;
+
 /** A stand-in for a part of the state, and the test of what was read through it. */
 export interface Tracked {
   readonly view: unknown;
@@ -42,7 +45,8 @@ const hasFields =
     return fields.every(([name, holds]) => holds(record[name]));
   };
 
-const trackedMap = (map: MapValue<MapKey, unknown>): Tracked => {
+const trackedMap = (map: MapValue<MapKey, unknown>, lend: Lend): Tracked => {
+  const lent = lend(map);
   const entries = new Map<MapKey, Holds>();
   let size: number | undefined;
   let isWhole = false;
@@ -50,28 +54,28 @@ const trackedMap = (map: MapValue<MapKey, unknown>): Tracked => {
     const value = map.get(key);
     if (entries.size < keysMax || entries.has(key)) entries.set(key, isSameAs(value));
     else isWhole = true;
-    return value;
+    return lend(value);
   };
   const partOf = (_: object, name: string | symbol): unknown => {
     if (name === 'get') return get;
     if (name === 'has') return (key: MapKey): boolean => get(key) !== undefined;
     if (name === 'size') size = map.size;
     else isWhole = true;
-    const part: unknown = Reflect.get(map, name);
-    return typeof part === 'function' && name !== 'constructor' ? part.bind(map) : part;
+    const part: unknown = Reflect.get(lent, name);
+    return typeof part === 'function' && name !== 'constructor' ? part.bind(lent) : part;
   };
   return {
-    view: new Proxy(map, { get: partOf }),
+    view: new Proxy(lent, { get: partOf }),
     finish: () => (isWhole ? isSameAs(map) : hasEntries(map.constructor, [...entries], size)),
   };
 };
 
-const trackedRecord = (record: PlainObject, names: readonly string[]): Tracked => {
+const trackedRecord = (record: PlainObject, names: readonly string[], lend: Lend): Tracked => {
   const fields = new Map<string, Tracked>();
   const view: object = Object.create(Object.getPrototypeOf(record));
   for (const name of names) {
     const get = (): unknown => {
-      const field = fields.get(name) ?? tracked(record[name]);
+      const field = fields.get(name) ?? tracked(record[name], lend);
       fields.set(name, field);
       return field.view;
     };
@@ -86,9 +90,9 @@ const trackedRecord = (record: PlainObject, names: readonly string[]): Tracked =
 };
 
 /** Follows the fields of small records and the lookups in maps. A read depends on the whole of anything else. */
-export const tracked = (value: unknown): Tracked => {
-  if (value instanceof MapValue) return trackedMap(value);
+export const tracked = (value: unknown, lend: Lend): Tracked => {
+  if (value instanceof MapValue) return trackedMap(value, lend);
   const names = typeof value === 'object' && value !== null && isPlainObject(value) ? Object.keys(value) : undefined;
-  if (names !== undefined && names.length <= fieldsMax) return trackedRecord(value as PlainObject, names);
-  return { view: value, finish: () => isSameAs(value) };
+  if (names !== undefined && names.length <= fieldsMax) return trackedRecord(value as PlainObject, names, lend);
+  return { view: lend(value), finish: () => isSameAs(value) };
 };
