@@ -345,6 +345,14 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       '((K) => one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(new Proxy(new Uint8Array(1), {}))',
     'stored bytes whose buffer is detached':
       '((K) => (K.buffer.transfer(), one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true)))(new Uint8Array(1))',
+    'stored bytes that are another typed array':
+      '((K) => one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(Object.setPrototypeOf(new BigInt64Array(1), Uint8Array.prototype))',
+    'stored bytes with a length of their own':
+      '((K) => one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(Object.defineProperty(new Uint8Array(1), "length", { get() { throw 0; } }))',
+    'stored bytes whose class has a length of its own':
+      '((K) => one(0, { x: S.int(0, 1e9) }, (s, { x }) => (x * 7 === 864192 ? K : s), () => true))(new (class extends Uint8Array { get length() { throw 0; } })(1))',
+    'a typed array that passes for a struct':
+      '((K) => request(0, { args: { x: S.int(0, 1e9) }, returns: S.struct({ 0: n }), read: (_, { x }) => (x * 7 === 864192 ? K : { 0: 0 }), ensures: { claim: () => true } }))(Object.setPrototypeOf(new Uint8Array(1), Object.prototype))',
     'a refusal that reads as an internal error':
       'request(0, { args: { n }, apply: (_, { n }) => ({ error: `internal error: ${n}` }) })',
     'the identity of the arguments':

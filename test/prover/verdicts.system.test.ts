@@ -191,6 +191,25 @@ it.each([
   expect(state).toStrictEqual(JSON.parse(JSON.stringify(state)));
 });
 
+it.each([
+  ['S.optional(S.literal(0), -0)', 'reply.details.d', 0],
+  ['S.optional(S.list(S.literal(0, 1), 2), [-0])', 'reply.details.d[0]', [0]],
+])('the proof and the node agree that a default of -0 is 0: %s', async (type, zero, d) => {
+  const apply = "(s, { x }) => (x * 7 === 864192 ? { error: 'no', code: 'no' } : [s, 'ok'])";
+  const claim = `(_, __, reply) => reply === 'ok' || 1 / ${zero} > 0`;
+  const api = serviceOf(
+    `request(0, { args: { x: S.int(0, 1e9) }, errors: { no: { d: ${type} } }, apply: ${apply}, ensures: { claim: ${claim} } })`,
+  );
+  expect(await proveService(api, { isInductionOnly: true })).toMatchObject({ result: 'proved' });
+  expect(run(api, { x: 123456 }).reply).toEqual({ error: 'no', code: 'no', details: { d } });
+});
+
+it.each(['valueOf', '__proto__'])('a struct that is extended by an inherited name does not load: %s', (name) => {
+  const type = `(w) => w.extended(w.struct({ a: w.nat }), w.struct({ a: w.nat, ['${name}']: w.float }), '${name}')`;
+  const emitting = `request(0, { apply: (s, _, { emit }) => (emit('e', { a: 1 }), [s, 'ok']) }, { events: { e: ${type} } })`;
+  for (const code of [emitting, storing(type)]) expect(() => serviceOf(code)).toThrow('every object inherits it');
+});
+
 it('plain defaults are proved, also inside a union', async () => {
   const member = "S.struct({ to: S.endPoint, tags: S.optional(S.list(key, 3), ['a']) })";
   const other = 'S.struct({ b: S.optional(S.bytes(2), new Uint8Array(1)), big: S.optional(S.bigint(0n, 9n), 1n) })';

@@ -58,6 +58,13 @@ it('a snapshot has the shape and the wire form of its schema', () => {
   );
 });
 
+it('a version can keep a request whose type is an extended struct', () => {
+  const returns: Schema<unknown> = (w) => withOptional(w, { a: w.int(0, 9) }, 'more', w.text(2));
+  const from = service({ name: 'kept', init: 0, requests: { get: { returns, read: () => ({ a: 1 }) } } });
+  const next = service({ name: 'kept', init: 0, requests: {}, upgrade: { from, keep: ['get'] } });
+  expect(definitionOf(next).requests.get('get')?.returns.shape).toEqual(typeOf(returns).shape);
+});
+
 it('a service runs a schema once, so that its guard and its shape agree', () => {
   let max = 0;
   const growing: Schema<number> = (w) => w.int(0, ++max);

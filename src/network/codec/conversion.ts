@@ -16,9 +16,12 @@ const unchanged: Convert = (value) => value;
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 
-/** Copies a value that fits a schema. The code may change the original after it has passed it on. */
+/**
+ * Copies a value that fits a schema. The code may change the original after it has passed it on. -0 becomes 0, as it
+ * does in JSON, so that a default equals the one in its type's shape.
+ */
 export const plainCopy = (value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null) return value;
+  if (typeof value !== 'object' || value === null) return value === 0 ? 0 : value;
   if (value instanceof Uint8Array) return new Uint8Array(value);
   if (Array.isArray(value)) return Array.from(value, plainCopy);
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plainCopy(field)]));

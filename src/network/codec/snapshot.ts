@@ -2,7 +2,7 @@
  * A schema is a function, and one that is not written with `S` may give each interpreter another answer. A service
  * therefore runs each of its schemas once, and derives its guard, defaults, codec and proof from that one answer.
  */
-import { assertRequired, assertSchema, interpreted, S } from './fields.js';
+import { assertRequired, assertSchema, type Fields, interpreted, S } from './fields.js';
 import type { IronSchemable, Schema } from './schema.js';
 
 /** What a word returns to the schema that is being recorded. It is opaque, so that the schema cannot change it. */
@@ -61,13 +61,27 @@ export const snapshotOf = (place: string, described: Schema<unknown>): Schema<un
     extended: (base: Token, longer: Token, field: string) => {
       if (!addsOnly(field, structs.get(base), structs.get(longer)))
         throw new TypeError(`${place} must extend a struct by the new field "${field}" alone: use withOptional`);
-      const short = part(base);
-      const long = part(longer);
-      return tokenOf((words) => words.extended?.(short(words), long(words), field) ?? short(words));
+      // A value without the field would pass for the longer form.
+      if (field in Object.prototype)
+        throw new TypeError(`"${field}" in ${place} cannot be optional, because every object inherits it: rename it`);
+      const names = (structs.get(base) as Entries).map(([name]) => name);
+      return tokenOf(extendedStruct(names, parts(structs.get(longer) as Entries), field));
     },
   };
   return part((described as unknown as (words: object) => Token)(recorder));
 };
+
+/**
+ * The struct of `fields`, whose shorter form has only `names`. Both forms share what is made of a field, as in
+ * `withOptional`. Otherwise `addsOnly` would reject the second snapshot, which a version takes of a kept request.
+ */
+const extendedStruct =
+  (names: readonly string[], fields: Fields, field: string): Schema<unknown> =>
+  (words) => {
+    const all = interpreted(words, fields);
+    const short = words.struct(Object.fromEntries(names.map((name) => [name, all[name]])) as never);
+    return words.extended?.(short, words.struct(all), field) ?? short;
+  };
 
 /** The guard accepts either form, but the defaults come from the form that `field` selects. Both must agree. */
 const addsOnly = (field: string, base: Entries | undefined, longer: Entries | undefined): boolean => {

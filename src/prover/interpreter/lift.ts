@@ -75,7 +75,9 @@ const liftData = (real: object): V.Value => {
     const isDense = keys.length === real.length + 1 && real.keys().every((i) => isData(real, String(i)));
     return isDense ? V.fixed(V.array(real.map(later))) : undefined;
   }
-  const isRecord = prototype === Object.prototype && !Array.isArray(real) && keys.every((key) => isData(real, key));
+  // A typed array may have this prototype too, but a node could not freeze it.
+  const isOrdinary = prototype === Object.prototype && !Array.isArray(real) && !ArrayBuffer.isView(real);
+  const isRecord = isOrdinary && keys.every((key) => isData(real, key));
   return isRecord ? V.fixed(new V.Obj(Object.entries(real).map(([name, value]) => [name, later(value)]))) : undefined;
 };
 

@@ -1,4 +1,5 @@
 /** The type of a state is the least one that holds every value that the code stores. No annotation is read. */
+import { types } from 'node:util';
 import { E } from '../../spec/prelude.js';
 import { refuse } from '../interpreter/paths.js';
 import { excludeErrors, forAnyItem } from '../interpreter/rows.js';
@@ -39,9 +40,15 @@ const resemblesMap = (names: readonly string[], holder: string | undefined): boo
   return has('trie', 'count') || (holder === 'tree' && (has('owner', 'digits') || has('owner', 'keys', 'values')));
 };
 
-/** A proxy of bytes and a view of a detached buffer also pass `instanceof`, but cannot be read. */
+/**
+ * Whether a node can copy `real` as bytes. `instanceof` also accepts a proxy, another typed array with that prototype,
+ * a view of a detached buffer, and bytes with a getter `length` of their own, all of which can fail a request.
+ */
 const isBytes = (real: object): boolean =>
-  real instanceof Uint8Array && E.isRight(E.tryCatch(() => Uint8Array.prototype.at.call(real, 0), String));
+  types.isUint8Array(real) &&
+  [Uint8Array.prototype, Buffer.prototype].includes(Object.getPrototypeOf(real)) &&
+  !Object.hasOwn(real, 'length') &&
+  E.isRight(E.tryCatch(() => Uint8Array.prototype.at.call(real, 0), String));
 
 const formOf = (term: T.Term, type: T.Scalar): KeyForm => {
   const text = term.op === 'app' && type === 'string' ? term.fn.text : undefined;
