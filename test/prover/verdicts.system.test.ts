@@ -6,6 +6,8 @@ import { proveService } from '../../src/prover/prove.js';
 import { reportOf } from '../../src/prover/report.js';
 import type { AnyService } from '../../src/services/api.js';
 import { definitionKey, definitionOf, type Executed, execute } from '../../src/services/definition.js';
+import { type Evaluation, evaluate } from '../../src/services/evaluation.js';
+import { E } from '../../src/spec/prelude.js';
 import { serviceOf } from './small-services.js';
 
 const reportFor = async (code: string, options = {}): Promise<string> =>
@@ -202,6 +204,18 @@ it.each([
   );
   expect(await proveService(api, { isInductionOnly: true })).toMatchObject({ result: 'proved' });
   expect(run(api, { x: 123456 }).reply).toEqual({ error: 'no', code: 'no', details: { d } });
+});
+
+it('the proof and the node agree that an object with bytes can be in a result twice', async () => {
+  const read = '(_, { x, data }) => { const o = { data }; return x * 7 === 864192 ? [o, o] : []; }';
+  const api = serviceOf(
+    `request(0, { args: { x: S.int(0, 1e9), data: S.bytes(4) }, returns: S.list(S.struct({ data: S.bytes(4) }), 2), read: ${read}, ensures: { claim: (_, __, reply) => reply[0] === reply[1] } })`,
+  );
+  expect(await proveService(api, { isInductionOnly: true })).toMatchObject({ result: 'proved' });
+  const data = Uint8Array.of(1);
+  const leader: Evaluation = { nowMs: 0, checksNumbers: false, limited: (work) => E.right(work()) };
+  const outcome = evaluate(definitionOf(api), 0, { tag: 'go', x: 123456, data }, leader, () => undefined);
+  expect(outcome).toMatchObject({ right: { reply: [{ data }, { data }] } });
 });
 
 it.each(['valueOf', '__proto__'])('a struct that is extended by an inherited name does not load: %s', (name) => {

@@ -94,6 +94,8 @@ const lazyStandIn = (container: object): object => {
 export class Loan implements Lender {
   readonly #standIns = new Map<object, object>();
   readonly #originals = new Map<unknown, object>();
+  /** A reply may have one object in two places, and a claim may compare them by identity. */
+  readonly #returned = new Map<object, object>();
   readonly #bytes: (readonly [copy: Uint8Array, original: Uint8Array])[] = [];
   #hasGetters = false;
 
@@ -119,7 +121,8 @@ export class Loan implements Lender {
     const original = this.originalOf(value);
     if (original !== value || !isObject(value) || weightOf(value) === 0) return original;
     const restore = (part: unknown): unknown => this.returned(part);
-    if (Array.isArray(value) || isPlainObject(value)) return converted(value, restore);
+    if (Array.isArray(value) || isPlainObject(value))
+      return this.#returned.getOrInsertComputed(value, () => converted(value, restore));
     if (!isLentMap(value)) return value;
     const map = returnedMap(value, restore);
     noteFrozen(map);
