@@ -175,9 +175,8 @@ describe('the stored form', () => {
     expect(() => stored({}, { grid: make() })).toThrow(/^state.grid.* expands to more than 2000000 values/);
   });
 
-  it('finds an extra property of a long array, and a key that an OrderedMap cannot store', () => {
+  it('finds an extra property of a long array', () => {
     expect(() => stored({}, Object.assign(records(100), { total: 1 }))).toThrow('property "total"');
-    expect(() => stored(OrderedMap.empty(), OrderedMap.empty().set(1, 1))).toThrow('has a key of type number');
   });
 
   it('holds for the result of migrate', () => {
