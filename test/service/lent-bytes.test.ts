@@ -1,12 +1,19 @@
 /** Bytes cannot be frozen. A service that keeps some and writes to them later must change only its own copy. */
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { serialize } from 'node:v8';
+import * as RA from 'fp-ts/lib/ReadonlyArray.js';
+import * as RR from 'fp-ts/lib/ReadonlyRecord.js';
+import { produce } from 'immer';
+import * as t from 'io-ts';
+import _ from 'lodash';
 import { afterEach, describe, expect, it } from 'vitest';
 import { S } from '../../src/network/codec/fields.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { reloading } from '../../src/protocol/purity/reloaded.js';
+import { asReloaded, reloading } from '../../src/protocol/purity/reloaded.js';
 import { forgetUserCode, noteUserCode } from '../../src/protocol/purity/user-code.js';
+import { encodePatch } from '../../src/protocol/values/encoded-patch.js';
 import { serviceApplication } from '../../src/replication/effects/application.js';
 import { definitionOf, execute } from '../../src/services/definition.js';
 import { machineOf } from '../../src/services/machine.js';
@@ -280,5 +287,44 @@ describe('the copies', () => {
     const start = keptBytes();
     expect(node.send('touch')).toBe('ok');
     expect(allocated.map((bytes) => Math.round(bytes / 2 ** 20))).toEqual([2]);
+  });
+});
+
+describe('a state with a long array', () => {
+  const init = () => ({ ...initial(), long: records(300) });
+  const declaredWith = (change) =>
+    service({ name: 'kept', init: init(), requests: { change: { apply: (s) => [change(s), 'ok'] } } });
+  const codec = t.exact(t.type({ long: t.array(t.type({ id: t.number })), large: t.UnknownRecord }));
+
+  it.each([
+    (s) => ({ ...s, long: [...s.long, { id: 300, bits: bits() }] }),
+    (s) => ({ ...s, long: s.long.toSorted((a, b) => b.id - a.id), byId: s.byId.set(2, s.long[0]) }),
+    (s) => ({ ...s, long: RA.filter(({ id }) => id !== 7)(s.long), large: RR.upsertAt('more', s.bits)(s.large) }),
+    (s) => ({ ...s, ...codec.decode(s).right, count: 1 }),
+    (s) => produce(s, (draft) => void draft.long.splice(5, 1, { id: 300, bits: draft.bits })),
+    (s) => _.set(_.cloneDeep(s), 'long[5].id', 0),
+    (s) => ({ ...s, long: structuredClone(s.long), count: JSON.stringify([s.long, s.byId]).length }),
+    (s) => ({ ...s, bits: new Uint8Array(createHash('sha256').update(Buffer.from(s.large.bits)).digest()) }),
+    (s) => ({ ...s, byId: s.nested, nested: s.byId, sorted: OrderedMap.of([...s.sorted, ['b', s.long]]) }),
+  ])('gets the same effect with copies as without, also from a repeated call: %s', (change) => {
+    const definition = definitionOf(declaredWith(change));
+    const before = asReloaded(definition.init);
+    const effectOf = (sharesBytes: boolean): Uint8Array => {
+      const { state, reply } = execute(definition, before, { tag: 'change' }, { reloads: true, sharesBytes });
+      expect(reply).toBe('ok');
+      return encodePatch(before, state);
+    };
+    const shared = effectOf(true);
+    expect([effectOf(false), effectOf(false)]).toEqual([shared, shared]);
+    expect(new EvaluatingNode(declaredWith(change)).advance().send('change')).toBe('ok');
+  });
+
+  it('never stores an item that the code has kept from an earlier call on it', () => {
+    const kept = [];
+    const definition = definitionOf(declaredWith((s) => kept.push(s.long[0]) && { ...s, long: [kept[0]] }));
+    const before = asReloaded(definition.init);
+    const [, after] = [1, 2].map(() => execute(definition, before, { tag: 'change' }, { reloads: true }).state);
+    kept[0].bits.fill(9);
+    expect(after.long).toEqual(records(1));
   });
 });

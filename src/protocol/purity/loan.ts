@@ -8,6 +8,7 @@ import { ownMessage } from '../../spec/error-stack.js';
 import { isLendable, isLentMap, type Lender, lentMap, returnedMap } from '../maps/lent-maps.js';
 import { isStoredBare, isStoredSparse, keepingForm } from '../values/exact-forms.js';
 import { isPlainObject } from '../values/kind.js';
+import { noteChangingItems } from '../values/shared-run.js';
 import { inMode, stepMode } from './mode.js';
 import { mayHoldBytes, noteFrozen } from './storable.js';
 
@@ -85,6 +86,7 @@ const lazyStandIn = (container: object): object => {
     const part = copy[key];
     if (weightOf(part) > 0) Object.defineProperty(copy, key, { get: () => lender.lend(part) });
   }
+  if (Array.isArray(copy)) noteChangingItems(copy);
   weights.set(copy, weightOf(container));
   lazyOriginals.set(copy, container);
   return Object.freeze(copy);
