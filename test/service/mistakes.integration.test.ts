@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { clusterOf, patiently } from './forms.js';
+import { beforeEffects } from './releases.js';
 
 const source = `import { E } from 'ironkeel';
 const notify = async (text) => { throw new Error('no mail for ' + text); };
@@ -32,6 +33,31 @@ it('a node survives a rejection, a callback that throws or exits, and a hidden w
   await kill('a');
   await serve('a');
   expect(await ask('all')).toBe(all);
+});
+
+const counters = `import { added, bump } from './counting.cjs';
+export const api = service({ name: 'counters', init: { n: 0, byId: OrderedMap.of([['a', { n: 0 }]]) }, requests: {
+  add: { apply: (s) => [{ ...added(s), byId: s.byId.update('a', added) }, 'ok'] },
+  bump: { apply: (s) => [bump(s), 'ok'] },
+  bumpEntry: { apply: (s) => [{ ...s, byId: s.byId.update('a', bump) }, 'ok'] },
+  all: { returns: S.list(S.nat, 2), read: (s) => [s.n, s.byId.get('a').n] },
+} });`;
+
+it("a write in place in a user's file outside strict mode fails alone, after an upgrade and after a restart", async () => {
+  const { bench, serve, kill, ask, nodes } = await clusterOf('application on ironrsm', 1, '', counters);
+  bench.file('counting.cjs', 'exports.bump = (o) => (o.n++, o); exports.added = (o) => ({ ...o, n: o.n + 1 });');
+  const inPlace = expect.stringContaining('in place');
+  const replies = async () => [await ask('bump'), await ask('bumpEntry'), await ask('add'), await ask('all')];
+  await serve('a', beforeEffects);
+  expect(await ask('add')).toBe('ok');
+  await kill('a');
+  await serve('a');
+  await nodes.get('a').printed('"event":"versionActive","version":10');
+  expect(await replies()).toEqual([inPlace, inPlace, 'ok', '[2,2]']);
+  nodes.get('a').child.kill('SIGTERM');
+  await nodes.get('a').ended;
+  await serve('a');
+  expect(await replies()).toEqual([inPlace, inPlace, 'ok', '[3,3]']);
 });
 
 it("the process's own errors still end it, also after a call was terminated", async () => {
