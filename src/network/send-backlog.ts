@@ -19,8 +19,11 @@ const fromProc = (socket: dgram.Socket): SendBacklog => {
   const table = readFileSync(`/proc/self/net/udp${family === 'IPv6' ? '6' : ''}`, 'latin1');
   const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
   let queuedBytes = 0;
-  for (const [, queued = ''] of table.matchAll(new RegExp(`^ *\\d+: \\w+:${hexPort} \\S+ \\w+ (\\w+):`, 'gm')))
-    queuedBytes += Number.parseInt(queued, 16);
+  // A busy node sends while its service is interrupted, so this must not use a regular expression.
+  for (const line of table.split('\n')) {
+    const [, local, , , queues = ''] = line.trim().split(' ');
+    if (local?.endsWith(`:${hexPort}`)) queuedBytes += Number.parseInt(queues, 16);
+  }
   return { queuedBytes, bufferBytes: socket.getSendBufferSize() };
 };
 

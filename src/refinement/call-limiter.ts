@@ -58,7 +58,10 @@ export interface CallLimiter {
   run<A>(call: UserCall, work: () => A): A;
   /** Runs Ironkeel's own `work`, which may take long, without limits. */
   whileBusy<A>(work: () => A): A;
-  /** Calls `listener` about every 20 ms in the middle of a long `run` or `whileBusy`. Returns how to stop. */
+  /**
+   * Calls `listener` about every 20 ms in the middle of a long `run` or `whileBusy`. It must encode no message or text,
+   * and run no regular expression, because the interrupted work shares their scratch space. Returns how to stop.
+   */
   onBusy(listener: () => void): () => void;
   /** Gives the running call its limits again. The checks repeat a user's code, and a tick fires many timers. */
   renew(): void;

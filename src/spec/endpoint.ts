@@ -17,7 +17,6 @@ const octet = '(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
 const canonicalIpv4 = new RegExp(`^(?:${octet}\\.){3}${octet}:[1-9]\\d{0,4}$`);
 
 const ipv4Pattern = /^\d{1,3}(?:\.\d{1,3}){3}$/;
-const ipPattern = /^[\d.]+$|:/;
 const labelPattern = /^(?!-)[\w-]{1,63}(?<!-)$/;
 /**
  * Matches a numeric label. Resolvers read a name that ends in one, such as `127.1` or `0x7f000001`, as an IPv4 address.
@@ -115,8 +114,15 @@ export const addressOf = (e: EndPoint): string =>
 /** The port of an endpoint, 1 to 65535. */
 export const portOf = (e: EndPoint): number => Number(e.slice(e.lastIndexOf(':') + 1));
 
-/** Whether a canonical address is a host name, as opposed to an IP address. */
-export const isHostName = (address: string): boolean => !ipPattern.test(address);
+/**
+ * Whether a canonical address is a host name, as opposed to an IP address. A busy node sends while its service is
+ * interrupted, so this must not use a regular expression.
+ */
+export const isHostName = (address: string): boolean => {
+  if (address.includes(':')) return false;
+  for (const character of address) if (character !== '.' && (character < '0' || character > '9')) return true;
+  return address === '';
+};
 
 /** Whether an endpoint is an IPv4 address and a port, the only form that releases before 0.2.0 can read. */
 export const isIpv4EndPoint = (text: string): boolean => canonicalIpv4.test(text);

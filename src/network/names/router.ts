@@ -69,7 +69,8 @@ export class Router {
       whyOutOfReach: parts.whyOutOfReach,
       onUnsent: parts.onUnsent,
       send: parts.send,
-      lookUp: (host) => addressesOf(host, parts.names.resolve, this.#abort.signal),
+      // A busy node sends while its service is interrupted, and the resolver is not safe to start there.
+      lookUp: (host) => Promise.resolve().then(() => addressesOf(host, parts.names.resolve, this.#abort.signal)),
       onEvent: (event) => this.#report(event),
     };
     for (const known of parts.names.known ?? []) this.know(known);

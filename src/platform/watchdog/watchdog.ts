@@ -2,6 +2,7 @@
  * Looks into calls that block the main thread, and terminates them on request. The timeout of `node:vm` could do less,
  * and starts a thread for each call, which costs 170 µs. Here a fast call costs two writes to shared memory.
  */
+import { Buffer } from 'node:buffer';
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { runInThisContext } from 'node:vm';
@@ -9,7 +10,10 @@ import { isMainThread, Worker } from 'node:worker_threads';
 import { CallBoard, type PostedCall } from './call-board.js';
 import { beatMs, type Decision, type WatchdogHooks, type WatchdogSettings } from './settings.js';
 
-/** The owner of a running call. Its methods run in the middle of that call. */
+/**
+ * The owner of a running call. Its methods run in the middle of that call, like a signal handler, so `inspect` must use
+ * nothing whose scratch space the call may be using: no `TextEncoder`, no msgpackr, and no regular expression.
+ */
 export interface Watched {
   /** Called about every 20 ms. After `terminate`, the call must not leave its `terminable`. */
   inspect(): Decision;
@@ -38,6 +42,17 @@ const endQuietly = (end: () => void): void => {
   end();
 };
 
+/** The interrupted call may have written to Node's pool of buffers, and not yet have reserved that space. */
+const withoutBufferPool = <A>(work: () => A): A => {
+  const { poolSize } = Buffer;
+  Buffer.poolSize = 0;
+  try {
+    return work();
+  } finally {
+    Buffer.poolSize = poolSize;
+  }
+};
+
 /** The inspector reaches only the main thread, and the permission model forbids it. */
 export const canWatch = (): boolean =>
   isMainThread && process.features.inspector && !Reflect.has(process, 'permission');
@@ -58,7 +73,7 @@ export class Watchdog {
     // A declared variable is no property of the global object, whose properties the checks of users' code replace.
     const hooksName = `ironkeelWatchdog${Math.random().toString(36).slice(2)}`;
     const hooks: WatchdogHooks & { work(): void } = {
-      inspect: () => (this.#watched ?? this.#loopWatcher)?.inspect() ?? 'continue',
+      inspect: () => withoutBufferPool(() => (this.#watched ?? this.#loopWatcher)?.inspect() ?? 'continue'),
       end: () => endQuietly(() => (this.#watched ?? this.#loopWatcher)?.end()),
       endAfterSigterm: () => {
         this.#watched?.abandon();

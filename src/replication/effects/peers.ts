@@ -42,6 +42,22 @@ const ticks = { announce: 5, fresh: 15, silent: 50, crash: 300 } as const;
 /** The time between two busy notes, and how long each one postpones an election. */
 const busyMs = { period: 100, lasts: 500 } as const;
 
+/** An announcement that postpones an election for `ms`. */
+interface BusyNote {
+  readonly ms: number;
+  readonly bytes: Uint8Array;
+}
+
+interface RunningCall {
+  readonly name: string;
+  /** The note of a call that is known to block. */
+  readonly note: BusyNote | undefined;
+  /** When it last could send a note. */
+  seenMs: number;
+  /** Its longest silence so far. */
+  silentMs: number;
+}
+
 type Ports = Pick<
   ServicePorts<never>,
   'me' | 'birth' | 'build' | 'limiter' | 'timers' | 'sendAside' | 'flush' | 'noteBusy'
@@ -56,8 +72,8 @@ export class Peers {
   #nextNoteMs = 0;
   #busyUntilMs = 0;
   readonly #blocking = new BlockingCalls();
-  /** The running call: how long its notes last, when it last could send one, and its longest silence so far. */
-  #call: { readonly name: string; readonly waitMs: number; seenMs: number; silentMs: number } | undefined;
+  #call: RunningCall | undefined;
+  #usualNote: BusyNote;
 
   readonly #crash: Crash | null;
   readonly #onCrash: (crash: Crash) => void;
@@ -67,6 +83,7 @@ export class Peers {
     this.#ports = ports;
     this.#onCrash = onCrash;
     this.#crash = call && cause && call.key.length <= nameLengthMax ? { key: call.key, name: call.name, cause } : null;
+    this.#usualNote = this.#noteFor(busyMs.lasts);
     if (this.#crash !== null) onCrash(this.#crash);
   }
 
@@ -81,7 +98,9 @@ export class Peers {
     this.#peers = peers;
     this.#isReady = isReady;
     for (const peer of this.#received.keys()) if (!peers.includes(peer)) this.#received.delete(peer);
-    if (isDue) this.#announce(peers);
+    if (!isDue) return;
+    this.#usualNote = this.#noteFor(busyMs.lasts);
+    this.#announce(peers);
   }
 
   /** Returns `false` if the message is not an announcement. */
@@ -100,7 +119,7 @@ export class Peers {
 
   /**
    * Call it during a long call. A leader that computes sends no heartbeats. Without these notes it would be deposed,
-   * and so would each successor that got the same request.
+   * and so would each successor that got the same request. It interrupts that call, so it must encode nothing.
    */
   busy(): void {
     const nowMs = this.#ports.timers.nowMs();
@@ -109,13 +128,15 @@ export class Peers {
       call.silentMs = Math.max(call.silentMs, nowMs - call.seenMs);
       call.seenMs = nowMs;
     }
-    if (nowMs >= this.#nextNoteMs) this.#sendNote(call?.waitMs || busyMs.lasts);
+    if (nowMs >= this.#nextNoteMs) this.#sendNote(call?.note ?? this.#usualNote);
   }
 
   /** Runs `work`, which calls the user's function `name`. */
   during<A>(name: string, work: () => A): A {
-    const call = { name, waitMs: this.#blocking.waitMsFor(name), seenMs: this.#ports.timers.nowMs(), silentMs: 0 };
-    if (call.waitMs > 0) this.#sendNote(call.waitMs);
+    const waitMs = this.#blocking.waitMsFor(name);
+    const note = waitMs > 0 ? this.#noteFor(waitMs) : undefined;
+    const call = { name, note, seenMs: this.#ports.timers.nowMs(), silentMs: 0 };
+    if (note !== undefined) this.#sendNote(note);
     this.#call = call;
     try {
       return work();
@@ -127,12 +148,12 @@ export class Peers {
   /** Call it if an abort has ended `during` itself, because no `finally` runs then. */
   endCall(): void {
     if (this.#call === undefined) return;
-    const { name, waitMs, seenMs, silentMs } = this.#call;
+    const { name, note, seenMs, silentMs } = this.#call;
     this.#call = undefined;
     const ms = Math.ceil(Math.max(silentMs, this.#ports.timers.nowMs() - seenMs));
     this.#blocking.note({ name, ms });
     const blocking = ms >= blockingMsMin && name.length <= nameLengthMax ? { name, ms } : null;
-    if (blocking !== null || waitMs > 0) this.#sendNote(busyMs.lasts, blocking);
+    if (blocking !== null || note !== undefined) this.#sendNote(this.#noteFor(busyMs.lasts, blocking));
   }
 
   /** The peers that could lead now. With `build`, only those that have it. */
@@ -163,11 +184,15 @@ export class Peers {
     return announced !== undefined && this.#tick - announced.tick <= ticks.fresh ? announced : undefined;
   }
 
-  #sendNote(ms: number, blocking: Blocking | null = null): void {
+  #noteFor(ms: number, blocking: Blocking | null = null): BusyNote {
+    return { ms, bytes: this.#encoded({ busyMs: ms, blocking }) };
+  }
+
+  #sendNote({ ms, bytes }: BusyNote): void {
     const { me, timers, flush } = this.#ports;
     this.#nextNoteMs = timers.nowMs() + busyMs.period;
     this.#noteBusy(me, ms);
-    this.#announce(this.#peers, { busyMs: ms, blocking });
+    this.#announce(this.#peers, bytes);
     flush();
   }
 
@@ -176,10 +201,13 @@ export class Peers {
     this.#ports.noteBusy(node, ms);
   }
 
-  #announce(targets: readonly EndPoint[], note: Note = idle): void {
-    const { birth, build, sendAside } = this.#ports;
+  #encoded(note: Note): Uint8Array {
+    const { birth, build } = this.#ports;
     const crash = this.#tick < ticks.crash ? this.#crash : null;
-    const bytes = announcementCodec.encode({ magic, birth, build: build.id, isReady: this.#isReady, ...note, crash });
-    for (const target of targets) sendAside(target, bytes);
+    return announcementCodec.encode({ magic, birth, build: build.id, isReady: this.#isReady, ...note, crash });
+  }
+
+  #announce(targets: readonly EndPoint[], bytes: Uint8Array = this.#encoded(idle)): void {
+    for (const target of targets) this.#ports.sendAside(target, bytes);
   }
 }
