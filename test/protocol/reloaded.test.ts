@@ -1,6 +1,6 @@
 /** A user's code sees only what a reload would give it, in each form in which it runs. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { OrderedMap, PersistentMap, S, service } from '../../src/index.js';
+import { PersistentMap, S, service } from '../../src/index.js';
 import { reportingWrites } from '../../src/protocol/purity/in-place.js';
 import { inMode } from '../../src/protocol/purity/mode.js';
 import { asReloaded, storedAfter } from '../../src/protocol/purity/reloaded.js';
