@@ -72,6 +72,8 @@ const capturedAt = (words: readonly string[], at: number, scopes: readonly objec
     name,
   );
   for (let i = at + 1; words[i] === '.'; i += 2) {
+    // The prototype of a class of maps passes for a map, but has no entries to read.
+    if (words[i + 1] === 'prototype') return undefined;
     const field = fieldOf(value, words[i + 1] as string);
     if (field === undefined) break;
     value = field;

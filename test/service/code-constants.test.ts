@@ -39,6 +39,12 @@ it('finds literals, captured values, tables, helpers and imports, by request', (
   expect(all.texts).not.toContain('free');
 });
 
+it('reads code that names the prototype of a map', () => {
+  const read = (sum: number) => Object.getPrototypeOf(prices) === PersistentMap.prototype && sum === 4711;
+  const api = service({ name: 'shop', init: 0, requests: { look: { returns: S.boolean, read } } });
+  expect(constantsOf(definitionOf(api)).all.numbers).toContain(4711);
+});
+
 const threshold = 25_000;
 
 it.each([
