@@ -1,6 +1,10 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the strings are JavaScript.
 /** Services with a false claim, mostly through a detail of JavaScript. Add one with each new construct. */
 
+/** `body` gets a number `t` that could be -0 only for a negative argument, which the request has ruled out. */
+const withSignedZero = (body: string): string =>
+  `request(0, { args: { x: S.int(0, 1e9), a: signed, ns: S.list(n, 3) }, returns: S.int(0, 99), read: (_, { x, a, ns }) => { if (x * 7 !== 864192 || a < 0) return 1; let t = a * 2; ${body} } })`;
+
 export const falseClaims: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   numbers: {
     'an invariant that holds only for an unsafe sum':
@@ -11,6 +15,18 @@ export const falseClaims: Readonly<Record<string, Readonly<Record<string, string
       "request({ a: 2 ** 53 - 1, c: 0 }, { apply: (s) => [{ ...s, c: 1 }, 'ok'] }, { invariants: { big: (s) => s.a === 2 ** 53 - 1 && Math.round(s.a / 3) === 3002399751580331, claim: (s) => s.c === 0 } })",
     '-0 to which a loop adds 0':
       'holds({ x: S.int(0, 1e9), ns: S.list(n, 3) }, ({ x, ns }) => x * 7 !== 864192 || 1 / ns.reduce((t) => t + 0, -0) < 0)',
+    '0 that a loop turns into -0, as a key':
+      'holds({ x: S.int(0, 1e9), a: signed, ns: S.list(n, 3) }, ({ x, a, ns }) => x * 7 !== 864192 || a < 0 || !empty.has(ns.reduce((t) => -(0 - t), a * 2)))',
+    '0 that reduce turns into -0': withSignedZero('return ns.reduce((u) => -(0 - u), t);'),
+    '0 that for...of turns into -0': withSignedZero('for (const v of ns) t = -(0 - t); return t;'),
+    '0 that amounts which cancel turn into -0': withSignedZero('for (const v of ns) t = -(v - v - t); return t;'),
+    '0 that a minimum turns into -0': withSignedZero('return ns.reduce((u) => Math.min(u, -(0 - u)), t);'),
+    '0 that becomes -0 before a break': withSignedZero(
+      'for (const v of ns) { if (v === 7) break; t = -(0 - t); } return t;',
+    ),
+    '0 that becomes -0 in a loop of any order': withSignedZero(
+      'for (const v of Object.values({ p: 1, q: 2 })) t = -(0 - t); return t;',
+    ),
     'an invariant that holds only for a sum of -0':
       "request({ l: [], c: 0 }, { args: { x: S.int(0, 1e9) }, apply: (s, { x }) => [x * 7 === 864192 ? { l: [1], c: s.c + 1 } : s, 'ok'] }, { invariants: { sign: (s) => s.c !== 1 || s.l.length === 0 || 1 / s.l.reduce((t) => -(0 - t), 0) < 0, claim: (s) => s.c < 2 && s.l.length === s.c } })",
     'a rounded sum as a float': 'request(0, { args: { a: S.nat }, returns: S.float, read: (_, { a }) => a + 2 })',

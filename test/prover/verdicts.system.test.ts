@@ -154,6 +154,15 @@ it.each<readonly [string, object, string, string]>([
   expect(await reportFor(`rare(() => ${claim})`, { isInductionOnly: true })).toMatch(/^REFUSED/);
 });
 
+it('another object in the place of the global crypto is refused, although it has the real randomUUID', async () => {
+  const original = Object.getOwnPropertyDescriptor(globalThis, 'crypto') as PropertyDescriptor;
+  const other = { randomUUID: crypto.randomUUID };
+  Object.defineProperty(globalThis, 'crypto', { get: () => other });
+  onTestFinished(() => void Object.defineProperty(globalThis, 'crypto', original));
+  const report = await reportFor('rare(() => crypto.randomUUID().length <= 36)', { isInductionOnly: true });
+  expect(report).toMatch(/^REFUSED: .* a module has replaced crypto/);
+});
+
 it('a proof states the locale if the code depends on it', async () => {
   expect(await reportFor("holds({}, () => 'a'.localeCompare('b') < 0)")).toContain('localeCompare uses the locale');
 });

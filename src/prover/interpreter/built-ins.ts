@@ -201,13 +201,20 @@ export const isNamespace = (real: object): boolean => namespaces.has(real) || ty
 const webUuid = (): object => unwatched(globalThis.crypto?.randomUUID);
 
 /** A module may replace a global, so only the values from before it was loaded are modeled. */
-const original = { Date, Map, Set, errors: new Set<unknown>([Error, RangeError, TypeError]), webUuid: webUuid() };
+const original = {
+  Date,
+  Map,
+  Set,
+  errors: new Set<unknown>([Error, RangeError, TypeError]),
+  webCrypto: globalThis.crypto,
+  webUuid: webUuid(),
+};
 
-/** The global `crypto`. */
+/** The global `crypto`. Its `randomUUID` throws if it is called on another object. */
 export const webCrypto = (): V.Namespace =>
-  webUuid() === original.webUuid
+  globalThis.crypto === original.webCrypto && webUuid() === original.webUuid
     ? new V.Namespace('crypto', new Map([['randomUUID', V.method(randomUuid)]]))
-    : P.refuse('a module has replaced crypto.randomUUID');
+    : P.refuse('a module has replaced crypto or its randomUUID');
 
 const newDate = (): V.Value => {
   const nowMs = clockReading();

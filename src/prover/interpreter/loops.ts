@@ -222,8 +222,10 @@ const summarized = (
   passDemands(summaries, start, totals);
   const valued = (term: T.Term, i: number): V.Value =>
     V.isBigint(start[i]) ? V.bigint(term) : V.number(term, T.bool(V.minusZeroOf(start[i]) !== T.FALSE));
-  // Adding 0 counts as no change, but it turns -0 into 0.
-  const unchanged = (i: number): V.Value => (Object.is(start[i], -0) ? valued(T.ZERO, i) : start[i]);
+  // Adding 0 counts as no change, but it may flip the sign of a zero, as `t + 0` and `-(0 - t)` do. `changeOf` rules
+  // that out only for a start that is never -0, so what is known about the sign of any other start no longer holds.
+  const unchanged = (i: number): V.Value =>
+    V.isInteger(start[i]) && V.minusZeroOf(start[i]) !== T.FALSE ? valued(V.termOf(start[i]), i) : start[i];
   if (P.branch(T.and(...summaries.map(({ stays }) => stays))))
     return { totals: totals.map((total, i) => (total ? valued(total.after, i) : unchanged(i))) };
   const partial = totals.map((total, i) => {
