@@ -90,7 +90,7 @@ const writesToCopies = (call: Call, limited: Limited): E.Either<AbortCause, bool
 
 /** Whether the call, which has succeeded, would have another result if its writes to frozen objects took effect. */
 const losesWrite = (call: Call, limited: Limited): E.Either<AbortCause, boolean> => {
-  const views = new Views(true);
+  const views = new Views(true, false, true);
   const viewed = limited(() => aside(call, () => runsOn(views, call.args, call.again)), true);
   if (views.hasMapWrite) return E.right(true);
   const hasRun = E.isRight(viewed) && viewed.right;

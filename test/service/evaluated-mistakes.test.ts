@@ -48,6 +48,20 @@ describe('a write in place', () => {
     });
   });
 
+  it('to a value in the callback of mapValues fails, and a changed copy does not', () => {
+    noteUserCode({ commonJs: 'a library' });
+    const changing = (change) => ({ apply: (s) => [{ users: PersistentMap.mapValues(s.users, change) }, 'ok'] });
+    const node = nodeWith(
+      { users: PersistentMap.of([['ann', { points: 1 }]]) },
+      {
+        assign: changing((user) => sloppy(user, 'points', 2) && user),
+        copy: changing((user) => ({ ...user, points: 3 })),
+      },
+    );
+    expect([node.send('assign'), node.send('copy')]).toEqual([{ error: expect.stringContaining('in place') }, 'ok']);
+    expect(node.store.state.users.get('ann')).toEqual({ points: 3 });
+  });
+
   it.each([
     [
       'a claim',

@@ -129,8 +129,12 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 
   /** A map with the keys of `map`, and `change` applied to each value. Throws if `change` returns `undefined`. */
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W> {
-    const { root, size } = hasTrie(map) ? map : PersistentMap.of<K, V>(map);
-    return new PersistentMap(mapTrie(root, change), size);
+    return (hasTrie(map) ? map : PersistentMap.of<K, V>(map)).withValues(change);
+  }
+
+  /** A method, so that a view of the map can see the values that `change` gets. */
+  private withValues<W>(change: (value: V) => W): PersistentMap<K, W> {
+    return new PersistentMap(mapTrie(this.root, change), this.size);
   }
 
   /** The number of keys in the bucket of `key`. */

@@ -132,7 +132,7 @@ export interface MapReads {
 }
 
 const keyedMethods: ReadonlySet<Key> = new Set(['get', 'update']);
-const keylessMethods: ReadonlySet<Key> = new Set(['values', 'equals', 'diffBeside']);
+const keylessMethods: ReadonlySet<Key> = new Set(['values', 'equals', 'diffBeside', 'withValues']);
 
 /** The views of one run. */
 export class Views {
@@ -148,12 +148,15 @@ export class Views {
   /** The originals of the copies that stand for bytes. Absent if bytes are passed on as they are. */
   readonly #bytes: Map<Uint8Array, Uint8Array> | undefined;
   readonly #areFrozen: boolean;
+  readonly #followsMapValues: boolean;
 
   /**
    * If `areFrozen`, the views are as frozen as their originals, so that a library can freeze a result that has some.
-   * If `copiesBytes`, the code gets a copy of the bytes that it reaches.
+   * If `copiesBytes`, the code gets a copy of the bytes that it reaches. Without `followsMapValues`, the callback of
+   * `PersistentMap.mapValues` gets the originals, as in the logs before protocol version 10.
    */
-  constructor(areFrozen: boolean, copiesBytes = false) {
+  constructor(areFrozen: boolean, copiesBytes = false, followsMapValues = false) {
+    this.#followsMapValues = followsMapValues;
     this.#areFrozen = areFrozen;
     this.#bytes = copiesBytes ? new Map() : undefined;
   }
@@ -238,6 +241,7 @@ export class Views {
       get: (_, key) => {
         const member: unknown = Reflect.get(container, key);
         if (typeof member !== 'function' || key === 'constructor') return member;
+        if (key === 'withValues' && !this.#followsMapValues) return member.bind(container);
         return (...args: unknown[]) => {
           if (keyedMethods.has(key)) reads.keys.add(args[0]);
           reads.isWhole ||= keylessMethods.has(key);
