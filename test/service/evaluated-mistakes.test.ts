@@ -48,6 +48,18 @@ describe('a write in place', () => {
     });
   });
 
+  it.each([-1, -0, 0.5, 7])('that changes no result is harmless beside an array that starts with %d', (first) => {
+    noteUserCode({ commonJs: 'a library' });
+    const entries = [...'klmnopqrstuvwxyz'].map((key) => [key, [1]]);
+    const look = (s) => {
+      sloppy(s.cache, 'hits', 1);
+      for (const map of [s.plain, s.sorted]) for (const [key] of map.set('a', [first])) if (key === 'a') break;
+      return 'ok';
+    };
+    const init = { plain: PersistentMap.of(entries), sorted: OrderedMap.of(entries), cache: { hits: 0 } };
+    expect(nodeWith(init, { look: { apply: (s) => [{ ...s, cache: { hits: 5 } }, look(s)] } }).send('look')).toBe('ok');
+  });
+
   it('to a value in the callback of mapValues fails, and a changed copy does not', () => {
     noteUserCode({ commonJs: 'a library' });
     const changing = (change) => ({ apply: (s) => [{ users: PersistentMap.mapValues(s.users, change) }, 'ok'] });

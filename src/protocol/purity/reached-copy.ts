@@ -9,12 +9,18 @@ import type { Views } from './views.js';
 
 type Key = string | number;
 
+/** The recorded keys include the first item of any array that has left the map, and a lookup of that could throw. */
+const mayHold = (map: MapValue<Key, unknown>, key: unknown): boolean =>
+  typeof key === 'string' ||
+  (map instanceof PersistentMap && Number.isSafeInteger(key) && Object.is(key, Math.abs(key as number)));
+
 const ofMap = (map: MapValue<Key, unknown>, views: Views): unknown => {
   if (!(map instanceof PersistentMap || map instanceof OrderedMap)) return new Copies(true).of(map);
   const reads = views.readsOf(map);
   const keys = reads?.isWhole === false && reads.keys.size < map.size ? [...reads.keys] : [...map.keys()];
   return (map as PersistentMap<Key, unknown>).withMutations((draft) => {
     for (const key of keys) {
+      if (views.isOnLeader && !mayHold(map, key)) continue;
       const value = typeof key === 'string' || typeof key === 'number' ? map.get(key as never) : undefined;
       const copy = reachedCopy(value, views);
       if (!Object.is(copy, value)) draft.set(key as Key, copy);

@@ -142,21 +142,21 @@ export class Views {
   hasThrownWrite = false;
   /** Whether the code has assigned a property of a closed map, as `map[key] = value` does. No copy would store that. */
   hasMapWrite = false;
+  /** Whether the run is a leader's. Logs before protocol version 10 must keep the verdicts that they had. */
+  readonly isOnLeader: boolean;
   readonly #views = new Map<object, object>();
   readonly #reads = new Map<object, MapReads>();
   readonly #originals = new Map<unknown, object>();
   /** The originals of the copies that stand for bytes. Absent if bytes are passed on as they are. */
   readonly #bytes: Map<Uint8Array, Uint8Array> | undefined;
   readonly #areFrozen: boolean;
-  readonly #followsMapValues: boolean;
 
   /**
    * If `areFrozen`, the views are as frozen as their originals, so that a library can freeze a result that has some.
-   * If `copiesBytes`, the code gets a copy of the bytes that it reaches. Without `followsMapValues`, the callback of
-   * `PersistentMap.mapValues` gets the originals, as in the logs before protocol version 10.
+   * If `copiesBytes`, the code gets a copy of the bytes that it reaches.
    */
-  constructor(areFrozen: boolean, copiesBytes = false, followsMapValues = false) {
-    this.#followsMapValues = followsMapValues;
+  constructor(areFrozen: boolean, copiesBytes = false, isOnLeader = false) {
+    this.isOnLeader = isOnLeader;
     this.#areFrozen = areFrozen;
     this.#bytes = copiesBytes ? new Map() : undefined;
   }
@@ -241,7 +241,7 @@ export class Views {
       get: (_, key) => {
         const member: unknown = Reflect.get(container, key);
         if (typeof member !== 'function' || key === 'constructor') return member;
-        if (key === 'withValues' && !this.#followsMapValues) return member.bind(container);
+        if (key === 'withValues' && !this.isOnLeader) return member.bind(container);
         return (...args: unknown[]) => {
           if (keyedMethods.has(key)) reads.keys.add(args[0]);
           reads.isWhole ||= keylessMethods.has(key);
