@@ -1,12 +1,13 @@
 /** Deployments of a service on real nodes, and what needs no code at all. */
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { serve } from '../../src/index.js';
 import { divergedSetsIn } from '../../src/node/storage/diverged-sets.js';
 import { markDiverged } from '../../src/node/storage/divergence.js';
+import { storedIdentity } from '../../src/operations/admin/access/initial-administrators.js';
 import { campaignOnly, isCampaign, sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
 import { beforeEffects, eventually, serviceCluster } from '../service/releases.js';
@@ -39,7 +40,7 @@ const running = async (engine: string, ids: string, module: string, ...flags: st
 // test/service/rollouts.test.ts has this scenario for the default settings of IronRSM and Raft.
 it.runIf(isCampaign).each([
   ['wormpaxos', []],
-  ['raft', ['--run', 'protocol']],
+  ['raft', ['--check', 'off']],
   ['ironrsm', ['--check', 'off']],
 ])(
   '%s %j takes a fix while a member is down, and that member does not bring the old code back',
@@ -56,6 +57,19 @@ it.runIf(isCampaign).each([
   },
 );
 
+// Such a node cannot transfer its leadership, so the member returns with the fix.
+it.runIf(isCampaign)('nodes that run the protocol take a fix while a member is down', async () => {
+  const [old, fixed, flags] = [counter('n'), counter('10 * n'), ['--run', 'protocol']];
+  const cluster = await running('raft', 'abc', old, ...flags);
+  expect(await cluster.add()).toBe(1);
+  await cluster.stop('cab');
+  await cluster.serve('ab', fixed, ...flags);
+  expect(await cluster.add()).toBe(11);
+  await cluster.serve('c', fixed, ...flags);
+  await cluster.stop(await cluster.leader());
+  expect(await cluster.add()).toBe(21);
+});
+
 it('a WAL without a checkpoint replays after an edit of init', async () => {
   const cluster = await running('ironrsm', 'a', counter('n', 5));
   expect(await cluster.add()).toBe(6);
@@ -63,24 +77,65 @@ it('a WAL without a checkpoint replays after an edit of init', async () => {
   expect(await cluster.add()).toBe(7);
 });
 
-it.runIf(isCampaign)('a node joins with code that has retired the first version', async () => {
-  const versions = (second: string) =>
-    bench.file(
-      `versions-${++modules}.mjs`,
-      `import { S, service } from 'ironkeel'; import from from './counter-1.mjs';
-export default service({ name: 'tally', init: 0, ${second}, requests: {
+/** Its `init` differs from that of the first version, from which a joining node starts. */
+const secondVersion = (first: string, declaration: string): string =>
+  bench.file(
+    `versions-${++modules}.mjs`,
+    `import { S, service } from 'ironkeel'; import from from './${basename(first)}';
+export default service({ name: 'tally', init: 50, ${declaration}, requests: {
   add: { args: { n: S.nat }, returns: S.nat, apply: (sum, { n }) => [sum + n, sum + n] } } });`,
-    );
-  modules = 0;
-  counter('n');
-  const cluster = await running('raft', 'abc', versions('upgrade: { from }'));
+  );
+
+it.runIf(isCampaign)('a node joins with code that has retired the first version', async () => {
+  const first = counter('n');
+  const cluster = await running('raft', 'abc', secondVersion(first, 'upgrade: { from }'));
   expect(await cluster.add()).toBe(1);
   await cluster.stop('c');
   rmSync(cluster.data('c'), { recursive: true });
-  await cluster.serve('c', versions('version: 2'), '--join');
+  await cluster.serve('c', secondVersion(first, 'version: 2'), '--join');
   await cluster.stop('a');
   expect(await cluster.add()).toBe(2);
 });
+
+it.each([['raft', '--auto-join'], ...campaignOnly(['ironrsm', '--join'])])(
+  'a node joins a restored cluster of %s (%s) with code that has retired the version of the backup',
+  async (engine, flag) => {
+    const first = counter('n');
+    const [both, last] = [secondVersion(first, 'upgrade: { from }'), secondVersion(first, 'version: 2')];
+    const original = await running(engine, 'a', first);
+    expect(await original.add()).toBe(1);
+    const backup = join(bench.folder, 'backup');
+    expect(await bench.run('snapshot', 'save', '--config', original.config(first), backup)).toMatchObject({ code: 0 });
+    await original.stop('a');
+    const cluster = await serviceCluster(bench, engine, 'restored');
+    for (const id of 'abc')
+      expect(await bench.run('snapshot', 'restore', ...cluster.place(id, first), backup)).toMatchObject({ code: 0 });
+
+    // For the founders, the backup is the cluster's data.
+    const flags = flag === '--auto-join' ? [flag] : [];
+    const founders = [...'abc'].map((id) => cluster.start(id, last, ...flags).ended);
+    expect(await Promise.race(founders)).toMatchObject({ code: 2, stderr: expect.stringContaining('at version 1') });
+    for (const node of Object.values(cluster.nodes)) node.child.kill('SIGKILL');
+    await Promise.all(founders);
+    await cluster.serve('abc', both);
+    await cluster.reaches(2);
+
+    // Without a majority, the node cannot catch up before it restarts.
+    await cluster.stop('bc');
+    rmSync(cluster.data('c'), { recursive: true });
+    cluster.start('c', last, flag);
+    await eventually(() => expect(storedIdentity(cluster.data('c'))?.birth).toBeTruthy());
+    await cluster.stop('c');
+    await cluster.serve('bc', last);
+    await cluster.reaches(2);
+    await eventually(async () =>
+      expect(await bench.run('status', '--config', cluster.config(last))).toMatchObject({ code: 0 }),
+    );
+    await cluster.stop('a');
+    const added = await bench.run('client', '--config', cluster.config(last), '--timeout', '60000', 'add', '1');
+    expect(added.stdout).toBe('2\n');
+  },
+);
 
 it.each(['ironrsm', ...campaignOnly('raft', 'wormpaxos')])(
   'the data of %s is saved, restored and audited without its module',

@@ -96,7 +96,7 @@ it('the document and the node accept the same arguments, and a value comes back 
       expect([body, describes(body)]).toEqual([{ result: [value] }, true]);
       const text = typeof value === 'string' ? value : JSON.stringify(value);
       // In a query, text that is also the JSON of another allowed value means that value.
-      const parsed = typeof value === 'string' && /^(\d+|null|\{\})$/.test(text) && { value: JSON.parse(text) };
+      const parsed = typeof value === 'string' && /^(0|[1-9]\d*|null|\{\})$/.test(text) && { value: JSON.parse(text) };
       const read = await local.call(`/requests/echo${i}?${new URLSearchParams({ value: text })}`);
       expect(read.body, text).toEqual({ result: [parsed && accepts(parsed) ? parsed.value : value] });
     }

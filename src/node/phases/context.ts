@@ -33,6 +33,8 @@ export interface NodeStart<T extends HostTypes> {
   readonly autoJoins?: boolean;
   /** Whether the node is known to have lost its state. It must not help to found a cluster then. */
   readonly hasLostState: boolean;
+  /** Why the node may only join a running cluster: its code does not fit the state from which a new one would start. */
+  readonly obstacleToFounding?: string | undefined;
   /** Whether the node may enter a running cluster as a new incarnation. */
   readonly mayRejoin: boolean;
   /** Whether the node may take part in a bootstrap by now; by default it may. Until then, it can only rejoin. */

@@ -5,6 +5,7 @@ import type { MembershipStatus } from '../../network/incarnation-filter.js';
 import { foundersOf, letsForgottenIn } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
 import { ClusterSearch } from '../bootstrap/cluster-search.js';
 import { FoundingAgreement } from '../bootstrap/founding-agreement.js';
 import type { JoiningNode } from '../bootstrap/joining-node.js';
@@ -140,7 +141,7 @@ export class Entering<T extends HostTypes> {
   }
 
   #enter(start: NodeStart<T>, origin: T['state'] | undefined): void {
-    const { mayRejoin, hasLostState, autoJoins = false, storage } = start;
+    const { mayRejoin, hasLostState, autoJoins = false, storage, obstacleToFounding } = start;
     const isSearching = this.#search !== undefined;
     const { definition, cluster, terms, environment, listener, me, contacts, isStopped, passed } = this.#context;
     const { durable, host, watch, time, onBegin } = this.#parts;
@@ -171,6 +172,7 @@ export class Entering<T extends HostTypes> {
       forgotten: hasLostState,
       members: () => host.members,
       onTake: (taken) => {
+        if (obstacleToFounding !== undefined && !isNewIncarnation(taken) && !passed(E.left(obstacleToFounding))) return;
         agreement?.take(taken);
         this.#isFounding = agreement !== undefined && taken.lives.includes(life);
         this.#endSearch();

@@ -112,15 +112,15 @@ export class Recovering<T extends HostTypes> {
   }
 
   #recovered(start: NodeStart<T>, storage: NodeStorage<T>, recovered: Recovered<T>, next: OnRecovered<T>): void {
-    const { definition, environment, passed, cannotStart, isStopped } = this.#context;
+    const { environment, passed, cannotStart, isStopped } = this.#context;
     const { machine, probes, shortStart } = environment;
     probes.onRecovered?.(recovered);
     if (!passed(recovered.kept)) return;
-    const access = definition.versions?.switchover?.service;
-    const missingCode = recovered.state === undefined ? undefined : access?.inState(recovered.state)?.problem();
-    if (missingCode !== undefined && !passed(E.left(missingCode))) return;
     const kept = recovered.kept.right;
     const { store, gate, recoveredClock } = kept;
+    const missingCode = this.#missingCode(recovered.state);
+    const mayJoin = store.birth === null && (start.hasLostState || start.autoJoins === true);
+    if (missingCode !== undefined && !mayJoin && !passed(E.left(missingCode))) return;
     const { disk, directory } = storage.parts;
     this.#durable = kept;
     // A directory with data stays unchanged for now, because the peers may turn out to be another cluster.
@@ -137,7 +137,23 @@ export class Recovering<T extends HostTypes> {
     }
     if (isStopped()) return;
     const wasJoining = start.autoJoins === true && store.birth === null && isMarkedJoining(storage.parts);
-    next({ ...start, hasLostState: start.hasLostState || wasJoining }, recovered.state);
+    next(
+      { ...start, hasLostState: start.hasLostState || wasJoining, obstacleToFounding: missingCode },
+      recovered.state,
+    );
+  }
+
+  /**
+   * Why the service's code does not fit `state`. A node that has no vote yet is somewhere between the start of the log
+   * and the cluster's present data, and needs no code to catch up.
+   */
+  #missingCode(state: T['state'] | undefined): string | undefined {
+    const { definition, me } = this.#context;
+    const view = state === undefined ? undefined : definition.versions?.switchover?.service?.inState(state);
+    if (view === undefined) return undefined;
+    const known = definition.health?.state?.(state).incarnations;
+    const votes = known?.voters.some(({ address, life }) => address === me && life === known.life) ?? true;
+    return votes ? view.problem() : undefined;
   }
 
   #storageProblem(start: NodeStart<T>, storage: NodeStorage<T>, birth: BootstrapRecord | null): Problem | undefined {
