@@ -69,7 +69,7 @@ it('a node logs the stack of a failed migration without its data, and old code l
 });
 
 it.runIf(isCampaign)(
-  'status names the member that a version waits for, and old code cannot join afterwards',
+  'status names the member that a version waits for, and old code that joins afterwards never runs',
   async () => {
     const [v1, v2] = [bench.file('v1.mjs', `${first}\nexport default v1;`), bench.file('v2.mjs', second(inCents))];
     const cluster = await serviceCluster(bench, 'ironrsm');
@@ -80,7 +80,15 @@ it.runIf(isCampaign)(
     await cluster.reaches(2);
     await cluster.stop('c');
     rmSync(cluster.data('c'), { recursive: true });
-    expect((await cluster.start('c', v1, '--join').ended).stderr).toContain('version 2 of sum');
+    await cluster.serve('c', v1, '--join');
+    await cluster.nodes.c.printed('the cluster has switched to version 2 of sum');
+    await eventually(async () => expect(await cluster.status()).toContain('The code on c cannot take over'));
+    const client = await clientOf(cluster.config(v2));
+    await client.add({ n: 3 });
+    await cluster.stop(await cluster.leader());
+    expect(await client.cents()).toBe(300);
+    await cluster.stop('c');
+    expect((await cluster.start('c', v1).ended).stderr).toContain('version 2 of sum');
   },
 );
 
