@@ -72,6 +72,16 @@ const { type: types } = fc.letrec((tie) => ({
   ),
 }));
 
+const otherValueIn = (text: string) => {
+  try {
+    // A reply's JSON has no negative zero.
+    const value = JSON.parse(JSON.stringify(JSON.parse(text)));
+    return typeof value !== 'string' && { value };
+  } catch {
+    return false;
+  }
+};
+
 it('the document and the node accept the same arguments, and a value comes back as it was sent', async () => {
   const drawn = await fc.sample(types, { seed: 1, numRuns: sized(50, 600) });
   const echo = ({ schema }) => ({
@@ -96,7 +106,7 @@ it('the document and the node accept the same arguments, and a value comes back 
       expect([body, describes(body)]).toEqual([{ result: [value] }, true]);
       const text = typeof value === 'string' ? value : JSON.stringify(value);
       // In a query, text that is also the JSON of another allowed value means that value.
-      const parsed = typeof value === 'string' && /^(0|[1-9]\d*|null|\{\})$/.test(text) && { value: JSON.parse(text) };
+      const parsed = typeof value === 'string' && otherValueIn(text);
       const read = await local.call(`/requests/echo${i}?${new URLSearchParams({ value: text })}`);
       expect(read.body, text).toEqual({ result: [parsed && accepts(parsed) ? parsed.value : value] });
     }
