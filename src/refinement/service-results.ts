@@ -62,6 +62,8 @@ export type Guarded =
   | { readonly asks: 'state'; readonly position: number }
   | { readonly asks: 'change'; readonly removes: EndPoint | null }
   | { readonly asks: 'failure'; readonly position: number }
+  /** The sender, which has executed up to `position`, claims its share of the log's further positions. */
+  | { readonly asks: 'turn'; readonly position: number }
   | { readonly asks: 'vote'; readonly life: number };
 
 /** A node's settings for the confirmation of results. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { isHopeless } from '../../src/node/confirmation/dispute.js';
 import { digestIn } from '../../src/node/digest-message.js';
+import { resultAccess } from '../../src/replication/refinement/results.js';
 import { rollbackRequest } from '../../src/replication/shared/verdicts.js';
 import { addressOf, administrator, client, type Replicas, running } from './replicas.js';
 
@@ -61,6 +62,20 @@ it('a change of members after the position leaves the decision to an operator', 
   replicas.run(5000);
   expect(offers(replicas, 'a', 'rollBack')).toEqual([]);
   expect(replicas.all.a.confirmation.status.deadlock).toEqual({ batch: 2, absent: [] });
+});
+
+it('a member that lags loses its turn to write, but only during a dispute', () => {
+  const guarded = (m) => ({ asks: 'turn', position: m.executed });
+  const replicas = running('abc', { trail }, { access: resultAccess({}, { guarded }) });
+  const hears = (executed: number) =>
+    replicas.all.a.confirmation.admits({ tag: 'heartbeat', executed }, addressOf('c'));
+  replicas.write('abc', 11);
+  replicas.write('a', 21);
+  replicas.run(2000);
+  expect(hears(1)).toBe(true);
+  replicas.write('b', 22);
+  replicas.run(2000);
+  expect([hears(1), hears(2)]).toEqual([false, true]);
 });
 
 it('a rollback withdraws the waiting replies and the states before it', () => {

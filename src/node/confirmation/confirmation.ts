@@ -196,6 +196,8 @@ export class Confirmation<M> {
     if (guarded === undefined || source === versionSource) return true;
     // A request that executes now could not be answered, and its client would not learn whether it took effect.
     if (guarded.asks === 'result') return this.#canAnswer;
+    // A member that lags may need a disputed state, and then cannot write the rollback. The others must suspect it.
+    if (guarded.asks === 'turn') return this.#disputedTicks < ticks.dispute || guarded.position >= this.#now.position;
     if (guarded.asks === 'failure') {
       if (this.#parts.isAdministrator(source)) this.#dispute?.order(guarded.position);
       return false;

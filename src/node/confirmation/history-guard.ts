@@ -20,7 +20,7 @@ export interface GuardParts<M> {
   readonly deliver: (packet: Packet<M>) => void;
 }
 
-type Wanted = Exclude<Guarded, { readonly asks: 'result' | 'failure' }>;
+type Wanted = Exclude<Guarded, { readonly asks: 'result' | 'failure' | 'turn' }>;
 
 /** Something that a sender has asked for. */
 interface Case<M> {

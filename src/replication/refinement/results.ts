@@ -19,7 +19,7 @@ import type { EngineTypes, ServiceTypes } from './types.js';
 
 /** How an engine differs from the library's own state transfer and membership. */
 export interface EngineResults<T extends EngineTypes> {
-  /** Classifies the engine's own messages that fetch a state, or that can make their sender a voter. */
+  /** Classifies the engine's own messages that fetch a state, or that can make their sender a voter or a writer. */
   readonly guarded?: (message: T['message']) => Guarded | undefined;
   /** For an engine whose configurations take effect before they are executed. */
   readonly voters?: {
