@@ -49,7 +49,9 @@ it.runIf(isCampaign).each(['ironrsm', 'raft'])(
     });
     await cluster.serve('a', first);
 
-    await cluster.stop('a');
+    // A node judges the data on its own disk, where a kill may have cost it the deposit.
+    await cluster.status('--wait');
+    await cluster.stop('a', 'SIGTERM');
     expect(
       await cluster.start('a', wallet({ more: 'invariants: { empty: (s) => s.accounts.size === 0 },' })).ended,
     ).toMatchObject({
