@@ -31,6 +31,9 @@ const builtPackage: Plugin = {
   },
 };
 
+/** For the tests of every tier at their extended size. */
+const campaignTimeoutMs = 2_400_000;
+
 /** Timeouts only end a test that hangs, so they leave room for a heavily loaded machine. */
 const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets and processes'): ProjectConfig => ({
   name,
@@ -80,8 +83,10 @@ export default defineConfig(({ mode }) => {
     onBuild(simulating('system')),
     onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
     onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),
-    onBuild(optionsOf('campaign', 1_800_000, 'sockets and processes')),
+    onBuild(optionsOf('campaign', campaignTimeoutMs, 'sockets and processes')),
   ];
+  if (mode === 'campaign')
+    for (const { test } of projects) Object.assign(test ?? {}, { testTimeout: campaignTimeoutMs });
   return {
     test: {
       maxWorkers: 2,
