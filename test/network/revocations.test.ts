@@ -38,6 +38,8 @@ it.each([
 
 it('revokes a random serial number without its issuer', () => {
   expect(revocationOf({ serialNumber: '7F'.repeat(16), issuer: 'CN=Root' })).toBe('7F'.repeat(16));
+  const chain = [chains.search[0], { serialNumber: '7F'.repeat(8), issuer: 'CN=Root' }, root];
+  expect(['7f', '7e'].map((byte) => new Revocations([byte.repeat(8)]).refuses(chain))).toEqual([true, false]);
 });
 
 it('no two certificates of a cluster end on one day, whenever each is renewed', async () => {

@@ -54,13 +54,14 @@ export class Revocations {
   }
 
   /**
-   * Whether a client's certificate, or one of the issuers that follow it in `chain`, is revoked. A bare serial number
-   * never matches an issuer: if that had the number of a revoked client, all its clients would be locked out.
+   * Whether a client's certificate, or one of the issuers that follow it in `chain`, is revoked. A short, bare serial
+   * number never matches an issuer: if that had the number of a revoked client, all its clients would be locked out.
    */
   refuses(chain: readonly Named[]): boolean {
     return chain.some(
       ({ serialNumber, issuer }, i) =>
-        this.#keys.has(keyOf(serialNumber, issuer)) || (i === 0 && this.#keys.has(keyOf(serialNumber))),
+        this.#keys.has(keyOf(serialNumber, issuer)) ||
+        ((i === 0 || serialNumber.length >= randomDigitsMin) && this.#keys.has(keyOf(serialNumber))),
     );
   }
 }
