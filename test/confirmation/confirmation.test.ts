@@ -349,6 +349,13 @@ describe('the setting', () => {
     expect(replicas.all.a.confirmation.admits(request, client)).toBe(true);
   });
 
+  it('is not reported as turned off while the history outlasts the switch to effects', () => {
+    const replicas = running('abc', { logsEffects: true });
+    expect(replicas.all.a.confirmation.status).toMatchObject({ isOn: true, isWanted: true });
+    replicas.step('a', { history: undefined });
+    expect(replicas.all.a.confirmation.status).toMatchObject({ isOn: false, isWanted: false });
+  });
+
   it('ends the history only once no member that reports still wants it', () => {
     const replicas = running();
     for (const id of 'ab') replicas.start(id, {}, { isWanted: false });

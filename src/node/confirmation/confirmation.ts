@@ -138,7 +138,8 @@ export class Confirmation<M> {
     const { count: heldReplies, bytes: heldBytes, waitedMs: heldMs } = this.held;
     return {
       isOn: this.#isOn,
-      isWanted: this.#isWanted,
+      // The first claim after the switch to effects turns it off, whatever the setting.
+      isWanted: this.#isOn ? this.#parts.isWanted : this.#isWanted,
       isAwaited: this.#isAwaited,
       heldReplies,
       heldBytes,
