@@ -49,6 +49,17 @@ it('three results fail the first position at which they differ, and release the 
   expect(offers(replicas, 'a', 'release')).toEqual(['1']);
 });
 
+it('a rollback that does not take effect is proposed less and less often, but never given up', () => {
+  const replicas = disputing({ a: 21, b: 22, c: 23 });
+  const count = (ms: number): number => {
+    replicas.all.a.offered.length = 0;
+    replicas.run(ms);
+    return replicas.all.a.offered.filter(({ verdict }) => verdict === 'rollBack').length;
+  };
+  expect(count(1600)).toBeGreaterThan(2);
+  expect(count(16_000)).toBeOneOf([10, 11]);
+});
+
 it('a result that is not on disk is no vote', () => {
   const replicas = disputing({ a: 21, b: 22, c: 23 });
   replicas.stalled = 'c';

@@ -36,10 +36,12 @@ interface Inquiry {
   readonly digests: Map<Member, number>;
   /** An operator's command lapses, so that it cannot take effect long after it has timed out. */
   orderedUntilTick: number;
+  /** When this replica last proposed the rollback, and how long it waits from then on. */
+  offered?: { readonly tick: number; readonly gap: number } | undefined;
 }
 
 /** In ticks, of which a real node has ten a second. */
-const ticks = { absence: 30, order: 20, copy: 100 } as const;
+const ticks = { absence: 30, order: 20, copy: 100, offerGapMax: 16 } as const;
 
 /** Whether no digest can reach a majority, even if all `open` members vote for it. */
 export const isHopeless = (digests: readonly number[], open: number, quorum: number): boolean =>
@@ -181,7 +183,12 @@ export class Dispute<M> {
     const isDecided = hasAllVoters && this.#mayFail(inquiry, this.#openMembers(inquiry).length);
     const isOrdered = this.#ticks < inquiry.orderedUntilTick && this.deadlock !== undefined;
     const digest = tally.own.digestAt(position - 1);
-    if ((isDecided || isOrdered) && digest !== undefined) offer(inputs.rollBack({ opn, position, digest }));
+    if (!(isDecided || isOrdered) || digest === undefined) return;
+    // A rollback that misses its `opn` moves the log on. If all replicas write, each would spoil the others' for good.
+    const { tick = -Infinity, gap = 0 } = inquiry.offered ?? {};
+    if (this.#ticks < tick + gap) return;
+    inquiry.offered = { tick: this.#ticks, gap: Math.min(2 * gap || 1, ticks.offerGapMax) };
+    offer(inputs.rollBack({ opn, position, digest }));
   }
 
   /** Whether this replica can go back to before the position, and no result can win with `open` more votes. */
